@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image, Role};
-use crate::graph::FactPosition;
+use crate::graph::{FactPosition, OpNumber};
 use crate::id::{ActorId, BlobHash, HeaderHash, InviteId, PublicKey, UserId};
 use crate::limits::HASH_DIGITS_MIN;
 use crate::live;
@@ -401,6 +401,23 @@ impl Album {
             }
         }
         users
+    }
+
+    /// The users whom grants with these invites' ids let in, valid grants or held ones, in the order in which they came.
+    pub fn invited_in_order(&self, invites: &[InviteId]) -> Vec<UserId> {
+        let mut users: Vec<(_, UserId)> = Vec::new();
+        for (user, ops) in &self.grants_received {
+            let lets_in = |op: &&OpNumber| {
+                self.graph.node(**op).member_facts().iter().any(|(_, fact)| {
+                    matches!(fact, Fact::Grant { user: granted, invite: Some(id), .. }
+                        if granted == user && invites.contains(id))
+                })
+            };
+            let first_grant = ops.iter().filter(lets_in).map(|op| self.graph.op_order(*op)).min();
+            users.extend(first_grant.map(|order| (order, *user)));
+        }
+        users.sort_unstable();
+        users.into_iter().map(|(_, user)| user).collect()
     }
 
     /// The invites whose id stands in grants for several users, with these users.

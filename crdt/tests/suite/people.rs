@@ -145,17 +145,35 @@ fn who_let_whom_in() {
     assert_eq!(all[0].author.user(), device(b'O', 1).user());
 }
 
+/// A membership that answers an invite, whose id is `invite` repeated.
+fn by_invite(person: u8, invite: u8) -> Fact {
+    match grant(person, Role::Viewer) {
+        Fact::Grant { user, role, name, at, .. } => {
+            Fact::Grant { user, role, name, at, invite: Some(InviteId([invite; 16])) }
+        }
+        _ => unreachable!(),
+    }
+}
+
+/// Several invites may stand for one code. Whoever came first stands first, whichever invite let them in and whatever
+/// their keys are.
+#[test]
+fn invited_people_stand_in_the_order_in_which_they_came() {
+    for came in [*b"BCDE", *b"EDCB", *b"CEBD"] {
+        let mut all = peers(&[]);
+        for (invite, person) in [4, 2, 3, 9].into_iter().zip(came) {
+            all[0].say(by_invite(person, invite));
+        }
+        let users = all[0].album.invited_in_order(&[2, 3, 4].map(|invite| InviteId([invite; 16])));
+        assert_eq!(users, came[..3].iter().map(|person| user(*person)).collect::<Vec<_>>());
+    }
+}
+
 /// A grant says which invite it answers, whatever way the album comes back. Programs from before that key keep
 /// whatever it holds, and so does this one where it is no invite's id. If one replica refused the op for it, another
 /// would not.
 #[test]
 fn a_grant_keeps_the_invite_it_answers() {
-    let by_invite = |person: u8, invite: u8| match grant(person, Role::Viewer) {
-        Fact::Grant { user, role, name, at, .. } => {
-            Fact::Grant { user, role, name, at, invite: Some(InviteId([invite; 16])) }
-        }
-        _ => unreachable!(),
-    };
     let text = by_invite(b'B', 7).to_text();
     let golden = r#","role":"viewer","name":"B","at":1700000000000,"invite":"BwcHBwcHBwcHBwcHBwcHBw"}"#;
     assert!(text.ends_with(golden), "{text}");

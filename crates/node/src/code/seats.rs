@@ -71,11 +71,9 @@ fn read_note(node: &Node, id: &InviteId) -> Result<Option<SeatNote>, store::Read
     Ok(stored.map(|bytes| serde_json::from_slice(&bytes).unwrap_or(ended)))
 }
 
-/// The users who joined by an invite, including those whose membership is not valid yet.
+/// The users who joined by an invite, the first one first, including those whose membership is not valid yet.
 pub fn joined_users(album: &Album, invite: &InviteId, uses: u32) -> Vec<UserId> {
-    let users_by_seat = album.invited_by();
-    let seats = seat_ids(invite, uses);
-    seats.iter().filter_map(|seat| users_by_seat.get(seat)).flatten().copied().collect()
+    album.invited_in_order(&seat_ids(invite, uses))
 }
 
 /// The seat by which to let a user in: one that no membership in this album has taken. The search starts at a seat that
