@@ -1,4 +1,6 @@
 //! The messages between a worker and the service: JSON-RPC 2.0, in both directions over one WebSocket.
+//! The worker sends `hello` and `beat`, the service `run` and `stop`. `stop` ends a job that is no longer this worker's; its
+//! parameter is the id of the request that started the job.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -58,6 +60,7 @@ const JOB_FAILED: i64 = -32_000;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Hello {
     pub name: String,
+    /// Labels, which the service's status shows. A job that needs certain tags goes only to workers that have them all.
     pub tags: Vec<String>,
     /// How many jobs it can run at once.
     #[serde(rename = "jobs")]

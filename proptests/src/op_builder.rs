@@ -57,7 +57,8 @@ impl<'a> OpBuilder<'a> {
     }
 }
 
-/// The header that an honest author writes after `prev` and `deps`.
+/// The header that an honest author writes after `prev` and `deps`. It names the album, so it is never that of a
+/// genesis, which [`crdt::Album::create`] writes.
 pub fn header(
     author: &Author,
     album: AlbumId,

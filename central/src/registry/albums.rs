@@ -21,6 +21,7 @@ pub struct VerifiedList {
     text: String,
     sig: crdt::id::Signature,
     cert: Certificate,
+    /// Visible outside this file only for the registry's tests, which make up a genesis.
     pub(super) genesis: Option<crdt::op::Genesis>,
 }
 
@@ -74,7 +75,8 @@ impl VerifiedList {
 }
 
 impl Registry {
-    /// Checks whether a list may replace the stored one, and whether it is newer.
+    /// Checks whether a list may replace the stored one, and whether it is newer. No other change is planned before this
+    /// list is applied, so the answer still holds then.
     pub fn plan_list(&self, session: SessionId, new_list: VerifiedList) -> Result<ListPlan> {
         let VerifiedList { list, text, sig, cert, genesis } = new_list;
         let signer = self.session_user(session)?;
@@ -231,7 +233,8 @@ impl Registry {
         let user = self.session_user(session)?;
         let listed = self.albums.get(album).filter(|album| album.members.contains_key(&user));
         let Some(listed) = listed else {
-            // The answer is the same for an album that does not exist, so that strangers learn nothing.
+            // The answer is the same for an album that is not known here. But strangers who have the album's id can tell
+            // the two apart by the answers to `album-put` and `mailbox-open`.
             return Err(Failure::new(
                 Code::NotFound,
                 "no album of this id names you here",

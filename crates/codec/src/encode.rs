@@ -10,6 +10,7 @@ use crate::decode::Metadata;
 use crate::eight_bit;
 use crate::exif::Exif;
 use crate::media::Media;
+use crate::quick_png;
 use crate::version_metadata::{self, XmpRules};
 
 /// The JPEG encoder: jpeg-encoder, quality 92, no chroma subsampling.
@@ -19,7 +20,7 @@ pub const ENCODER_WEBP: &str = "image-webp-0.2.4/lossless";
 /// The PNG encoder.
 pub const ENCODER_PNG: &str = "png-0.18.1/balanced";
 /// The PNG encoder for files that leave the album. No peer makes these again to compare them.
-const ENCODER_PNG_QUICK: &str = "png-0.18.1/quick";
+const ENCODER_PNG_QUICK: &str = "quick-png";
 /// For each encoder its three ids. Files with the first one have neither XMP nor IPTC: those without such metadata, and those of
 /// the earliest programs. Files with the second one have XMP, IPTC or both; those with the third one have less of XMP
 /// ([`XmpRules`]).
@@ -340,15 +341,19 @@ fn png(raster: &Raster, metadata: Metadata, compression: Compression) -> Result<
     info.utf8_text.extend(xmp.map(text_chunk));
     let mut bytes = Vec::new();
     let mut encoder = png::Encoder::with_info(&mut bytes, info).map_err(to_error)?;
-    match compression {
-        Compression::ForVersions => encoder.set_compression(png::Compression::Balanced),
-        Compression::Quick => {
-            encoder.set_deflate_compression(png::DeflateCompression::Level(1));
-            encoder.set_filter(png::Filter::Adaptive);
-        }
+    if compression == Compression::ForVersions {
+        encoder.set_compression(png::Compression::Balanced);
     }
     let mut writer = encoder.write_header().map_err(to_error)?;
-    writer.write_image_data(&samples).map_err(to_error)?;
+    match compression {
+        Compression::ForVersions => writer.write_image_data(&samples).map_err(to_error)?,
+        Compression::Quick => {
+            let pixel_bytes = samples.len() / (raster.width as usize * raster.height as usize);
+            for part in quick_png::compress(&samples, pixel_bytes * raster.width as usize, pixel_bytes) {
+                writer.write_chunk(png::chunk::IDAT, &part).map_err(to_error)?;
+            }
+        }
+    }
     writer.finish().map_err(to_error)?;
     let encoder = match compression {
         Compression::ForVersions => encoder_id(ENCODER_PNG, has_xmp),

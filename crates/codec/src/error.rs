@@ -8,9 +8,9 @@ use crate::Limits;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CodecError {
     /// The file is not a picture: it is empty, or something else.
-    #[error("not an image: {found}")]
+    #[error("{found}")]
     NotAnImage {
-        /// What it is instead, as far as can be said.
+        /// What was found, in words: `not a photo or video`.
         found: String,
     },
     /// The file has a known type that is not supported, such as Photoshop's. Albums do not take it.

@@ -62,6 +62,16 @@ impl<'a> Exif<'a> {
         Some(Exif { bytes, is_little_endian })
     }
 
+    /// Reads a section without a header of its own. `byte_order` is `II` or `MM`, as in a header.
+    pub fn without_header(bytes: &'a [u8], byte_order: &[u8]) -> Option<Exif<'a>> {
+        let is_little_endian = match byte_order {
+            b"II" => true,
+            b"MM" => false,
+            _ => return None,
+        };
+        Some(Exif { bytes, is_little_endian })
+    }
+
     /// The orientation, 1 to 8. It is 1 if the field is missing or has another value.
     pub fn orientation(&self) -> u8 {
         let entry = self.find(self.first_ifd(), ORIENTATION);

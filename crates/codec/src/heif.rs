@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use crate::boxes::{IsoBox, boxes, boxes_in_meta, find_box, read_number};
 
-/// Most items of one type that are read.
+/// Most EXIF blocks that are read, and most XMP packets.
 const ITEMS_MAX: usize = 64;
 
 /// A HEIF file whose box `meta` was found.
@@ -33,7 +33,8 @@ impl<'a> Heif<'a> {
         Some(Heif { file, meta, meta_start, primary_item })
     }
 
-    /// Width and height of the picture, as it is shown.
+    /// Width and height of the picture as it is shown, except that a crop (the property `clap`) is ignored. This is for AVIF; the size
+    /// of a HEIC comes from its decoder.
     pub fn size(&self) -> Option<(u32, u32)> {
         let ispe = self.property(b"ispe")?;
         let (width, height) = (read_number(ispe, 4, 4)? as u32, read_number(ispe, 8, 4)? as u32);
@@ -50,7 +51,8 @@ impl<'a> Heif<'a> {
         colors.map(|property| property.body).find(is_icc)?.get(4..)
     }
 
-    /// Where the EXIF blocks are in the file, from the beginning of their TIFF structures. The first one belongs to the picture.
+    /// Where the EXIF blocks are in the file, from the beginning of their TIFF structures. The first one counts as the picture's: the
+    /// box `iref`, which says what each block belongs to, is not read.
     pub fn exif(&self) -> Vec<Range<usize>> {
         let tiff_structure = |item| {
             let range = self.item_range(item)?;
@@ -60,15 +62,16 @@ impl<'a> Heif<'a> {
                 range.start.checked_add(skipped.checked_add(4)?).filter(|start| *start < range.end)?;
             Some(start..range.end)
         };
-        self.items(is_exif).into_iter().filter_map(tiff_structure).collect()
+        self.items(is_exif).into_iter().take(ITEMS_MAX).filter_map(tiff_structure).collect()
     }
 
     /// Where the XMP packets are in the file.
     pub fn xmp(&self) -> Vec<Range<usize>> {
-        self.items(is_xmp).into_iter().filter_map(|item| self.item_range(item)).collect()
+        self.items(is_xmp).into_iter().take(ITEMS_MAX).filter_map(|item| self.item_range(item)).collect()
     }
 
-    /// Whether some EXIF or XMP is split into several extents (pieces), so that [`Heif::exif`] and [`Heif::xmp`] leave it out.
+    /// Whether [`Heif::exif`] and [`Heif::xmp`] leave out some EXIF or XMP. Most often that is split into several extents (pieces). It
+    /// may also be in another file or damaged, or come after the first [`ITEMS_MAX`].
     pub fn has_split_metadata(&self) -> bool {
         self.items(|kind, rest| is_exif(kind, rest) || is_xmp(kind, rest)).len()
             != self.exif().len() + self.xmp().len()
@@ -87,7 +90,7 @@ impl<'a> Heif<'a> {
             }
             read_number(entry.body, 4, id_width).map(|id| id as u32)
         };
-        boxes(entries).filter_map(wanted_item).take(ITEMS_MAX).collect()
+        boxes(entries).filter_map(wanted_item).collect()
     }
 
     /// The content of the picture's first property of a kind.
@@ -114,8 +117,8 @@ impl<'a> Heif<'a> {
         Some((all_properties, numbers_of_picture?))
     }
 
-    /// Where the file names a property 0, which stands for none, and the number of another property of the same item to put there. Only for
-    /// numbers of one byte.
+    /// Where the file names a property 0, which stands for none, and the number of another property of the same item to put there. The
+    /// crate heic-decoder refuses files with a 0 there, so it gets a changed copy. Only for numbers of one byte.
     pub fn empty_properties(&self) -> Vec<(usize, u8)> {
         let mut replacements = Vec::new();
         self.for_each_item_with_properties(|_, numbers_start, numbers| {
@@ -235,5 +238,48 @@ impl NumberReader<'_> {
         let number = read_number(self.bytes, self.position, width)?;
         self.position += width;
         Some(number)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn iso_box(kind: &[u8; 4], body: &[u8]) -> Vec<u8> {
+        [&(body.len() as u32 + 8).to_be_bytes()[..], kind, body].concat()
+    }
+
+    /// A file with this many EXIF blocks and XMP packets. All of them are the same 8 bytes.
+    fn file_with_metadata(exif_count: u16, xmp_count: u16) -> Vec<u8> {
+        let count = exif_count + xmp_count;
+        let (mut entries, mut places) = (Vec::<u8>::new(), Vec::<u8>::new());
+        for item in 1..=count {
+            let kind = if item <= exif_count { &b"Exif\0"[..] } else { b"mime\0application/rdf+xml\0" };
+            let entry = [&[2, 0, 0, 0][..], &item.to_be_bytes(), &[0, 0], kind].concat();
+            entries.extend(iso_box(b"infe", &entry));
+            // No other file, one extent, 8 bytes from position 8 on.
+            places.extend([&item.to_be_bytes()[..], &[0, 0, 0, 1, 0, 0, 0, 8, 0, 0, 0, 8]].concat());
+        }
+        let meta = [
+            vec![0; 4],
+            iso_box(b"pitm", &[0, 0, 0, 0, 0, 1]),
+            iso_box(b"iinf", &[&[0; 4][..], &count.to_be_bytes(), &entries].concat()),
+            iso_box(b"iloc", &[&[0, 0, 0, 0, 0x44, 0][..], &count.to_be_bytes(), &places].concat()),
+        ];
+        [iso_box(b"mdat", &[0; 8]), iso_box(b"meta", &meta.concat())].concat()
+    }
+
+    #[test]
+    fn metadata_beyond_the_limit_is_noticed() {
+        let most = ITEMS_MAX as u16;
+        for (exif_count, xmp_count, is_left_out) in
+            [(1, 0, false), (most, most, false), (most + 1, 0, true), (0, most + 1, true)]
+        {
+            let file = file_with_metadata(exif_count, xmp_count);
+            let heif = Heif::new(&file).unwrap();
+            assert_eq!(heif.exif(), vec![12..16; usize::from(exif_count.min(most))]);
+            assert_eq!(heif.xmp(), vec![8..16; usize::from(xmp_count.min(most))]);
+            assert_eq!(heif.has_split_metadata(), is_left_out, "{exif_count} and {xmp_count}");
+        }
     }
 }

@@ -131,14 +131,8 @@ impl Media {
             // All other brands were handled above.
             Ok(if bytes[8..12] == *b"crx " { Media::Cr3 } else { Media::Heic })
         } else {
-            let found = match bytes {
-                [] => "the file is empty (0 bytes)".to_owned(),
-                _ => {
-                    let head: Vec<String> = bytes.iter().take(8).map(|b| format!("{b:02x}")).collect();
-                    format!("{} bytes that begin with {}", bytes.len(), head.join(" "))
-                }
-            };
-            Err(CodecError::NotAnImage { found })
+            let found = if bytes.is_empty() { "the file is empty" } else { "not a photo or video" };
+            Err(CodecError::NotAnImage { found: found.to_owned() })
         }
     }
 }
@@ -218,8 +212,8 @@ mod tests {
     #[test]
     fn empty_and_foreign_content_is_named() {
         let message = |bytes: &[u8]| Media::sniff(bytes).unwrap_err().to_string();
-        assert_eq!(message(b""), "not an image: the file is empty (0 bytes)");
-        assert_eq!(message(b"hi\n"), "not an image: 3 bytes that begin with 68 69 0a");
+        assert_eq!(message(b""), "the file is empty");
+        assert_eq!(message(b"hi\n"), "not a photo or video");
         assert_eq!(message(b"8BPS"), "Photoshop (PSD) is recognised, not supported yet");
         assert_eq!(Media::sniff(b"\0\0\0\x18ftyp").unwrap_err().code(), "not_an_image");
     }

@@ -10,6 +10,7 @@ use filters::{Raster, Recipe};
 use crate::decode::Metadata;
 use crate::eight_bit;
 use crate::encode::{self, EncodeError};
+use crate::profile;
 
 /// Longest side of a preview, in pixels.
 pub const PREVIEW_SIDE_MAX: u32 = 512;
@@ -26,14 +27,24 @@ pub fn preview(raster: &Raster) -> Result<Vec<u8>, EncodeError> {
 
 /// The same with a long side of at most `side_max` pixels.
 pub fn preview_within(raster: &Raster, side_max: u32) -> Result<Vec<u8>, EncodeError> {
+    preview_with_profile(raster, side_max, None)
+}
+
+/// The same for a picture with a colour profile. Without it, a picture with a wider colour space than sRGB looks paler. The preview
+/// gets a short form of the profile, which has only its numbers; none if that cannot be made, as for those of printers.
+pub fn preview_with_profile(
+    raster: &Raster,
+    side_max: u32,
+    icc: Option<&[u8]>,
+) -> Result<Vec<u8>, EncodeError> {
     let is_too_large = raster.width.max(raster.height) > side_max;
     let shrunk = if is_too_large { Some(shrink(raster, side_max)?) } else { None };
     let small = shrunk.as_ref().unwrap_or(raster);
     let (size, colors) = ((small.width, small.height), small.channels.colors());
-    // The pixels are upright already, but they keep the colours of their profile. Without it, a picture with a wider colour space
-    // than sRGB looks paler.
-    let no_metadata = Metadata::default();
-    Ok(encode::jpeg(&eight_bit::opaque_samples(small), size, colors, QUALITY, &no_metadata)?.bytes)
+    let icc = icc.filter(|_| colors == 3).and_then(profile::shortened);
+    // The pixels are upright already.
+    let metadata = Metadata { icc, ..Metadata::default() };
+    Ok(encode::jpeg(&eight_bit::opaque_samples(small), size, colors, QUALITY, &metadata)?.bytes)
 }
 
 /// Scales a picture so that its long side has `side` pixels.
@@ -63,6 +74,22 @@ mod tests {
             let small = preview_within(&raster, side).unwrap();
             let probe = crate::probe(&small, &crate::Limits::default()).unwrap();
             assert_eq!((probe.width, probe.height), expect, "{width} x {height} within {side}");
+        }
+    }
+
+    #[test]
+    fn a_preview_keeps_the_colours_of_the_profile() {
+        let icc = crate::profile::tests::display_p3();
+        for (channels, expect) in [
+            (Channels::Rgba, profile::shortened(&icc)),
+            // The profile is for other colours.
+            (Channels::Gray, None),
+        ] {
+            let samples = Samples::U8(vec![9; 6 * 4 * channels.count()]);
+            let raster = Raster::new(6, 4, channels, samples).unwrap();
+            let preview = preview_with_profile(&raster, 3, Some(&icc)).unwrap();
+            let decoded = crate::decode(&preview, &crate::Limits::default()).unwrap();
+            assert_eq!((decoded.raster.width, decoded.metadata.icc), (3, expect), "{channels:?}");
         }
     }
 }

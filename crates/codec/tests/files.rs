@@ -356,8 +356,8 @@ fn cut_files_are_damaged() {
 #[test]
 fn nothing_and_something_else_are_not_images() {
     let message = |bytes: &[u8]| probe(bytes, &LIMITS).unwrap_err().to_string();
-    assert_eq!(message(b""), "not an image: the file is empty (0 bytes)");
-    assert_eq!(message(b"hello"), "not an image: 5 bytes that begin with 68 65 6c 6c 6f");
+    assert_eq!(message(b""), "the file is empty");
+    assert_eq!(message(b"hello"), "not a photo or video");
     let film = probe(b"\x1a\x45\xdf\xa3", &LIMITS).unwrap_err();
     assert_eq!(film, CodecError::Unsupported { what: "video (Matroska)".into() });
     assert_eq!(film.code(), "not_an_image");

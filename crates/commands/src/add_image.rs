@@ -120,7 +120,7 @@ pub struct AddedImages {
     /// Files from which the place was removed, as asked. The stored bytes differ from the file.
     #[serde(default)]
     pub stripped: Vec<String>,
-    /// Files that may still tell where they were taken, because a part of them could not be read.
+    /// Files that may still tell where they were taken, in a part that could not be checked.
     #[serde(default)]
     pub location_unsure: Vec<UnsureFile>,
     /// Photos and videos in folders, of kinds that are not supported.
@@ -473,8 +473,10 @@ impl Show for AddedImages {
             );
         }
         let next = self.added.first().map(|image| {
-            let name = quote_if_needed(&image.name);
-            format!("/getImages, /filter {name} sepia, /rateImage {name} 5")
+            let name = as_argument(&image.name);
+            // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
+            let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
+            format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")
         });
         Page { out, notes, next }
     }

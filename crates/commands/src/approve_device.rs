@@ -162,6 +162,11 @@ impl Command for Approval {
                 format!("the code is used up, and no machine was added: {why}"),
                 "if that was you, make a new one: /approveDevice",
             )),
+            Ok(ApprovalOutcome::Unsure) => Err(Failure::new(
+                Code::Unreachable,
+                "the central server did not confirm the last message: the new machine may be yours now, or not",
+                "type /status on the new machine: it names you if it was added; if not, make a new code: /approveDevice",
+            )),
             // The code has expired, or another one took its place.
             Err(_) => Err(Failure::new(
                 Code::Unreachable,

@@ -17,7 +17,7 @@ pub struct BareCommand {
     name: &'static str,
     /// The line as a command: `/addImage a.jpg`, or `calotype gallery` for a command that only the shell has.
     command_line: String,
-    /// The line that sends these words as chat; `None` if they may contain a password.
+    /// The line that sends these words as chat; `None` if they may contain a secret.
     chat_line: Option<String>,
 }
 
@@ -49,8 +49,8 @@ pub fn recognise(line: &str) -> Option<BareCommand> {
     }
     let command = format!("/{}", names::to_camel_case(name));
     Some(if may_precede_password(name) {
-        // The password would stand after the user's name. It is left out, so that the line can be shown. A word that
-        // begins with `-` is a flag and no user's name.
+        // The secret would stand after the user's name. It is left out, so that the line can be shown. A word that begins
+        // with `-` is a flag and no user's name.
         let user = rest.split_whitespace().next().filter(|user| !user.starts_with('-'));
         BareCommand {
             name,
@@ -62,10 +62,13 @@ pub fn recognise(line: &str) -> Option<BareCommand> {
     })
 }
 
-/// Whether people may have typed a password after this command (in kebab-case). The command takes none there, as it
-/// asks for the password. But some people type it all the same.
+/// Whether people may have typed a password or recovery words after this command (in kebab-case) and a user's name. The
+/// command takes none there, as it asks for them. But some people type them all the same.
+///
+/// Every command that takes a user's name and then asks for a secret belongs here. The code of `join` or `link` does not
+/// count, as it soon expires.
 pub fn may_precede_password(name: &str) -> bool {
-    matches!(name, "register" | "login")
+    matches!(name, "register" | "login" | "recover")
 }
 
 /// The command that a word names in any spelling; returned in kebab-case.

@@ -3,12 +3,16 @@
 
 use std::path::{Path, PathBuf};
 
+use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
 use tokio_util::sync::CancellationToken;
 
 use crate::api::{Answer, Code, Failure, Notice, Progress, Reply, Request, RequestLine, Result};
 use node::{self, RunningNode, Sockets};
+
+/// How much is read from the socket at once: about as much as the system keeps for it.
+const READ_BYTES: usize = 128 << 10;
 
 /// Reaches the node of a home. It looks for the socket anew each time, because the socket may have moved.
 #[derive(Debug, Clone)]
@@ -44,12 +48,12 @@ impl Control {
     }
 
     /// As `ask`. Once `stop` is cancelled, the node finishes early and answers with what was done by then.
-    pub async fn ask_until(
+    pub async fn ask_until<T: DeserializeOwned>(
         &self,
         request: Request,
         stop: &CancellationToken,
         mut progress: impl FnMut(&Progress),
-    ) -> Result<Reply> {
+    ) -> Result<T> {
         let mut answers = self.send(request).await?;
         let (mut stop_was_sent, mut is_accepted) = (false, false);
         loop {
@@ -104,7 +108,7 @@ impl Control {
         // The line may contain a password.
         zeroize::Zeroize::zeroize(&mut line);
         sent.map_err(|_| ended_before_request())?;
-        Ok(AnswerStream { lines: BufReader::new(stream), line: Vec::new() })
+        Ok(AnswerStream { lines: BufReader::with_capacity(READ_BYTES, stream), line: Vec::new() })
     }
 
     async fn connect(&self) -> Result<UnixStream> {
@@ -168,7 +172,7 @@ impl NewsStream {
     /// Waits until the node has begun to report, so that nothing that happens from then on is missed.
     pub async fn wait_until_accepted(&mut self) -> Result<()> {
         while !self.is_accepted {
-            match self.answers.next().await? {
+            match self.answers.next::<Reply>().await? {
                 Some(Answer::Failure(failure)) => return Err(failure),
                 Some(answer) => self.is_accepted = matches!(answer, Answer::Accepted),
                 None => return Err(ended_before_request()),
@@ -180,7 +184,7 @@ impl NewsStream {
     /// The next piece of news; `None` when the node has ended.
     pub async fn next(&mut self) -> Result<Option<Notice>> {
         loop {
-            match self.answers.next().await? {
+            match self.answers.next::<Reply>().await? {
                 Some(Answer::Notice(notice)) => return Ok(Some(notice)),
                 Some(Answer::Failure(failure)) => return Err(failure),
                 Some(Answer::Accepted) => self.is_accepted = true,
@@ -200,7 +204,7 @@ struct AnswerStream {
 }
 
 impl AnswerStream {
-    async fn next(&mut self) -> Result<Option<Answer<Reply>>> {
+    async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<Answer<T>>> {
         let read = self.lines.read_until(b'\n', &mut self.line).await;
         if read.is_err() || self.line.last() != Some(&b'\n') {
             return Ok(None);
@@ -230,10 +234,12 @@ pub fn was_ending(failure: &Failure) -> bool {
     failure.message == ENDING
 }
 
+/// The hint if it is not known how much of a request was done.
+pub const MAYBE_DONE_HINT: &str = "check whether it was done before you try again";
+
 /// The node ended after it took the request. How much of it was done is not known.
 pub fn ended_before_reply() -> Failure {
-    let hint = "try again; it starts by itself";
-    Failure::new(Code::Unreachable, "the calotype that runs here ended before it answered", hint)
+    Failure::new(Code::Unreachable, "the calotype that runs here ended before it answered", MAYBE_DONE_HINT)
 }
 
 pub fn unexpected_reply() -> Failure {

@@ -36,7 +36,7 @@ impl Command for CreateAlbum {
             let is_mine = |album: &crdt::Album| album.name() == name && node.my_role(album) == Role::Owner;
             if node.engine.albums().any(is_mine) {
                 let message = format!("you have an album {name:?} already");
-                let hint = format!("/enterAlbum {name}, or choose another name");
+                let hint = format!("/enterAlbum {}, or choose another name", as_argument(&name));
                 return Err(Failure::new(Code::Exists, message, hint));
             }
             let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;

@@ -427,6 +427,7 @@ fn member_routes(node: &mut Node) -> Vec<MemberRoute> {
             }
         }
         let contact = match &devices[..] {
+            _ if node.gate.is_user_blocked(&user) => Contact::Blocked,
             [] => Contact::NoDevice,
             all if all.iter().all(|(device, _)| node.blocked_devices.contains(device)) => Contact::Blocked,
             all if all.iter().all(|(_, addresses)| addresses.is_empty()) => Contact::NoAddress,

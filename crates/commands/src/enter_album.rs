@@ -56,8 +56,22 @@ impl Command for EnterAlbum {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let grant_wait = if self.at_once { Duration::ZERO } else { GRANT_WAIT };
         let album = find_album(node, &self.album, Instant::now() + grant_wait).await?;
-        open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await.map(Reply::Entered)
+        match open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await {
+            Err(failure) if failure.code == Code::Unreachable => {
+                Err(node.with(move |node| find_removal(node, album)).await?.unwrap_or(failure))
+            }
+            opened => opened.map(Reply::Entered),
+        }
     }
+}
+
+/// The failure to show if an album does not open because this user was removed from it. Members who are online do not answer
+/// then.
+fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
+    // If the central lists the album, the user was let in again, and a member has yet to bring the news.
+    let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == id);
+    let album = node.engine.album(&id).filter(|album| album.has_genesis() && !is_listed)?;
+    rights::removal_in_album(node, album)
 }
 
 /// Finds an album by its name or id, among those here and those that the central lists. Until the deadline it waits for

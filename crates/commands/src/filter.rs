@@ -374,6 +374,17 @@ struct Outcome {
     version: Result<Option<Image>>,
 }
 
+impl Outcome {
+    /// Replaces a version that may be wrong. If the user has stopped the work, none takes its place.
+    async fn replace_version(
+        &mut self,
+        is_stopped: bool,
+        new_version: impl Future<Output = Result<Option<Image>>>,
+    ) {
+        self.version = if is_stopped { Ok(None) } else { new_version.await };
+    }
+}
+
 impl FilteredImages {
     /// Makes the version of one image, for a command without a report: this one is empty, and only takes up the failure.
     /// Returns `None` if the work was stopped.
@@ -495,7 +506,8 @@ async fn make_versions(
     }
 }
 
-/// If a helper was caught with wrong pixels later, the versions that it helped with are made again on this machine.
+/// If a helper was caught with wrong pixels later, the versions that it helped with are made again on this machine. Those that the
+/// user does not wait for are left out.
 async fn remake_doubted(
     node: &Handle,
     recipe: &Recipe,
@@ -507,10 +519,10 @@ async fn remake_doubted(
     for (position, outcome) in outcomes {
         let was_made = matches!(outcome.version, Ok(Some(_)));
         let Some(source) = sources.get(*position).filter(|_| was_made) else { continue };
-        if shared_work.is_in_doubt(&source.hash).await && !progress.sender.is_closed() {
+        if shared_work.is_in_doubt(&source.hash).await {
             let image_progress = progress.begin_image(source);
-            outcome.version =
-                VersionMaker::ThisMachine.make(node, source, recipe.clone(), image_progress).await;
+            let new_version = VersionMaker::ThisMachine.make(node, source, recipe.clone(), image_progress);
+            outcome.replace_version(progress.sender.is_closed(), new_version).await;
         }
     }
 }
@@ -601,11 +613,11 @@ impl Show for FilteredImage {
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
         let recipe = shorten(self.image.recipe.as_deref().unwrap_or("?"), RECIPE_COLUMNS);
         if !self.new {
-            let open = format!("/open {}", quote_if_needed(&self.image.name));
+            let open = format!("/open {}", as_argument(&self.image.name));
             return page_with_next(format!("{name} is {recipe} of {source} already"), open);
         }
         let out = format!("made {name}: {recipe} of {source} ({})", human::bytes(self.image.size));
-        let name = quote_if_needed(&self.image.name);
+        let name = as_argument(&self.image.name);
         page_with_next(out, format!("/open {name}, /save {name} PATH, /rateImage {name} 5"))
     }
 }
@@ -651,5 +663,33 @@ impl Show for FilteredImages {
         );
         let next = "/undo takes them all back, /getImages --filter any lists them";
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A false helper has worked on the version, so it must not get into the album.
+    #[tokio::test]
+    async fn a_doubted_version_is_left_out_if_the_work_was_stopped() {
+        let image = || Image {
+            name: "sunset.sepia.jpg".to_owned(),
+            hash: BlobHash([0; 32]),
+            size: 1,
+            at: 1,
+            shape: None,
+            taken: None,
+            damaged: false,
+            preview: None,
+            version: None,
+        };
+        for is_stopped in [true, false] {
+            let mut outcome = Outcome { source_name: "sunset.jpg".to_owned(), version: Ok(Some(image())) };
+            let new_version = async { Ok(Some(Image { size: 2, ..image() })) };
+            outcome.replace_version(is_stopped, new_version).await;
+            let size = outcome.version.unwrap().map(|image| image.size);
+            assert_eq!(size, (!is_stopped).then_some(2));
+        }
     }
 }

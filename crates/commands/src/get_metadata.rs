@@ -120,7 +120,8 @@ impl Show for Metadata {
         out.extend(self.images.iter().map(|image| image_block(image, paint)));
         let Self { offset, total, in_album, .. } = *self;
         let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
-        // The heading says already if the album has no images.
+        // The heading says already if the album has no images. The step that `note_and_next` suggests is left out, since it is about
+        // `/getImages`. The next page does not depend on it: see `GetMetadata::next_page`.
         let note = if in_album == 0 { String::new() } else { part.note_and_next().0 };
         Page { out, notes: note + &hold_note(self.held), next: None }
     }

@@ -30,7 +30,7 @@ const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
 /// up. It also works while you are offline, if the owner or another curator is online; a code for a curator waits for
 /// the owner.
 ///
-/// With --uses 12 the same code lets twelve people in; each wrong guess is one person less.
+/// With --uses 12 the same code lets twelve people in; each wrong guess takes one place.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype invite trip
@@ -287,14 +287,14 @@ impl Show for InviteCode {
         let code = clean(&self.code);
         let code_with_central = codes::with_central(&self.code, self.central.as_deref());
         let (guests, people, wrong_guess_effect) = match self.uses {
-            0 | 1 => ("your guest types", "one person".to_owned(), "uses it up"),
-            uses => ("your guests type", format!("{uses} people"), "is one person less"),
+            0 | 1 => ("your guest types", "one person".to_owned(), "a wrong guess uses it up"),
+            uses => ("your guests type", format!("{uses} people"), "each wrong guess takes one place"),
         };
         Page {
             out: format!("{code}\n"),
             notes: format!(
                 "{guests}: calotype join {code_with_central}\n\
-                 it lets {people} into {} as {}, until {}; a wrong guess {wrong_guess_effect}\n{}",
+                 it lets {people} into {} as {}, until {}; {wrong_guess_effect}\n{}",
                 clean(&self.album),
                 clean(&self.role),
                 codes::expiry_text(&self.expires),

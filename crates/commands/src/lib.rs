@@ -91,6 +91,7 @@ mod show;
 mod shutdown;
 mod stage;
 mod stage_made;
+mod stage_video;
 mod status;
 mod sync;
 mod trash;

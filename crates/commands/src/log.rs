@@ -121,7 +121,9 @@ impl Show for History {
 fn entry_text(entry: &LogEntry) -> String {
     let effects = effects_text(&entry.did);
     let effects = match &entry.undoes {
-        Some(id) if effects.is_empty() => format!("undid {}: nothing of it was left", human::short_id(id)),
+        Some(id) if effects.is_empty() => {
+            format!("undid {}, but nothing was left to undo", human::short_id(id))
+        }
         Some(id) => format!("undid {}: {effects}", human::short_id(id)),
         None => effects,
     };

@@ -1,4 +1,7 @@
-//! `logout`: ends the session at the central.
+//! `logout`: ends the sessions at the central servers.
+
+use ::central::Client;
+use tokio::task::JoinSet;
 
 use crate::prelude::*;
 
@@ -21,20 +24,40 @@ impl Command for Logout {
             node.engine.sign_in(nobody);
             // The next start of the node reads this, and then does not log in either.
             node.put("node", b"logged-out", vec![1]);
-            (node.disconnect_bus(), node.central.client.clone(), name)
+            let more_sessions = std::mem::take(&mut node.central.more_sessions).into_values();
+            let own_session = node.central.client.clone().into_iter();
+            let sessions: Vec<Client> = own_session.chain(more_sessions).collect();
+            (node.disconnect_bus(), sessions, name)
         });
-        let (net, client, name) = log_out.await?;
+        let (net, sessions, name) = log_out.await?;
         if let Some(net) = net {
             net.shutdown().await;
         }
-        if let Some(client) = client {
-            // An error does not matter: the session ends at the latest with the connection.
-            let _ = client.logout().await;
-        }
+        let silent_centrals = end_sessions(sessions).await;
         node.with(|node| node.central.request_update()).await?;
-        match name {
-            Some(name) => reply_done(format!("{name} is logged out; albums and keys stay on this machine")),
-            None => reply_done("nobody was logged in"),
+        let Some(name) = name else { return reply_done("nobody was logged in") };
+        let mut done = format!("{name} is logged out; albums and keys stay on this machine");
+        if !silent_centrals.is_empty() {
+            done.push_str(&format!(
+                "; no answer from {}: your session there ends by itself within two minutes",
+                silent_centrals.join(", ")
+            ));
         }
+        reply_done(done)
     }
+}
+
+/// Ends sessions at centrals. Returns the addresses of those that do not answer. Such a central ends the session together
+/// with the connection, at the latest when it has heard nothing for a while.
+async fn end_sessions(sessions: Vec<Client>) -> Vec<String> {
+    let mut logouts = JoinSet::new();
+    for session in sessions {
+        logouts.spawn(async move {
+            let has_ended = session.logout().await.is_ok();
+            (!has_ended).then(|| session.address().to_owned())
+        });
+    }
+    let mut silent_centrals: Vec<String> = logouts.join_all().await.into_iter().flatten().collect();
+    silent_centrals.sort();
+    silent_centrals
 }

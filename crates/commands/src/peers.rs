@@ -108,7 +108,7 @@ fn peer_entries(node: &Node) -> Vec<PeerEntry> {
     let entries = known_peers.map(|(device, known_peer)| {
         let user = known_peer.certificate.user();
         let link: Option<&net::LinkInfo> = links.get(device);
-        let state = match (node.blocked_devices.contains(device), link) {
+        let state = match (node.is_blocked(device, known_peer), link) {
             (true, _) => "blocked",
             (false, Some(_)) => "linked",
             (false, None) if connecting.contains(device) => "connecting",

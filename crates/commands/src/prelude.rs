@@ -17,7 +17,7 @@ pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::{Deserialize, Serialize};
 pub use terminal::table::{lay_out_rows, left, right};
-pub use terminal::{Paint, clean, human, quote_if_needed, shorten};
+pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 
 pub use crate::api::{Reply, Request, Result};
 pub(crate) use crate::check;

@@ -85,7 +85,8 @@ impl Show for PreviewReport {
         Page {
             out,
             notes: damage_note(&self.source, self.damaged.as_deref()),
-            next: self.path.is_none().then(|| {
+            // `/filter` takes no name that begins with `-`, not even after `--`.
+            next: (self.path.is_none() && !self.source.starts_with('-')).then(|| {
                 // Whole, as they are meant to be typed.
                 let (source, recipe) = (quote_if_needed(&self.source), quote_if_needed(&self.recipe));
                 format!("/filter {source} {recipe} adds it to the album")

@@ -54,6 +54,7 @@ async fn read_words(node: &Handle, password: Secret) -> Result<Reply> {
 
 impl Show for AccountWords {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        format!("{}\n", recovery_words_text(&self.recovery_words, self.central.as_deref())).into()
+        let text = recovery_words_text(&self.user, &self.recovery_words, self.central.as_deref());
+        format!("{text}\n").into()
     }
 }

@@ -9,13 +9,13 @@ pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()>
     let not_logged_in = || edit_failure(EditError::NoUser);
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
     let own_role = album.role_of(&me);
-    // Who lowered the user's role, according to the album; and who removed them, according to the central server. The
-    // album may never learn of a removal, since members no longer send anything to somebody who was removed.
-    match (album.lowered(&me), node.uninvited(album)) {
-        (Some((remover, Role::None, _)), _) if own_role == Role::None => {
-            Err(removal_failure(album, &node.name_of(&remover)))
-        }
-        (_, Some(remover)) if own_role > Role::None => {
+    if let Some(failure) = removal_in_album(node, album) {
+        return Err(failure);
+    }
+    // The album may never learn of a removal, since members no longer send anything to somebody who was removed. Then only
+    // the central server tells who did it.
+    match node.uninvited(album) {
+        Some(remover) if own_role > Role::None => {
             let mut failure = removal_failure(album, remover);
             failure.message = format!("the central server says: {}", failure.message);
             failure.hint =
@@ -24,6 +24,16 @@ pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()>
         }
         _ if own_role >= needed_role => Ok(()),
         _ => Err(missing_role_failure(needed_role, own_role)),
+    }
+}
+
+/// The failure that tells the user of this home who removed them from an album; `None` if the album's history does not say
+/// that somebody did.
+pub fn removal_in_album(node: &Node, album: &Album) -> Option<Failure> {
+    let me = node.user().filter(|me| album.role_of(me) == Role::None)?;
+    match album.lowered(&me) {
+        Some((remover, Role::None, _)) => Some(removal_failure(album, &node.name_of(&remover))),
+        _ => None,
     }
 }
 

@@ -13,18 +13,24 @@ use crate::shared::adding::{check_image_name, require_right_to_add};
 use crate::shared::together::shares_text;
 use crate::shared::versions::read_recipe;
 use crate::stage_made::{StageMade, store_shared_result};
+use crate::stage_video::{add_clip, is_video};
 use crate::when::parse_duration;
 
 /// How long `propose` waits for the right to propose, after it has asked for it.
 const TURN_WAIT: Duration = Duration::from_secs(3);
 /// Time between two checks whether the right was given.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How many of those who wait for the right to propose are named.
+const NAMED_IN_QUEUE_MAX: usize = 5;
 
 /// Choose a style for an image together, live
 ///
 /// All members who are online see the same image and vote on a style for it. One member at a time proposes recipes, written
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
-/// the one that was proposed first wins. The album changes only when somebody keeps the result.
+/// the one that was proposed first wins. The album changes only when somebody keeps the result, or opens a video.
+///
+/// Of a video (MP4, MOV), the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
+/// video needs ffmpeg and the right to add images; the others need neither.
 ///
 /// /stage alone shows what is on the stage.
 #[derive(Debug, Args)]
@@ -193,11 +199,20 @@ impl Command for Stage {
                 let find_image = move |node: &mut Node| {
                     let album = album_here(node, id)?;
                     rights::require_role(node, album, Role::Viewer)?;
-                    let view = image_named(album, &name)?;
-                    Ok::<_, Failure>(stage::MemberAct::Open { image: view.image.hash, name: view.image.name })
+                    let image = image_named(album, &name)?.image;
+                    let is_occupied = node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
+                    // No clip is made for a stage that will refuse it.
+                    match is_video(&image) && is_occupied {
+                        true => Err(explain_refusal(Refusal::Occupied)),
+                        false => Ok(image),
+                    }
                 };
-                let open_with_image = node.with(find_image).await??;
-                act_on_stage(node, id, open_with_image).await?;
+                let image = node.with(find_image).await??;
+                let (image, name) = match is_video(&image) {
+                    true => add_clip(node, id, image, progress_sender).await?,
+                    false => (image.hash, image.name),
+                };
+                act_on_stage(node, id, stage::MemberAct::Open { image, name }).await?;
             }
             StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
             StageAct::Propose { recipes: typed_recipes, vote_ms } => {
@@ -447,7 +462,15 @@ impl Show for StageState {
         };
         let queue = match &self.queue[..] {
             [] => String::new(),
-            users => format!("then: {}\n", human::list_names(users, 5)),
+            users => {
+                let (first_users, others) = users.split_at(users.len().min(NAMED_IN_QUEUE_MAX));
+                let mut names: Vec<String> =
+                    first_users.iter().map(|user| shorten(user, USER_NAME_COLUMNS)).collect();
+                if !others.is_empty() {
+                    names.push(format!("{} more", others.len()));
+                }
+                format!("next to propose: {}\n", names.join(", then "))
+            }
         };
         let next = match (seconds_left.is_some(), &self.style, &self.result) {
             (true, ..) => "/stage vote RECIPE",

@@ -125,6 +125,10 @@ impl Show for NodeState {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
         };
+        let only_copies = match self.only_copies {
+            0 => String::new(),
+            n => format!("no other copy known of {}", human::count(n, "image", "images")),
+        };
         let device = if self.revoked { "REVOKED: nobody accepts what it adds" } else { "" };
         let mut lines = vec![
             ("user", or_word(&self.user, "nobody yet")),
@@ -132,7 +136,7 @@ impl Show for NodeState {
             ("peers", format!("{} linked", self.peers)),
             ("to download", to_download),
             ("on disk", human::bytes(self.disk_bytes)),
-            ("only here", human::count(self.only_copies, "image", "images")),
+            ("copies", only_copies),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),

@@ -141,7 +141,7 @@ impl Show for TrashList {
         Page {
             out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()),
             notes,
-            next: first_image.map(|image| format!("/restore {}", terminal::quote_if_needed(&image.name))),
+            next: first_image.map(|image| format!("/restore {}", terminal::as_argument(&image.name))),
         }
     }
 }

@@ -157,10 +157,10 @@ fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
                 format!("{author} did {}; you can only undo what you did yourself", short_id(&command));
             let hint = match album.deeds(&command).into_iter().next() {
                 Some(Deed::Removed { images, .. }) if !images.is_empty() => {
-                    format!("/restore {} brings it back", quote_if_needed(&images[0].name))
+                    format!("/restore {} brings it back", as_argument(&images[0].name))
                 }
                 Some(Deed::Added { images, .. } | Deed::Restored { images, .. }) if !images.is_empty() => {
-                    let name = quote_if_needed(&images[0].name);
+                    let name = as_argument(&images[0].name);
                     format!("/removeImage {name} removes it, if your role allows")
                 }
                 _ => "they can undo it themselves".to_owned(),
@@ -207,10 +207,6 @@ impl Show for UndoReport {
             Some(id) => format!("the undo of {}: {undone_effects}", human::short_id(id)),
             None => undone_effects,
         };
-        let result = match effects_text(&self.did) {
-            effects if effects.is_empty() => "nothing of it was left".to_owned(),
-            effects => effects,
-        };
         let left_note = |why: &str, explanation: &str| {
             let entries = self.left.iter().filter(|entry| entry.why == why);
             let names: Vec<String> = entries.map(|entry| entry.name.clone()).collect();
@@ -221,12 +217,22 @@ impl Show for UndoReport {
             }
         };
         let id = human::short_id(&self.id);
+        let (out, next) = match effects_text(&self.did) {
+            effects if effects.is_empty() => (
+                format!("nothing is left to undo of \"{undone}\"\n"),
+                "/undo goes one step further back".to_owned(),
+            ),
+            effects => (
+                format!("undid: {undone}\n  {effects}\n"),
+                format!("/undo {id} brings it back, /undo goes one step further back"),
+            ),
+        };
         Page {
-            out: format!("undid: {undone}\n  {result}\n"),
-            notes: left_note("gone", "removed already, /trash has it")
+            out,
+            notes: left_note("gone", "removed already; /restore brings it back")
                 + &left_note("here", "in the album again already")
                 + &left_note("unwanted", "still removed, as others removed it too; /restore brings it back"),
-            next: Some(format!("/undo {id} brings it back, /undo goes one step further back")),
+            next: Some(next),
         }
     }
 }

@@ -125,13 +125,10 @@ impl Show for VersionVerdict {
         let result = match (self.verified, self.differs) {
             (Some(true), _) => format!("is verified ✓: {recipe} of {source}, to the last bit"),
             (None, _) => format!("cannot be verified here{because}"),
-            (Some(false), Some(Difference::File)) => {
-                format!("is not verified: its file is not what {recipe} of {source} gives{because}")
-            }
             (Some(false), Some(Difference::Recipe)) => {
-                format!("is not verified: {recipe} cannot be made of {source}{because}")
+                format!("is not what it says: {recipe} cannot be made of {source}{because}")
             }
-            (Some(false), _) => format!("is not verified: {recipe} of {source} gives other pixels{because}"),
+            (Some(false), _) => format!("is not what {recipe} of {source} gives{because}"),
         };
         format!("{name} {result}\n").into()
     }

@@ -28,13 +28,14 @@ pub struct Arguments {
 impl Arguments {
     pub(super) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(every) = self.every else { return Ok(DoorTask::Watch) };
-        let line = self.command.join(" ");
+        let heading = self.command.join(" ");
         let mut words = self.command;
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
         let parsed = super::parse_line(&words)
             .map_err(|error| super::usage::failure(&error, names::Spelling::Slash))?;
+        // The other flags are about questions and passwords. No command that can be repeated needs them.
         let flags = super::GlobalFlags {
             album: parsed.flags.album.or_else(|| context.album()),
             json: parsed.flags.json || context.flags.json,
@@ -56,7 +57,7 @@ impl Arguments {
             let message = format!("/{} cannot be repeated: it may change something", clean(&name));
             return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
         };
-        Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line, request, json: flags.json })
+        Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
     }
 }
 

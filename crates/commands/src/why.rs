@@ -206,7 +206,7 @@ impl Show for Story {
                     format!("other images have or had this name: {}\n", human::list_names(&why_commands, 5))
                 }
             },
-            next: can_be_restored.then(|| format!("/restore {}", terminal::quote_if_needed(&self.name))),
+            next: can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name))),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of the codes that let in a new member or a new device: whole nodes around a real central in one process, and a
 //! client that the test itself lets speak. They cover a central that lies, somebody who guesses the words, and a crash.
+//! Other commands that need such nodes are tested in [`people`].
 //!
 //! Who has a code and who answers it exchange four messages: the first two make a key from the code's words, the third
 //! claims the membership or the device, and the fourth is the answer.
@@ -8,6 +9,8 @@
 
 #[path = "codes/guests.rs"]
 mod guests;
+#[path = "codes/people.rs"]
+mod people;
 
 use std::path::Path;
 use std::time::Duration;
@@ -28,7 +31,7 @@ use node::code::invite::Invite;
 use node::code::invite_words::SpokenCode;
 use node::code::{answer, device};
 use node::run::{Handle, Node};
-use node::{CentralChoice, Config, RunningNode, start};
+use node::{CentralChoice, Config, RunningNode, StartChoices};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -44,11 +47,17 @@ struct Peer {
 }
 
 async fn start_peer(dir: &Path, server: &Server, name: &str) -> Peer {
+    start_peer_at(dir, &[server], name).await
+}
+
+/// A node that uses several centrals. The first is its own.
+async fn start_peer_at(dir: &Path, servers: &[&Server], name: &str) -> Peer {
+    let mut centrals = servers.iter().map(|server| server.local_addr().to_string());
     let config = Config {
         home: dir.join(name),
         decoder: decoder::Decoder::own(),
-        central: CentralChoice::Address(server.local_addr().to_string()),
-        more_centrals: Vec::new(),
+        central: CentralChoice::Address(centrals.next().unwrap()),
+        more_centrals: centrals.collect(),
         listen: None,
         replication: engine::Strategy::Op,
         lock_wait: Duration::from_secs(5),
@@ -61,7 +70,8 @@ async fn start_peer(dir: &Path, server: &Server, name: &str) -> Peer {
         share_work: false,
         watchdog: node::watchdog::Pace::default(),
     };
-    let running = start::<Request>(config).await.unwrap();
+    let choices = StartChoices { is_central_chosen: true, lan_address: None };
+    let running = commands::start(config, choices).await.unwrap();
     let handle = running.handle().clone();
     let peer = Peer { running, handle };
     if !node::has_account(&dir.join(name)) {
@@ -84,7 +94,8 @@ impl Peer {
 
     async fn ask(&self, request: Request) -> Result<Reply, Failure> {
         let (steps, _hears) = mpsc::channel(8);
-        request.carry_out(self.handle.clone(), steps).await
+        // Without optimisation this future has 130 kB, and a few of them overflow the stack of a test's thread.
+        Box::pin(request.carry_out(self.handle.clone(), steps)).await
     }
 
     async fn with<T: Send + 'static>(&self, step: impl FnOnce(&mut Node) -> T + Send + 'static) -> T {
@@ -623,5 +634,32 @@ async fn a_device_that_sees_another_central_gets_no_certificate() {
     assert!(answer.cert.is_none() && answer.sealed_root.is_none());
     assert_eq!(approval.await.unwrap().unwrap_err().code, commands::api::Code::Auth);
     assert_eq!(alice.with(|node| node.my_devices().count()).await, 0);
+    alice.stop().await;
+}
+
+/// The connection with the central breaks while the certificate is on its way. Alice is not told that no machine was added,
+/// as the laptop may have it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_device_whose_answer_was_not_confirmed_may_be_added() {
+    let dir = tempfile::tempdir().unwrap();
+    let server = start_central(dir.path()).await;
+    let alice = start_peer(dir.path(), &server, "alice").await;
+    let mut bob = connect_by_hand(&server, "bob").await;
+    let (code, approval) = start_approval(&alice).await;
+    let joiner = Joiner::new(code.clone(), [4; 32]);
+    let begun_exchange = bob.client.knock(code.number, joiner.first_message()).await.unwrap();
+    let opened_offer = joiner.read_offer(MailboxKind::Device, &bob.next_mail().await).unwrap();
+    let laptop = crdt::keys::KeyPair::from_seed(&[5; 32]);
+    let claim_message = opened_offer.make_claim(bob.key, "laptop", &laptop, None);
+    let lost_server = start_central(&dir.path().join("lost")).await;
+    let lost_address = lost_server.local_addr().to_string();
+    let (lost_client, _) = Client::connect(&lost_address, Pin::FirstUse).await.unwrap();
+    lost_server.shutdown().await;
+    let (handle, exchange) = (alice.handle.clone(), begun_exchange.exchange);
+    device::answer_claim(handle, lost_client, exchange, Bytes(claim_message)).await;
+    let failure = approval.await.unwrap().unwrap_err();
+    assert_eq!(failure.code, commands::api::Code::Unreachable, "{failure:?}");
+    assert!(failure.message.contains("may be yours now, or not"), "{failure:?}");
+    assert_eq!(alice.with(|node| node.my_devices().count()).await, 1);
     alice.stop().await;
 }

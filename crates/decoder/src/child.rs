@@ -163,7 +163,8 @@ fn answer_question(
     let error_frame = |error: CodecError| wire::encode_frame::<PictureSummary>(&Err(error.into()));
     if question == Question::Preview {
         return match codec::decode_small(&file, &limits.codec) {
-            Ok(raster) => send_preview(&raster, PictureSummary::default(), memory, stdout),
+            // It is drawn in a terminal, which knows no profiles.
+            Ok(raster) => send_preview(&raster, None, PictureSummary::default(), memory, stdout),
             Err(error) => stdout.write_all(&error_frame(error)),
         };
     }
@@ -182,23 +183,25 @@ fn answer_question(
     if question == Question::Pixels {
         return send_pixels(decoded, memory, stdout);
     }
-    let Decoded { raster, damaged, notes, .. } = decoded;
+    let Decoded { raster, damaged, notes, metadata, .. } = decoded;
     let summary = PictureSummary { damaged, notes, ..PictureSummary::default() };
     if question == Question::Check && summary.damaged.is_none() && is_its_own_preview(&header, len) {
         // An empty preview: the file serves as its own.
         return stdout.write_all(&wire::encode_frame(&Ok(PictureSummary { preview: Some(0), ..summary })));
     }
-    send_preview(&raster, summary, memory, stdout)
+    send_preview(&raster, metadata.icc.as_deref(), summary, memory, stdout)
 }
 
 /// Makes a preview, and sends it behind its summary.
 fn send_preview(
     raster: &Raster,
+    icc: Option<&[u8]>,
     summary: PictureSummary,
     memory: &Memory,
     stdout: &mut impl Write,
 ) -> io::Result<()> {
-    let preview = codec::preview(raster).map_err(io::Error::other)?;
+    let preview = codec::preview_with_profile(raster, codec::PREVIEW_SIDE_MAX, icc);
+    let preview = preview.map_err(io::Error::other)?;
     let preview_len = Some(preview.len() as u64);
     let summary = PictureSummary { preview: preview_len, peak_bytes: memory.peak(), ..summary };
     stdout.write_all(&wire::encode_frame(&Ok(summary)))?;

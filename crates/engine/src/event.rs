@@ -238,7 +238,8 @@ pub enum Action {
         album: AlbumId,
         /// The blob.
         blob: BlobHash,
-        /// Its size in bytes, as the fact states it.
+        /// Its size in bytes, as a fact states it. That may be false. Up to [`crate::limits::SMALL_BYTES`] the blob may be
+        /// asked for together with others; the peer leaves it out if it is longer. Above that it is fetched by itself.
         size: u64,
     },
     /// Tell people (and indices) what changed. The ops behind it are durable by then.

@@ -48,6 +48,8 @@ struct BlobRecord {
     state: State,
     /// Milliseconds from its last no to the next question. 0 as long as it never said that it lacks the blob.
     retry_ms: u64,
+    /// It left the blob out of its last answer with small ones. So the blob may be longer than the album states.
+    was_left_out: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,9 +69,10 @@ pub(crate) enum State {
 
 impl Holder {
     pub(crate) fn set_state(&mut self, blob: BlobHash, state: State) {
-        let retry_ms = self.records.get(&blob).map_or(0, |record| record.retry_ms);
+        let new_record = BlobRecord { state, retry_ms: 0, was_left_out: false };
+        let record = self.records.get(&blob).map_or(new_record, |record| BlobRecord { state, ..*record });
         self.forget(&blob);
-        self.records.insert(blob, BlobRecord { state, retry_ms });
+        self.records.insert(blob, record);
         match state {
             State::ToAsk(album, at) => drop(self.to_ask.entry(album).or_default().insert((at, blob))),
             State::Holds { is_original } => drop(self.held_blobs.insert((is_original, blob))),
@@ -112,6 +115,14 @@ impl Holder {
         }
     }
 
+    /// Plans to ask about a blob now, as if the peer had never said that it lacks it.
+    pub(crate) fn ask_again(&mut self, now: u64, blob: BlobHash, want: &WantedBlob) {
+        self.ask_at(now, blob, want);
+        if let Some(record) = self.records.get_mut(&blob) {
+            record.retry_ms = 0;
+        }
+    }
+
     /// Checks what is known of a blob after fewer albums name it, or the peer may read fewer. A question is moved to
     /// an album that both still share, or dropped.
     pub(crate) fn recheck(&mut self, now: u64, blob: BlobHash, want: &WantedBlob) {
@@ -140,6 +151,22 @@ impl Holder {
         self.ask_at(now + retry_ms, blob, want);
         if let Some(record) = self.records.get_mut(&blob) {
             record.retry_ms = retry_ms;
+        }
+    }
+
+    /// Notes that the peer did not send a blob that it had said it holds. `size` is the one by which it was fetched.
+    pub(crate) fn note_left_out(&mut self, blob: &BlobHash, size: u64) {
+        if let Some(record) = self.records.get_mut(blob) {
+            record.was_left_out = size <= SMALL_BYTES;
+        }
+    }
+
+    /// The size by which to fetch a blob from this peer. One that was left out among small ones is fetched by itself,
+    /// as if it were large.
+    pub(crate) fn size_to_fetch(&self, blob: &BlobHash, stated_size: u64) -> u64 {
+        match self.records.get(blob).is_some_and(|record| record.was_left_out) {
+            true => stated_size.max(SMALL_BYTES + 1),
+            false => stated_size,
         }
     }
 

@@ -25,6 +25,7 @@ mod links;
 mod outbox;
 mod replica;
 mod serve;
+mod small_set;
 mod sync;
 mod traffic;
 mod transfer;

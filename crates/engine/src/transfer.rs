@@ -13,6 +13,7 @@ use crate::limits::{
     FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, SMALL_BYTES, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
 };
 use crate::links::Purpose;
+use crate::small_set::SmallSet;
 use crate::wire::{Answer, Call, decode_answer};
 use crate::{Action, Engine};
 
@@ -46,12 +47,12 @@ pub(crate) fn blobs_of_album(album: &Album) -> Vec<NamedBlob> {
 
 /// A blob that is wanted and not here.
 pub(crate) struct WantedBlob {
-    /// In bytes, as the first fact that named it states it. If that is false, no transfer succeeds, even if another
-    /// fact states the true size.
+    /// In bytes, as the first fact that named it states it. That may be false, so it only decides how the blob is
+    /// fetched.
     size: u64,
     is_preview: bool,
     /// The albums that name it; never empty.
-    pub(crate) albums: BTreeSet<AlbumId>,
+    pub(crate) albums: SmallSet<AlbumId>,
     /// The transfer that brings it.
     fetch: Option<FetchId>,
 }
@@ -79,8 +80,9 @@ pub(crate) struct Transfer {
     /// Number of `fetches`, with small blobs counted apart.
     fetch_counts: FetchCounts,
     last_fetch: u64,
-    /// For blobs here that albums name: devices that are known to hold them too, since this engine started.
-    copies: BTreeMap<BlobHash, BTreeSet<PublicKey>>,
+    /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
+    /// a blob any more, as all devices keep the files of removed images, which may be brought back.
+    copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
     /// Until when fetches pause because this disk was full; 0 if they do not.
     paused_until: u64,
 }
@@ -91,7 +93,8 @@ impl Transfer {
     }
 
     pub(crate) fn is_fetching(&self, blob: &BlobHash) -> bool {
-        self.wants.get(blob).is_some_and(|want| want.fetch.is_some())
+        // A list of all images asks for each of them, mostly while nothing is being fetched.
+        !self.fetches.is_empty() && self.wants.get(blob).is_some_and(|want| want.fetch.is_some())
     }
 
     /// Whether it is being fetched, or a linked peer holds it or may hold it.
@@ -163,7 +166,7 @@ impl Transfer {
                     holder.set_state(blob, State::Fetching);
                 }
                 let fetch = old_fetch.map(|(id, _)| *id);
-                self.wants.insert(blob, WantedBlob { size, is_preview, albums: BTreeSet::new(), fetch });
+                self.wants.insert(blob, WantedBlob { size, is_preview, albums: SmallSet::default(), fetch });
             }
             let Some(want) = self.wants.get_mut(&blob) else { continue };
             if want.albums.insert(album) {
@@ -174,10 +177,8 @@ impl Transfer {
         }
     }
 
-    /// Notes that an album no longer names this blob. It is forgotten which devices have copies, even if another album
-    /// names the blob. Each device is asked again after its next link.
+    /// Notes that an album no longer names this blob.
     pub(crate) fn drop_unnamed(&mut self, now: u64, album: AlbumId, blob: &BlobHash) {
-        self.copies.remove(blob);
         let Some(want) = self.wants.get_mut(blob) else { return };
         want.albums.remove(&album);
         if want.albums.is_empty() {
@@ -257,8 +258,7 @@ impl Transfer {
         for blob in self.wanted_blobs_of(album) {
             let Some(want) = self.wants.get(&blob) else { continue };
             for holder in self.holders.values_mut().filter(|holder| holder.is_to_ask(&blob)) {
-                holder.forget(&blob);
-                holder.ask_about(now, blob, want);
+                holder.ask_again(now, blob, want);
             }
         }
     }
@@ -302,7 +302,10 @@ impl Transfer {
             if let Some(want) = &want {
                 match outcome {
                     Outcome::Done => {}
-                    Outcome::NotThere => holder.note_missing(now, blob, want),
+                    Outcome::NotThere => {
+                        holder.note_missing(now, blob, want);
+                        holder.note_left_out(&blob, size);
+                    }
                     Outcome::Wrong => holder.set_state(blob, State::Banned),
                     Outcome::Broken | Outcome::NoRoom => holder.ask_at(now + FETCH_RETRY_MS, blob, want),
                 }
@@ -431,12 +434,13 @@ impl Engine {
             let Some(blob) = holder.held_blobs().find(is_unfetched) else { return };
             let Some(want) = transfer.wants.get_mut(&blob) else { return };
             let Some(album) = holder.common_album(want) else { return };
-            let (max_from_peer, max_in_all) = match want.size <= SMALL_BYTES {
+            let size = holder.size_to_fetch(&blob, want.size);
+            let (max_from_peer, max_in_all) = match size <= SMALL_BYTES {
                 true => (SMALL_FETCHES_PER_PEER, SMALL_FETCHES_MAX),
                 false => (FETCHES_PER_PEER, FETCHES_MAX),
             };
-            let from_peer = holder.fetches.count_of(want.size);
-            let in_all = transfer.fetch_counts.count_of(want.size);
+            let from_peer = holder.fetches.count_of(size);
+            let in_all = transfer.fetch_counts.count_of(size);
             // If this blob must wait for others to arrive, those behind it wait too, so that previews come first.
             if *from_peer >= max_from_peer || *in_all >= max_in_all {
                 return;
@@ -447,8 +451,8 @@ impl Engine {
             transfer.last_fetch += 1;
             let fetch = FetchId(transfer.last_fetch);
             want.fetch = Some(fetch);
-            transfer.fetches.insert(fetch, Fetch { peer, blob, size: want.size, is_link_lost: false });
-            self.outbox.push(Action::Fetch { fetch, peer, album, blob, size: want.size });
+            transfer.fetches.insert(fetch, Fetch { peer, blob, size, is_link_lost: false });
+            self.outbox.push(Action::Fetch { fetch, peer, album, blob, size });
         }
     }
 }

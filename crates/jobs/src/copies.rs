@@ -3,6 +3,8 @@
 //! When nothing else is left for an idle worker, it gets a copy of a job that has been running on another machine for
 //! some time. A copy is a second lease of the same attempt. The first result counts, and the other worker is told to
 //! stop when it renews its lease. If either of the two fails or dies, the other one has the job alone.
+//!
+//! Each function takes an open transaction, so either all of its statements take effect or none.
 
 use crate::db::{DbError, Sql, Value};
 use crate::queue::{LEASE_MS, Lease, OPEN_JOB_COLUMNS, OpenJob, Worker, can_run, lease_key};
@@ -34,7 +36,7 @@ pub fn copy_slow_job(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<Lease>
                 ON CONFLICT DO NOTHING";
             let [id, attempt, worker_name] = lease_key(&lease);
             let values = [id, attempt, worker_name, Value::from(&worker.machine)];
-            // Another worker may have got the copy in the meantime.
+            // A job has one copy at most, as `copy.job` is the primary key. Another worker may have got it meanwhile.
             return Ok((sql.execute(insert, &values)? == 1).then_some(lease));
         }
     }

@@ -41,7 +41,8 @@ pub(crate) fn handle_connection(shared: &Arc<Shared>, tcp: TcpStream, address: S
     shared.tasks.spawn(run_connection(shared.clone(), tcp, address, half_open));
 }
 
-/// Turns a connection into a link and runs it, or hands the connection over as a guest's.
+/// Turns a connection into a link and runs it. A guest's connection (see [`guests`]) is handed over instead. It no longer counts
+/// as half-open then: guests have limits of their own.
 async fn run_connection(shared: Arc<Shared>, tcp: TcpStream, address: SocketAddr, half_open: HalfOpen) {
     let mut proved_key = None;
     let handshake = async {

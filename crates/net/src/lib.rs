@@ -278,7 +278,7 @@ impl Net {
     }
 
     /// Says goodbye on all links and stops; waits until everything has stopped (about a second at most).
-    /// No event is sent afterwards.
+    /// No event is sent afterwards. The links that this ends have no [`Event::LinkDown`].
     pub async fn shutdown(self) {
         self.shared.stop.cancel();
         self.shared.tasks.close();

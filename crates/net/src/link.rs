@@ -223,7 +223,8 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
         shared.peers.on_link_up(&peer);
         let (certificate, address) = (certificate.clone(), route.address);
         shared.send_event(Event::LinkUp { peer, certificate, address, dialled, hello: extra }).await;
-        // Nothing is awaited between the event and this line, so each `LinkUp` is followed by a `LinkDown`.
+        // Nothing is awaited between the event and this line, so each `LinkUp` is followed by a `LinkDown`, unless the net
+        // stops.
         link_up.send_replace(true);
         std::future::pending().await
     };

@@ -66,9 +66,11 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    /// Sends an event, unless we stop first.
+    /// Sends an event, unless we stop first. From then on none is sent, even if there is room. Otherwise the end of a link
+    /// could be reported when the caller's next net has a link with the same peer.
     pub(crate) async fn send_event(&self, event: Event) {
         tokio::select! {
+            biased;
             () = self.stop.cancelled() => {}
             _ = self.events.send(event) => {}
         }

@@ -3,7 +3,7 @@
 //! The central and the local network may lie about addresses. So what they say is tried in addition to the address that
 //! last led to the device, and never replaces it. Only devices that may connect here are remembered.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -85,6 +85,13 @@ impl Node {
             return;
         }
         let before = self.known_devices.get(&device);
+        // The gate lets no device of a blocked user in. Those that are known are refused by their keys, without a word.
+        if before.is_none()
+            && self.gate.is_user_blocked(&user)
+            && let Some(net) = &self.net
+        {
+            net.block(device);
+        }
         let mut known = before.cloned().unwrap_or_else(|| KnownDevice::new(certificate));
         if let Some(name) = name.or(name_in_albums) {
             known.name = name;
@@ -118,11 +125,15 @@ impl Node {
     /// Makes sure that one more device can be remembered. If there are too many, it forgets one that was never linked.
     /// Returns `false` if there is no such device.
     fn make_room_for_device(&mut self) -> bool {
-        match find_room(&self.known_devices) {
+        match find_room(&self.known_devices, &self.blocked_devices) {
             Room::Free => true,
             Room::InPlaceOf(device) => {
                 self.known_devices.remove(&device);
                 self.delete("devices", &device.0);
+                // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
+                if let Some(net) = &self.net {
+                    net.unblock(device);
+                }
                 true
             }
             Room::None => false,
@@ -141,6 +152,11 @@ impl Node {
             known.last_address = address.or(known.last_address);
             self.store_device(device, known);
         }
+    }
+
+    /// Whether this machine refuses connections with a known device, because the device is blocked or its user is.
+    pub fn is_blocked(&self, device: &PublicKey, known: &KnownDevice) -> bool {
+        self.blocked_devices.contains(device) || self.gate.is_user_blocked(&known.certificate.user())
     }
 
     /// Whether an address leads to the device itself, and not to a relay.
@@ -170,18 +186,25 @@ impl Node {
 enum Room {
     /// There is room.
     Free,
-    /// It replaces this device, which was never linked.
+    /// It replaces this device, which was never linked and is not blocked by itself.
     InPlaceOf(PublicKey),
-    /// There is no room: every known device was linked at some time.
+    /// There is no room: every known device was linked at some time, or is blocked.
     None,
 }
 
-fn find_room(known_devices: &BTreeMap<PublicKey, KnownDevice>) -> Room {
+/// `blocked_devices` keep their places, as only a known device can be unblocked.
+fn find_room(
+    known_devices: &BTreeMap<PublicKey, KnownDevice>,
+    blocked_devices: &BTreeSet<PublicKey>,
+) -> Room {
     if known_devices.len() < DEVICES_MAX {
         return Room::Free;
     }
-    let never_linked = known_devices.iter().find(|(_, known)| known.last_seen_ms.is_none());
-    never_linked.map_or(Room::None, |(device, _)| Room::InPlaceOf(*device))
+    let is_replaceable = |(device, known): &(&PublicKey, &KnownDevice)| {
+        known.last_seen_ms.is_none() && !blocked_devices.contains(*device)
+    };
+    let replaceable = known_devices.iter().find(is_replaceable);
+    replaceable.map_or(Room::None, |(device, _)| Room::InPlaceOf(*device))
 }
 
 #[cfg(test)]
@@ -211,7 +234,7 @@ mod tests {
         const { assert!(2 * ADDRESSES_MAX < net::limits::ADDRESSES_MAX) };
     }
 
-    /// Somebody who names devices without end does not push out any that this node has met.
+    /// Somebody who names devices without end does not push out any that this node has met, or that was blocked.
     #[test]
     fn the_number_of_remembered_devices_is_limited() {
         let root = KeyPair::from_seed(&[1; 32]);
@@ -223,11 +246,13 @@ mod tests {
             (device(n), known)
         };
         let mut all: BTreeMap<_, _> = (1..DEVICES_MAX).map(|n| known(n, Some(1))).collect();
-        assert_eq!(find_room(&all), Room::Free);
+        let nobody = BTreeSet::new();
+        assert_eq!(find_room(&all, &nobody), Room::Free);
         all.extend([known(0, None)]);
-        assert_eq!((all.len(), find_room(&all)), (DEVICES_MAX, Room::InPlaceOf(device(0))));
+        assert_eq!((all.len(), find_room(&all, &nobody)), (DEVICES_MAX, Room::InPlaceOf(device(0))));
+        assert_eq!(find_room(&all, &BTreeSet::from([device(0)])), Room::None);
         all.extend([known(0, Some(1))]);
-        assert_eq!(find_room(&all), Room::None);
+        assert_eq!(find_room(&all, &nobody), Room::None);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
-use engine::wire::{Answer, Call, decode_answer, encode_answer, encode_call};
+use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_answer, encode_call};
 use engine::{Event, FetchId, Outcome};
 use net::{Net, Replies, Responder};
 use store::{BlobError, Blobs, CHUNK_BYTES, PartError};
@@ -80,17 +80,50 @@ impl BlobSource {
         }
     }
 
+    /// Fetches a blob. `size` is what the album states. If that is false, the right bytes seem wrong. Then the peer is asked
+    /// for the size, and it is to blame only if its bytes do not fit that one either, or if it does not answer.
     async fn fetch(&self, blobs: &Blobs, album: AlbumId, blob: BlobHash, size: u64) -> Result<(), Outcome> {
+        let fetched = self.fetch_sized(blobs, album, blob, size).await;
+        if fetched != Err(Outcome::Wrong) {
+            return fetched;
+        }
+        match self.ask_size(album, blob).await {
+            Ok(peers_size) if peers_size != size => self.fetch_sized(blobs, album, blob, peers_size).await,
+            _ => Err(Outcome::Wrong),
+        }
+    }
+
+    /// The size of a blob, as the peer states it.
+    async fn ask_size(&self, album: AlbumId, blob: BlobHash) -> Result<u64, Outcome> {
+        let mut replies = self.request(&Call::Chunks { album, blob }).await?;
+        self.next_size(&mut replies).await
+    }
+
+    /// The first frame of the answer to [`Call::Chunks`]: the blob's size.
+    async fn next_size(&self, replies: &mut Replies) -> Result<u64, Outcome> {
+        let frame = self.next_frame(replies).await?.ok_or(Outcome::Broken)?;
+        match decode_answer(&frame) {
+            Ok(Answer::Size(size)) => Ok(size),
+            Ok(Answer::Refused(_)) => Err(Outcome::NotThere),
+            _ => Err(Outcome::Wrong),
+        }
+    }
+
+    /// Fetches a blob that must have this size.
+    async fn fetch_sized(
+        &self,
+        blobs: &Blobs,
+        album: AlbumId,
+        blob: BlobHash,
+        size: u64,
+    ) -> Result<(), Outcome> {
         let blobs = blobs.clone();
         // The chunks that are here already, perhaps from another peer.
         let part = blocking(move || blobs.part_begin(&blob.0, size)).await.map_err(disk_outcome)?;
         if part.needs_list() {
             let mut replies = self.request(&Call::Chunks { album, blob }).await?;
-            let size_frame = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
-            match decode_answer(&size_frame) {
-                Ok(Answer::Size(stated_size)) if stated_size == size => {}
-                Ok(Answer::Refused(_)) => return Err(Outcome::NotThere),
-                _ => return Err(Outcome::Wrong),
+            if self.next_size(&mut replies).await? != size {
+                return Err(Outcome::Wrong);
             }
             let hashes = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
             let part = part.clone();
@@ -149,7 +182,8 @@ fn disk_outcome(error: PartError) -> Outcome {
         PartError::WrongChunk { .. }
         | PartError::WrongList { .. }
         | PartError::NoSuchChunk { .. }
-        | PartError::FalseSize { .. } => Outcome::Wrong,
+        | PartError::FalseSize { .. }
+        | PartError::TooLarge { .. } => Outcome::Wrong,
         PartError::DiskFull { .. } => Outcome::NoRoom,
         error => {
             tracing::warn!("blob: {error}");
@@ -165,10 +199,9 @@ pub async fn serve_chunk_list(
     mut reply: Responder,
     count_bytes: impl Fn(usize),
 ) -> Result<(), BlobError> {
-    let blob_store = blobs.clone();
-    let hashes = blocking(move || blob_store.chunk_list(&blob.0)).await?;
     // The list may come from memory, although the file is lost.
-    let size = blobs.size(&blob.0).ok_or(BlobError::Missing { hash: blob.0 })?;
+    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
+    let hashes = blocking(move || blobs.chunk_list(&blob.0)).await?;
     let send_frames = async {
         for frame in [encode_answer::size(size), hashes.concat()] {
             reply.send(&frame).await?;
@@ -189,7 +222,8 @@ pub async fn serve_chunks(
     mut reply: Responder,
     count_bytes: impl Fn(usize),
 ) -> Result<bool, BlobError> {
-    let chunk_count = blobs.size(&blob.0).map_or(0, store::chunk_count);
+    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
+    let chunk_count = store::chunk_count(size);
     let mut is_last_sent = false;
     let indices =
         chunks.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(chunk_count));
@@ -205,6 +239,17 @@ pub async fn serve_chunks(
         is_last_sent |= index + 1 == chunk_count;
     }
     Ok(reply.finish().await.is_ok() && is_last_sent)
+}
+
+/// Tells a peer that a blob is not here, because its file is lost, and returns the error that says so to the caller.
+async fn refuse_lost<T>(blob: BlobHash, mut reply: Responder) -> Result<T, BlobError> {
+    let refusal = encode_answer::refused(RefusalCode::NotFound, "those bytes are not here");
+    let send_refusal = async {
+        reply.send(&refusal).await?;
+        reply.finish().await
+    };
+    send_refusal.await.unwrap_or_else(|error| tracing::debug!("lost blob: {error}"));
+    Err(BlobError::Missing { hash: blob.0 })
 }
 
 /// Checks a stored blob, because it could not be read or is about to be shown. If it is damaged, it is set aside; if it is damaged or

@@ -58,6 +58,9 @@ pub struct CentralState {
     /// The state of the further centrals.
     pub more_centrals: MoreCentrals,
     pub named_relays: watch::Sender<NamedRelays>,
+    /// By address, the connections with a session at further centrals and at relays that members have named. One that is
+    /// lost stays until there is a new one.
+    pub more_sessions: BTreeMap<String, Client>,
     /// Albums that this user may enter, from lists at the central whose signatures are valid.
     pub listed_albums: Vec<ListedAlbum>,
     /// Why the last attempt to connect failed.

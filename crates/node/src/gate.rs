@@ -2,18 +2,23 @@
 //! asks it for each connection.
 //!
 //! The members of the albums here may connect. While an album that was entered has not arrived, its members are not known
-//! here. So the devices that are *expected* to send it may connect too. Revoked devices may not.
+//! here. So the devices that are *expected* to send it may connect too. Revoked devices may not, nor those of users whom
+//! this home's user has blocked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
-use crdt::id::{AlbumId, PublicKey};
+use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 use engine::Access;
 
 /// Largest number of devices to expect for albums that have not arrived, since a central that lies could name them
 /// without end.
 const EXPECTED_MAX: usize = 1_024;
+/// How long an expected device keeps its place after it was last named, if another one needs a place. Until an album has
+/// arrived, the central names its members several times a minute, so those keep theirs.
+const EXPECTED_FOR: Duration = Duration::from_secs(10 * 60);
 
 /// The guard's rules, shared between the node and the tasks of its connections.
 #[derive(Default)]
@@ -23,12 +28,21 @@ pub struct Gate(Mutex<Rules>);
 struct Rules {
     /// What follows from the albums here.
     access: Access,
-    /// Devices that might have albums which have not arrived here, with these albums.
-    expected: BTreeMap<PublicKey, BTreeSet<AlbumId>>,
+    /// Devices that might have albums which have not arrived here.
+    expected: BTreeMap<PublicKey, ExpectedDevice>,
     /// Devices whose revocation by their root key was seen, however it came. The albums' ops need not know of it.
     revoked: BTreeSet<PublicKey>,
+    /// Users whose devices may not connect, also those that they add later.
+    blocked_users: BTreeSet<UserId>,
     /// Certificates of the devices that could connect when the guard last asked about them.
     certificates: BTreeMap<PublicKey, Certificate>,
+}
+
+struct ExpectedDevice {
+    /// The albums that it might have.
+    albums: BTreeSet<AlbumId>,
+    /// When it was last named as one that might have an album.
+    named_at: Instant,
 }
 
 impl Gate {
@@ -47,21 +61,46 @@ impl Gate {
         self.rules().revoked.insert(device);
     }
 
+    /// From now on no device of this user may connect, or all may again that the albums let in. The caller then makes the
+    /// guard check its connections again.
+    pub fn set_user_blocked(&self, user: UserId, is_blocked: bool) {
+        let blocked_users = &mut self.rules().blocked_users;
+        match is_blocked {
+            true => blocked_users.insert(user),
+            false => blocked_users.remove(&user),
+        };
+    }
+
+    pub fn is_user_blocked(&self, user: &UserId) -> bool {
+        self.rules().blocked_users.contains(user)
+    }
+
     /// From now on this device may connect, because it might have this album, until the album says that its user was
-    /// removed. It stays expected as long as this node runs, even if its user turns out to be no member; then it can read
-    /// nothing. Returns `false` if too many devices are expected already.
+    /// removed. That holds even if its user turns out to be no member; then it can read nothing. If there are too many such
+    /// devices, those that were not named for a while are no longer expected. Returns `false` if that frees no place.
     pub fn expect_device(&self, device: PublicKey, album: AlbumId) -> bool {
+        self.expect_device_at(device, album, Instant::now())
+    }
+
+    fn expect_device_at(&self, device: PublicKey, album: AlbumId, now: Instant) -> bool {
         let expected = &mut self.rules().expected;
-        if expected.len() < EXPECTED_MAX || expected.contains_key(&device) {
-            expected.entry(device).or_default().insert(album);
+        if expected.len() >= EXPECTED_MAX && !expected.contains_key(&device) {
+            expected.retain(|_, known| now.duration_since(known.named_at) < EXPECTED_FOR);
+            if expected.len() >= EXPECTED_MAX {
+                return false;
+            }
         }
-        expected.contains_key(&device)
+        let new = || ExpectedDevice { albums: BTreeSet::new(), named_at: now };
+        let expected_device = expected.entry(device).or_insert_with(new);
+        expected_device.albums.insert(album);
+        expected_device.named_at = now;
+        true
     }
 
     /// The devices that are expected to send this album.
     pub fn expected_devices(&self, album: &AlbumId) -> Vec<PublicKey> {
         let rules = self.rules();
-        let expected = rules.expected.iter().filter(|(_, albums)| albums.contains(album));
+        let expected = rules.expected.iter().filter(|(_, expected)| expected.albums.contains(album));
         expected.map(|(device, _)| *device).collect()
     }
 
@@ -77,10 +116,12 @@ impl net::Policy for Gate {
     fn may_link(&self, device: &PublicKey, certificate: &Certificate) -> bool {
         let mut rules = self.rules();
         let is_revoked = rules.revoked.contains(device) || rules.access.is_revoked(certificate);
-        let mut expected_albums = rules.expected.get(device).into_iter().flatten();
+        let is_blocked = rules.blocked_users.contains(&certificate.user());
+        let mut expected_albums =
+            rules.expected.get(device).into_iter().flat_map(|expected| &expected.albums);
         // If an album has arrived meanwhile, it may say that the device's user was removed.
         let is_expected = expected_albums.any(|album| !rules.access.is_former(album, certificate));
-        let may_link = !is_revoked && (rules.access.may_link(certificate) || is_expected);
+        let may_link = !is_revoked && !is_blocked && (rules.access.may_link(certificate) || is_expected);
         if may_link {
             rules.certificates.insert(*device, certificate.clone());
         } else {
@@ -129,8 +170,14 @@ mod tests {
             key[..8].copy_from_slice(&n.to_be_bytes());
             PublicKey(key)
         };
-        assert!((0..EXPECTED_MAX).all(|n| gate.expect_device(device(n), AlbumId([1; 32]))));
-        assert!(!gate.expect_device(device(EXPECTED_MAX), AlbumId([1; 32])), "one past");
-        assert!(gate.expect_device(device(7), AlbumId([1; 32])), "who is expected stays so");
+        let album = AlbumId([1; 32]);
+        assert!((0..EXPECTED_MAX).all(|n| gate.expect_device(device(n), album)));
+        assert!(!gate.expect_device(device(EXPECTED_MAX), album), "one past");
+        assert!(gate.expect_device(device(7), album), "who is expected stays so");
+        // Only one of them is named again, as the others have sent their albums long ago.
+        let later = Instant::now() + EXPECTED_FOR;
+        assert!(gate.expect_device_at(device(7), album, later));
+        assert!(gate.expect_device_at(device(EXPECTED_MAX), album, later), "the others give their places");
+        assert_eq!(gate.expected_devices(&album), [device(7), device(EXPECTED_MAX)]);
     }
 }

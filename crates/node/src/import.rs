@@ -47,7 +47,7 @@ pub struct CheckedFile {
     pub micros: u32,
     /// Whether the location where it was taken was removed, so that the stored bytes differ from the file.
     pub stripped: bool,
-    /// If the location was to be removed: the parts of the file that could not be read and may still tell it.
+    /// If the location was to be removed: the parts that were left in the file and may still tell it.
     pub unread: Vec<String>,
 }
 
@@ -245,7 +245,7 @@ impl Import {
             })?;
             stripped = without_location.bytes.is_some();
             bytes = without_location.bytes.unwrap_or(bytes);
-            unread = without_location.unread;
+            unread = [without_location.unread, without_location.texts].concat();
         }
         let hash = hash_of(&bytes);
         Ok(UncheckedFile { path: path.into(), name, hash, bytes, state_before, stripped, unread })

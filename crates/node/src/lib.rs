@@ -32,7 +32,7 @@ pub mod name_keys;
 mod networks;
 pub mod news;
 pub mod pattern;
-mod poster;
+pub mod poster;
 pub mod reach;
 pub mod recovery;
 pub mod refused;
@@ -56,7 +56,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crdt::id::{AlbumId, BlobHash, Incarnation, PublicKey};
+use crdt::id::{AlbumId, BlobHash, Incarnation, PublicKey, UserId};
 use crdt::keys::Revocation;
 use engine::{Event, Me, Strategy};
 use net::{Net, StartError};
@@ -511,7 +511,9 @@ impl Node {
 
     fn go_online(&mut self, net: Net) {
         self.put("node", b"port", net.local_addr().port().to_be_bytes().to_vec());
-        for device in &self.blocked_devices {
+        let known_devices = self.known_devices.iter();
+        let blocked = known_devices.filter(|(device, known)| self.is_blocked(device, known));
+        for device in blocked.map(|(device, _)| device).chain(&self.blocked_devices) {
             net.block(*device);
         }
         self.open_internet(&net);
@@ -520,7 +522,7 @@ impl Node {
         self.dial_known_devices();
     }
 
-    /// Reads what earlier runs have stored: albums, known devices, blocked ones, and the current album.
+    /// Reads what earlier runs have stored: albums, known devices, who is blocked, and the current album.
     fn open_albums(&mut self) -> Result<(), Failure> {
         let blobs = self.handle.blobs.list().map_err(|error| {
             Failure::new(Code::Damaged, format!("cannot list the image bytes: {error}"), "check the disk")
@@ -538,6 +540,11 @@ impl Node {
         }
         let blocked = scan("blocked")?.into_iter();
         self.blocked_devices = blocked.filter_map(|(key, _)| key.try_into().ok().map(PublicKey)).collect();
+        for (key, _) in scan("blocked-users")? {
+            if let Ok(user) = key.try_into().map(UserId) {
+                self.gate.set_user_blocked(user, true);
+            }
+        }
         // The keys of other entries in this part are longer: an album and an op of it.
         let seen_op_counts = scan("seen")?.into_iter().filter_map(|(key, value)| {
             Some((AlbumId(key.try_into().ok()?), u64::from_be_bytes(value.try_into().ok()?)))

@@ -116,8 +116,11 @@ pub async fn run(handle: Handle) {
             relay_sessions.keys().filter(|address| !named.contains(address)).cloned().collect();
         for address in forgotten {
             relay_sessions.remove(&address);
-            // `relays` drops a lost connection by itself, but would keep this one open.
-            handle.enqueue(move |node| node.central.relays.remove(&address));
+            // Either of these would keep the connection open.
+            handle.enqueue(move |node| {
+                node.central.relays.remove(&address);
+                node.central.more_sessions.remove(&address);
+            });
         }
         for address in named {
             relay_sessions.entry(address).or_insert_with_key(|address| {
@@ -177,12 +180,15 @@ async fn note_state(
 /// Serves one connection until it is lost; returns why it was lost.
 async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -> String {
     let Some(mut pushes) = client.pushes() else { return "no pushes".into() };
-    let network_changes = handle.with(|node| node.central.network_changes.subscribe()).await;
-    let Ok(mut network_changes) = network_changes else {
+    let address = client.address().to_owned();
+    let begin = move |node: &mut Node| {
+        // The session on an earlier connection is no longer of use.
+        node.central.more_sessions.remove(&address);
+        node.central.network_changes.subscribe()
+    };
+    let Ok(mut network_changes) = handle.with(begin).await else {
         return "calotype is shutting down here".into();
     };
-    // Whether there is a session for whoever is logged in here. It lasts as long as the connection.
-    let mut in_session = false;
     // A moment and not a wait, so that pushes do not put the update off.
     let mut next_update = Instant::now();
     loop {
@@ -198,13 +204,19 @@ async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -
             }
             () = tokio::time::sleep_until(next_update) => {}
         }
-        let identity = handle.with(|node| if node.signed_in { node.identity() } else { None }).await;
-        let Ok(identity) = identity else { return "calotype is shutting down here".into() };
+        let address = client.address().to_owned();
+        let read_state = move |node: &mut Node| {
+            let identity = if node.signed_in { node.identity() } else { None };
+            (identity, node.central.more_sessions.contains_key(&address))
+        };
+        let Ok((identity, in_session)) = handle.with(read_state).await else {
+            return "calotype is shutting down here".into();
+        };
         let Some(identity) = identity else {
-            (next_update, in_session) = (Instant::now() + RETRY_INTERVAL, false);
+            next_update = Instant::now() + RETRY_INTERVAL;
             continue;
         };
-        let updated = update_session(handle, client, &identity, &mut in_session, named_by).await;
+        let updated = update_session(handle, client, &identity, in_session, named_by).await;
         next_update = Instant::now() + if updated.is_ok() { UPDATE_INTERVAL } else { RETRY_INTERVAL };
         let is_no_relay = named_by == NamedBy::Member && !client.relays();
         let reason = match updated {
@@ -223,14 +235,23 @@ async fn update_session(
     handle: &Handle,
     client: &Client,
     identity: &Identity,
-    in_session: &mut bool,
+    in_session: bool,
     named_by: NamedBy,
 ) -> Result<(), ClientError> {
-    if !*in_session {
+    if !in_session {
         open_session(client, identity).await?;
-        *in_session = true;
-        let possible_relay = client.clone();
-        let _ = handle.with(move |node| node.use_if_relay(possible_relay)).await;
+        let session = client.clone();
+        let note_session = move |node: &mut Node| {
+            if node.signed_in {
+                node.central.more_sessions.insert(session.address().to_owned(), session.clone());
+                node.use_if_relay(session);
+            }
+            node.signed_in
+        };
+        // If the user has logged out meanwhile, the command `logout` did not know of this session.
+        if !handle.with(note_session).await.unwrap_or_default() {
+            return client.logout().await;
+        }
     }
     if named_by == NamedBy::Member {
         return Ok(());

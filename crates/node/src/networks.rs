@@ -15,9 +15,10 @@ const SLEEP_MIN: Duration = Duration::from_secs(30);
 /// This machine's addresses at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct NetworkState {
-    /// This machine's addresses, loopback included.
+    /// All addresses of this machine. Loopback is included, and so are interfaces that are down: if one comes up again with the same
+    /// address, its links go on.
     addresses: BTreeSet<IpAddr>,
-    /// The addresses that lead to other machines.
+    /// The addresses that lead to other machines, of interfaces that are up.
     outward: BTreeSet<IpAddr>,
     /// The time, by a clock that goes on while the machine sleeps.
     clock: Duration,
@@ -64,7 +65,8 @@ fn read_state() -> NetworkState {
     NetworkState { addresses, outward: outward.filter(leads_out).collect(), clock: read_clock() }
 }
 
-/// What happened between these two checks. `None` also while the machine has no network: there is nothing to do until it has one.
+/// What happened between these two checks. That the network is gone is no change: there is nothing to do until the machine has one
+/// again. Sleep is reported even without a network, since all links are dead then.
 fn find_change(before: &NetworkState, now: &NetworkState) -> Option<Change> {
     if now.clock.saturating_sub(before.clock) >= SLEEP_MIN {
         return Some(Change::Slept);
@@ -115,5 +117,6 @@ mod tests {
         assert_eq!(find_change(&nowhere, &state(&["192.168.1.20"], 102)), Some(Change::Network));
         assert_eq!(find_change(&home, &state(&["192.168.1.20"], 129)), None);
         assert_eq!(find_change(&home, &state(&["192.168.1.20"], 130)), Some(Change::Slept));
+        assert_eq!(find_change(&home, &state(&[], 130)), Some(Change::Slept));
     }
 }

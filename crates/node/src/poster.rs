@@ -1,13 +1,15 @@
-//! Makes previews of films, AVIF and JPEG XL with the program `ffmpeg`, if that is installed: calotype decodes none of
-//! them.
+//! Makes previews of films, AVIF and JPEG XL, and clips of films, with the program `ffmpeg`, if that is installed: calotype
+//! decodes none of them.
 
 use std::ffi::OsString;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
 use codec::UndecodedMedia;
 use decoder::Decoder;
+use messages::{Code, Failure};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
@@ -18,6 +20,13 @@ const PICTURE_BYTES_MAX: u64 = 8 << 20;
 /// The filter for ffmpeg. Of the first 25 frames it takes the one that is most like the others, as many films begin in
 /// black. It makes the frame at most 1,024 pixels wide.
 const FRAME_FILTER: &str = "thumbnail=25,scale='min(1024,iw)':-2";
+/// Longest time that ffmpeg may take for a clip.
+const CLIP_TIMEOUT: Duration = Duration::from_secs(120);
+/// Longest clip, in seconds. The rest of the film is left out.
+const CLIP_SECONDS_MAX: &str = "20";
+/// The filter for clips: 12.5 frames a second, at most 480 pixels a side. Such a clip soon reaches the other members, and a
+/// painted version of it stays below the largest file that an album takes.
+const CLIP_FILTER: &str = "fps=12.5,scale='min(480,iw)':'min(480,ih)':force_original_aspect_ratio=decrease";
 
 /// The small JPEG that stands for the file at `path`; `None` if ffmpeg is missing or makes none in time.
 pub async fn make_preview(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
@@ -30,11 +39,9 @@ async fn take_frame(path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
     // ffmpeg is told the format. Otherwise it might take the file for a list of other files, and open those. `mov` is
     // its name for the format of MP4, MOV and AVIF.
     let form = if kind == UndecodedMedia::JpegXl { "jpegxl_pipe" } else { "mov" };
-    let mut input = OsString::from("file:");
-    input.push(path);
     let mut child = Command::new("ffmpeg")
         .args(["-nostdin", "-v", "quiet", "-f", form, "-i"])
-        .arg(input)
+        .arg(file_argument(path))
         .args(["-an", "-frames:v", "1", "-vf", FRAME_FILTER, "-f", "image2pipe", "-c:v", "png", "-"])
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -47,4 +54,41 @@ async fn take_frame(path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
     // If ffmpeg wants to write more than is taken, the closed pipe ends it.
     let ended = child.wait().await.ok()?;
     (ended.success() && !picture.is_empty()).then_some(picture)
+}
+
+/// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
+fn file_argument(path: &Path) -> OsString {
+    let mut name = OsString::from("file:");
+    name.push(path);
+    name
+}
+
+/// Makes a clip of the film at `film`, an MP4 or MOV: an animated WebP without sound, at `clip`.
+pub async fn make_clip(film: &Path, clip: &Path) -> Result<(), Failure> {
+    let ended = Command::new("ffmpeg")
+        .args(["-nostdin", "-v", "quiet", "-f", "mov", "-i"])
+        .arg(file_argument(film))
+        .args(["-an", "-t", CLIP_SECONDS_MAX, "-vf", CLIP_FILTER])
+        .args(["-c:v", "libwebp_anim", "-quality", "85", "-loop", "0", "-f", "webp"])
+        .arg(file_argument(clip))
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .status();
+    let (code, message, hint) = match tokio::time::timeout(CLIP_TIMEOUT, ended).await {
+        Ok(Ok(status)) if status.success() => return Ok(()),
+        Ok(Err(error)) if error.kind() == ErrorKind::NotFound => (
+            Code::NotFound,
+            "ffmpeg is not installed, but videos need it",
+            "install ffmpeg, or choose a GIF or an animated WebP",
+        ),
+        Ok(_) => (
+            Code::NotAnImage,
+            "ffmpeg cannot make a clip of this video",
+            "see whether the video plays, and whether ffmpeg -encoders lists libwebp_anim",
+        ),
+        Err(_) => (Code::TooLarge, "ffmpeg took too long for this video", "choose a smaller video"),
+    };
+    Err(Failure::new(code, message, hint))
 }

@@ -654,8 +654,8 @@ impl Node {
         self.access_changed();
     }
 
-    /// Stops sending the engine's messages, and forgets all links. The caller ends the network, which may report the
-    /// end of each link once more.
+    /// Stops sending the engine's messages, and forgets all links. The caller ends the network. If that has just reported
+    /// the end of a link, this node hears of it once more.
     pub fn disconnect_bus(&mut self) -> Option<Net> {
         self.publisher = None;
         self.stages = Stages::default();

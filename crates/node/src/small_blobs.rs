@@ -20,6 +20,8 @@ use super::run::{Handle, Input, Node};
 const REQUESTS_AT_ONCE: usize = 3;
 /// Bytes after which a request asks for no further blob, by the sizes that the album states.
 const REQUEST_BYTES: u64 = 4 << 20;
+/// Most bytes that are taken from one answer. With true sizes no request asks for more.
+const ANSWER_BYTES_MAX: usize = REQUEST_BYTES as usize + CHUNK_BYTES;
 /// Each blob in an answer is preceded by its position in the request and its length, both as 4 bytes, little-endian.
 const ENTRY_HEADER_BYTES: usize = 8;
 /// Bytes after which a frame takes no further blob. A whole frame must arrive within seconds, also over a slow link.
@@ -220,12 +222,17 @@ fn read_frame(mut frame: &[u8], group: &[SmallBlob], received: &mut [Received]) 
         let (bytes, rest) = rest.split_at_checked(u32::from_le_bytes(*len) as usize)?;
         let position = u32::from_le_bytes(*position) as usize;
         let requested = group.get(position)?;
+        let received_bytes: usize = received.iter().map(|entry| entry.bytes.len()).sum();
         let entry = received.get_mut(position).filter(|entry| entry.outcome == Outcome::NotThere)?;
-        let is_right =
-            bytes.len() as u64 == requested.size && *blake3::hash(bytes).as_bytes() == requested.blob.0;
+        // The album may state a false size, so only the hash counts.
+        let is_right = *blake3::hash(bytes).as_bytes() == requested.blob.0;
         *entry = match is_right {
-            true => Received { outcome: Outcome::Done, bytes: bytes.to_vec() },
             false => Received { outcome: Outcome::Wrong, bytes: Vec::new() },
+            // It is asked for again later, with fewer others.
+            true if received_bytes + bytes.len() > ANSWER_BYTES_MAX => {
+                Received { outcome: Outcome::Broken, bytes: Vec::new() }
+            }
+            true => Received { outcome: Outcome::Done, bytes: bytes.to_vec() },
         };
         frame = rest;
     }
@@ -349,5 +356,21 @@ mod tests {
         assert_eq!(read(&entry(2, &[7; 3])), (false, vec![NotThere, NotThere], 0));
         assert_eq!(read(&[entry(0, &[7; 3]), entry(0, &[7; 3])].concat()), (false, vec![Done, NotThere], 3));
         assert_eq!(read(&[0, 0, 0, 0, 255, 255, 255, 255]), (false, vec![NotThere, NotThere], 0));
+    }
+
+    /// The album states that each blob has one byte, but they are as long as they may be.
+    #[test]
+    fn bytes_with_a_false_size_are_taken_up_to_a_limit() {
+        let bytes = vec![7; CHUNK_BYTES];
+        let blob = BlobHash(*blake3::hash(&bytes).as_bytes());
+        let count_max = ANSWER_BYTES_MAX / CHUNK_BYTES;
+        let group = vec![SmallBlob { blob, ..small_blob(1, 1) }; count_max + 1];
+        let mut received = vec![Received::NOTHING; group.len()];
+        for position in 0..group.len() as u32 {
+            let frame = [&position.to_le_bytes()[..], &(CHUNK_BYTES as u32).to_le_bytes(), &bytes].concat();
+            assert!(read_frame(&frame, &group, &mut received).is_some());
+        }
+        assert!(received[..count_max].iter().all(|received| received.outcome == Outcome::Done));
+        assert_eq!(received[count_max], Received { outcome: Outcome::Broken, bytes: Vec::new() });
     }
 }

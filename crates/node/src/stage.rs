@@ -128,12 +128,16 @@ impl Node {
                         self.stage_result(id);
                     }
                     if !is_open {
+                        // This frees the rows that were kept for other members' screens. Those of other albums' stages go too; they
+                        // are made again if somebody asks for them.
                         self.helper_service.clear_stage();
                     }
                 }
+                // The events that count instead follow as `Tell`, which also replaces the picture.
                 Action::Retract(count) => {
                     self.report_stage_news(id, News::StageDropped { count: count as u64 })
                 }
+                // People hear of it by the event of the same name.
                 Action::CoordinatorChanged(_) => {}
                 Action::ActCounted { number } => self.settle_act(id, number, Ok(())),
                 Action::ActRefused { number, why } => self.settle_act(id, number, Err(why)),

@@ -11,7 +11,8 @@ use engine::{Kind, Traffic};
 /// The live messages that this node has sent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Published {
-    /// Edits that were to be sent: written here, or received as live messages and passed on.
+    /// Edits that were to be sent: written here, or received as live messages and passed on. An edit is one op, which
+    /// counts once here.
     pub edits: u64,
     /// How many ops these messages contained. With the strategy `state` the same ops count again in each message.
     pub ops: u64,

@@ -45,10 +45,10 @@ pub fn check_clip(
         Err(error) => return explain_clip_error(error),
     };
     if made.pixels != version.pixels.0 {
-        return mismatch(Difference::Pixels, "its frames are other ones than the recipe makes");
+        return mismatch(Difference::Pixels, "it shows other frames");
     }
     if *blake3::hash(&made.bytes).as_bytes() != hash.0 {
-        return mismatch(Difference::File, "its frames are right, its file is another one");
+        return mismatch(Difference::File, "its frames are right, but it was saved in another way");
     }
     Ok(CheckResult::AsStated)
 }

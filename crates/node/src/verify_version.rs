@@ -264,29 +264,21 @@ impl Investigation<'_> {
         Some(Step { number: index as u64 + 1, recipe: self.recipe.steps().get(index)?.to_string() })
     }
 
-    /// The picture after the first `count` steps, in words: `grayscale+blur:2`.
-    fn name_steps(&self, count: usize) -> String {
-        let steps = self.recipe.steps().iter().take(count);
-        match count {
-            0 => "the source itself".to_owned(),
-            _ => steps.map(ToString::to_string).collect::<Vec<_>>().join("+"),
-        }
-    }
-
-    /// Says which steps are missing if only the first `count` were done, as in `the step blur:2 is missing`.
-    fn name_missing_steps(&self, count: usize) -> String {
-        let all = self.recipe.steps().len();
-        let first_missing = self.recipe.steps().get(count).map(ToString::to_string).unwrap_or_default();
-        match all - count {
-            _ if count == 0 && all > 1 => "none of its steps was done".to_owned(),
-            1 => format!("the step {first_missing} is missing"),
-            _ => format!("the steps from {first_missing} on are missing"),
+    /// Says that only the first `count` steps were applied, as in `only grayscale was applied, blur:2 was left out`.
+    fn describe_applied_steps(&self, count: usize) -> String {
+        let steps: Vec<String> = self.recipe.steps().iter().map(ToString::to_string).collect();
+        let (applied, left_out) = steps.split_at(count);
+        match (applied, left_out) {
+            ([], [step]) => format!("{step} was not applied"),
+            ([], _) => "none of its filters was applied".to_owned(),
+            (_, [step]) => format!("only {} was applied, {step} was left out", applied.join("+")),
+            _ => format!("only {} was applied, the rest was left out", applied.join("+")),
         }
     }
 
     /// The number of steps after which writing the picture gives exactly the version's file.
     fn steps_in_file(&self, results: &[StepResult]) -> Option<usize> {
-        results.iter().position(|result| result.file.is_some_and(|file| file == self.hash.0))
+        results.iter().rposition(|result| result.file.is_some_and(|file| file == self.hash.0))
     }
 
     /// Explains a version that cannot have been made, as a step of its recipe fails.
@@ -311,25 +303,17 @@ impl Investigation<'_> {
     ) -> Result<CheckResult, VersionError> {
         let results = self.apply_steps(source, report_progress)?.results;
         let steps_in_pixels = results.iter().position(|result| result.pixels == self.version.pixels.0);
-        let about_pixels = match steps_in_pixels {
-            Some(count) => format!(
-                "the pixels are those of {}: {}",
-                self.name_steps(count),
-                self.name_missing_steps(count)
-            ),
-            None => "the stated pixels come out after none of its steps".to_owned(),
+        let steps_in_file = self.steps_in_file(&results);
+        let is_file_right = steps_in_file.is_some_and(|count| count + 1 == results.len());
+        // People see the file, so it counts more than the pixels that the author states.
+        let applied_steps = steps_in_file.filter(|_| !is_file_right).or(steps_in_pixels);
+        let why = match applied_steps {
+            _ if is_file_right => Some("its author states other pixels than its file has".to_owned()),
+            Some(count) => Some(self.describe_applied_steps(count)),
+            None => self.describe_file(&results),
         };
-        let about_file = match self.steps_in_file(&results) {
-            Some(count) if count + 1 == results.len() => "; its file is what the recipe gives".to_owned(),
-            Some(count) if Some(count) == steps_in_pixels => "; so is its file".to_owned(),
-            Some(count) => format!("; its file is that of {}", self.name_steps(count)),
-            None => self.describe_file(&results).map_or(String::new(), |text| format!("; {text}")),
-        };
-        Ok(CheckResult::NotAsStated(Mismatch {
-            differs: Difference::Pixels,
-            step: steps_in_pixels.and_then(|count| self.step(count)),
-            why: Some(about_pixels + &about_file),
-        }))
+        let step = applied_steps.and_then(|count| self.step(count));
+        Ok(CheckResult::NotAsStated(Mismatch { differs: Difference::Pixels, step, why }))
     }
 
     /// Explains a version whose pixels are right, but whose file is another one.
@@ -341,18 +325,14 @@ impl Investigation<'_> {
         let results = self.apply_steps(source, report_progress)?.results;
         let steps_in_file = self.steps_in_file(&results);
         let why = match steps_in_file {
-            Some(count) => Some(format!(
-                "its file is that of {}: {}",
-                self.name_steps(count),
-                self.name_missing_steps(count)
-            )),
+            Some(count) => Some(self.describe_applied_steps(count)),
             None => self.describe_file(&results),
         };
         let step = steps_in_file.and_then(|count| self.step(count));
         Ok(CheckResult::NotAsStated(Mismatch { differs: Difference::File, step, why }))
     }
 
-    /// Says what the version's file shows, if it is here and is not what any of the steps gives.
+    /// Says what the version's file shows. `None` if that cannot be told, for example because the file is not here.
     fn describe_file(&self, results: &[StepResult]) -> Option<String> {
         let bytes = (self.read_file)()?;
         let shown_pixels = match (self.decode)(&bytes) {
@@ -362,18 +342,15 @@ impl Investigation<'_> {
             }
             Err(_) => return None,
         };
-        Some(match results.iter().position(|result| result.pixels == shown_pixels) {
+        match results.iter().rposition(|result| result.pixels == shown_pixels) {
             Some(count) if count + 1 == results.len() => {
-                "its file shows the right pixels, written otherwise".to_owned()
+                Some("its pixels are right, but it was saved in another way".to_owned())
             }
-            _ if shown_pixels == self.version.pixels.0 => "its file shows just these pixels".to_owned(),
-            Some(count) => format!("its file shows {}", self.name_steps(count)),
+            Some(count) => Some(self.describe_applied_steps(count)),
             // JPEG changes pixels, so they cannot be compared with those of the steps.
-            None if self.version.encoder.starts_with(codec::ENCODER_JPEG) => {
-                "its file is that of none of them".to_owned()
-            }
-            None => "its file shows another picture".to_owned(),
-        })
+            None if self.version.encoder.starts_with(codec::ENCODER_JPEG) => None,
+            None => Some("it shows another picture".to_owned()),
+        }
     }
 }
 
@@ -465,7 +442,7 @@ mod tests {
             "grayscale",
             pixels,
             Some((2, "blur:2")),
-            "the pixels are those of grayscale: the step blur:2 is missing; so is its file",
+            "only grayscale was applied, blur:2 was left out",
         );
         check_mismatch(
             three,
@@ -473,41 +450,43 @@ mod tests {
             "right",
             pixels,
             Some((2, "blur:2")),
-            "the pixels are those of grayscale: the steps from blur:2 on are missing; its file is what the recipe gives",
+            "its author states other pixels than its file has",
         );
         check_mismatch(
             three,
             "",
             "grayscale+blur:2",
             pixels,
-            Some((1, "grayscale")),
-            "the pixels are those of the source itself: none of its steps was done; its file is that of grayscale+blur:2",
+            Some((3, "invert")),
+            "only grayscale+blur:2 was applied, invert was left out",
         );
+        check_mismatch("sepia", "", "invert", pixels, Some((1, "sepia")), "sepia was not applied");
         check_mismatch(
-            "sepia",
-            "",
-            "invert",
+            three,
+            "grayscale",
+            "grayscale",
             pixels,
-            Some((1, "sepia")),
-            "the pixels are those of the source itself: the step sepia is missing; its file shows another picture",
+            Some((2, "blur:2")),
+            "only grayscale was applied, the rest was left out",
         );
         check_mismatch(
             three,
-            "sepia",
-            "sepia",
+            "",
+            "invert",
             pixels,
-            None,
-            "the stated pixels come out after none of its steps; its file shows just these pixels",
+            Some((1, "grayscale")),
+            "none of its filters was applied",
         );
+        check_mismatch(three, "sepia", "sepia", pixels, None, "it shows another picture");
         check_mismatch(
             three,
             "right",
             "grayscale+blur:2",
             Difference::File,
             Some((3, "invert")),
-            "its file is that of grayscale+blur:2: the step invert is missing",
+            "only grayscale+blur:2 was applied, invert was left out",
         );
-        check_mismatch(three, "right", "sepia", Difference::File, None, "its file shows another picture");
+        check_mismatch(three, "right", "sepia", Difference::File, None, "it shows another picture");
     }
 
     /// JPEG changes pixels, so nothing is claimed that only the original pixels could show. If a file cannot be read,
@@ -518,11 +497,13 @@ mod tests {
             CheckResult::NotAsStated(lie) => lie.why.unwrap(),
             other => panic!("{other:?}"),
         };
+        let unexplained =
+            || CheckResult::NotAsStated(Mismatch { differs: Difference::File, step: None, why: None });
         let jpeg = source(Media::Jpeg);
         let (version, file) = honest(&jpeg, "sepia");
         assert_eq!(check(&jpeg, &version, &file), CheckResult::AsStated);
         let (_, other) = honest(&jpeg, "invert");
-        assert_eq!(why(check(&jpeg, &version, &other)), "its file is that of none of them");
+        assert_eq!(check(&jpeg, &version, &other), unexplained());
         assert!(why(check(&jpeg, &version, &file[..40])).starts_with("its file shows no picture: "));
         let png = source(Media::Png);
         let (version, file) = honest(&png, "sepia");
@@ -530,13 +511,12 @@ mod tests {
         let same = codec::encode_as(Media::Png, &raster, &codec::Metadata::default()).unwrap();
         assert_eq!(
             why(check(&png, &version, &same.bytes)),
-            "its file shows the right pixels, written otherwise"
+            "its pixels are right, but it was saved in another way"
         );
         let hash = BlobHash([9; 32]);
         let self_test = SelfTest::default();
         let away = check_version(&self_test, (&version, &hash), &png, &|| None, &decode, &mut go_on).unwrap();
-        let lie = Mismatch { differs: Difference::File, step: None, why: None };
-        assert_eq!(away, CheckResult::NotAsStated(lie));
+        assert_eq!(away, unexplained());
     }
 
     /// A step that does not fit the source is named. From a source that is no picture nothing can have been made.

@@ -1,5 +1,6 @@
 //! An album as people see it: the CRDT's views as entries of replies, and the search for what a typed name means.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crdt::fact::Role;
@@ -45,7 +46,7 @@ pub struct ImageEntry {
     /// Whether its bytes are here.
     pub local: bool,
     /// `ready`, `fetching` or `missing`.
-    pub state: String,
+    pub state: Cow<'static, str>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -52,6 +52,12 @@ impl Stage {
                 }
                 self.role = Role::Idle;
             }
+            // The list had no room for the term of this coordinator. Since the next stage was opened, it has.
+            Role::Coordinator { .. }
+                if self.log.coordinator != Some(self.my_device()) && self.log.has_room() =>
+            {
+                self.begin_term(now);
+            }
             _ => {}
         }
     }
@@ -283,4 +289,66 @@ fn may_take_over(peer: &mut Peer, now: u64) -> bool {
         return false;
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use crdt::Author;
+    use crdt::id::{AlbumId, BlobHash, Incarnation};
+    use crdt::keys::{Certificate, KeyPair};
+
+    use super::*;
+    use crate::log::Log;
+    use crate::{Event, MemberAct};
+
+    /// Lets milliseconds pass.
+    fn run(stage: &mut Stage, ms: u64) {
+        let start = stage.last_now;
+        for now in (start + 100..=start + ms).step_by(100) {
+            stage.handle(now, now, Event::Tick);
+        }
+    }
+
+    fn act(stage: &mut Stage, act: MemberAct) {
+        let now = stage.last_now;
+        stage.act(now, now, act).unwrap();
+        run(stage, 1_000);
+    }
+
+    #[test]
+    fn a_full_list_of_events_still_takes_the_end_of_a_turn_and_of_the_stage_and_the_next_opening() {
+        let (root, device) = (KeyPair::from_seed(&[1; 32]), KeyPair::from_seed(&[2; 32]));
+        let other_device = root.public();
+        let certificate = Certificate::issue(&root, &device.public());
+        let author = Author { device, certificate, incarnation: Incarnation([0; 16]) };
+        let me = author.user();
+        let mut stage = Stage::new(author, AlbumId([7; 32]));
+        stage.handle(0, 0, Event::Members(BTreeSet::from([me])));
+        let open = || MemberAct::Open { image: BlobHash([1; 32]), name: "sunset.jpg".into() };
+        let performer = |stage: &Stage| stage.show().unwrap().performer;
+        act(&mut stage, open());
+        act(&mut stage, MemberAct::Ask {});
+        assert_eq!(performer(&stage), Some(me));
+
+        let next_term = |log: &Log| Entry {
+            lamport: log.last_lamport + 1,
+            device: other_device,
+            at: 0,
+            what: EntryKind::Lead { term: log.term + 1 },
+        };
+        while stage.log.has_room() {
+            let entry = next_term(&stage.log);
+            stage.log.push(entry, &stage.members).unwrap();
+        }
+        let entry = next_term(&stage.log);
+        assert!(stage.log.push(entry, &stage.members).is_err());
+
+        run(&mut stage, TURN_MS);
+        assert_eq!(performer(&stage), None);
+        act(&mut stage, MemberAct::Close {});
+        assert!(stage.show().is_none());
+        act(&mut stage, open());
+        act(&mut stage, MemberAct::Ask {});
+        assert_eq!(performer(&stage), Some(me));
+    }
 }

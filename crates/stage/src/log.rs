@@ -168,6 +168,12 @@ impl Log {
         self.events.len() >= EVENTS_MAX
     }
 
+    /// Whether there is room for changes of the coordinator. Without it the list only takes what ends a turn, a vote or the stage, and
+    /// the opening of the next stage.
+    pub fn has_room(&self) -> bool {
+        self.events.len() < 4 * EVENTS_MAX
+    }
+
     /// The hash over all events before this number, if it is still known.
     fn chain_before(&self, number: u64) -> Option<Digest> {
         let index = usize::try_from(number.checked_sub(self.start.index)?).ok()?;
@@ -195,10 +201,14 @@ impl Log {
     ) -> Result<&StageEvent, EventFault> {
         let require = |condition: bool| if condition { Ok(()) } else { Err(EventFault::Invalid) };
         require(entry.lamport > self.last_lamport && entry.lamport.max(entry.at) <= NUMBER_MAX)?;
-        // After `EVENTS_MAX` events only the act that closes the stage is accepted, but there is still room for changes of the
-        // coordinator.
-        require(self.events.len() < 4 * EVENTS_MAX)?;
-        let is_of_coordinator = Some(entry.device) == self.coordinator;
+        let has_room = self.has_room();
+        let needs_room = match &act {
+            Some(act) => !matches!(act.act, MemberAct::Close {} | MemberAct::Open { .. }),
+            None => matches!(entry.what, EntryKind::Lead { .. }),
+        };
+        require(has_room || !needs_room)?;
+        // Without room no event can name a new coordinator. `Stage` takes events only from the device that it follows or has asked.
+        let is_of_coordinator = !has_room || Some(entry.device) == self.coordinator;
         let show = self.show.as_mut();
         let kind = match (&entry.what, &act) {
             (EntryKind::Act(_), Some(act)) => {

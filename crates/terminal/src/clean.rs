@@ -74,7 +74,7 @@ pub fn shorten(text: &str, columns: usize) -> String {
 }
 
 /// A name as it must be typed at the prompt or in a shell: in quotes if it needs them. Quotes do not help a name that
-/// begins with `-`: it counts as an option unless `--` is typed before it, which is not added here.
+/// begins with `-`: see [`as_argument`].
 pub fn quote_if_needed(name: &str) -> String {
     let name = clean(name);
     let needs_no_quotes = |c: char| c.is_alphanumeric() || "._-~+,:@%/".contains(c);
@@ -90,6 +90,13 @@ pub fn quote_if_needed(name: &str) -> String {
     } else {
         format!("'{}'", name.replace('\'', r"'\''"))
     }
+}
+
+/// A name as the first argument of a command that people can paste. One that begins with `-` would count as an option, so it comes
+/// after `--`. Only further arguments may follow it, no options.
+pub fn as_argument(name: &str) -> String {
+    let quoted = quote_if_needed(name);
+    if clean(name).starts_with('-') { format!("-- {quoted}") } else { quoted }
 }
 
 #[cfg(test)]
@@ -156,5 +163,8 @@ mod tests {
         check("", "''");
         check("$(rm)", "'$(rm)'");
         check("it's $(rm)", r"'it'\''s $(rm)'");
+        assert_eq!(as_argument("a b.jpg"), "'a b.jpg'");
+        assert_eq!(as_argument("-x.jpg"), "-- -x.jpg");
+        assert_eq!(as_argument("-x y.jpg"), "-- '-x y.jpg'");
     }
 }

@@ -13,7 +13,7 @@ pub mod qr;
 pub mod table;
 pub mod time;
 
-pub use clean::{clean, quote_if_needed, reads_as, shorten};
+pub use clean::{as_argument, clean, quote_if_needed, reads_as, shorten};
 pub use human::bytes;
 pub use nearest::{did_you_mean, nearest};
 pub use paint::{Color, Paint};

@@ -165,6 +165,7 @@ pub fn make(
     self_test.check_recipe(&pixel_engine, recipe)?;
     self_test.check(ENCODER_CLIP)?;
     let mut file = BoundedFile(Cursor::new(Vec::new()));
+    let icc = metadata.icc.clone();
     let mut writer = WebpWriter::new(&mut file, info.plays, metadata);
     // Each frame counts as 100, so that progress within a frame can be shown.
     let total = info.frames * 100;
@@ -175,9 +176,10 @@ pub fn make(
     let mut clip_filter = ClipFilter::new(recipe.clone());
     let filtered = filter_clip(&mut *frames, &mut clip_filter, &mut writer, &mut report)?;
     writer.finish()?;
+    let first_frame = &filtered.first_frame;
     Ok(Version {
         bytes: file.0.into_inner(),
-        preview: codec::preview(&filtered.first_frame)?,
+        preview: codec::preview_with_profile(first_frame, codec::PREVIEW_SIDE_MAX, icc.as_deref())?,
         pixels: filtered.pixels,
         media: Media::Webp,
         width: filtered.width,

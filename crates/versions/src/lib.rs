@@ -46,12 +46,13 @@ pub fn from_pixels(
         None => codec::encode_version(filtered, media, &original.metadata)?,
     };
     self_test.check(encoded.encoder)?;
+    let icc = original.metadata.icc.as_deref();
     Ok(Version {
         pixels: filtered.pixel_hash(),
         media: encoded.media,
         width: filtered.width,
         height: filtered.height,
-        preview: codec::preview(filtered)?,
+        preview: codec::preview_with_profile(filtered, codec::PREVIEW_SIDE_MAX, icc)?,
         pixel_engine: original.probe.pixel_engine(),
         encoder: encoded.encoder.into(),
         bytes: encoded.bytes,

@@ -10,8 +10,8 @@ use commands::api::{Code, Join, NewAccount, Reply, Session};
 use commands::control::{self, Control};
 use commands::ui::Ui;
 
-/// Makes the account and enters the album. When `stop` is cancelled, an account that was begun is still finished, as the central
-/// may have it already. The album is then left out.
+/// Makes the account and enters the album. If `stop` is cancelled before the node has asked the central for the account, none is
+/// made. After that the account is finished, as the central may have it already. The album is left out in both cases.
 pub(super) async fn join_with_new_account(
     mut newcomer: Newcomer,
     control: &Control,
@@ -22,7 +22,7 @@ pub(super) async fn join_with_new_account(
         match ask_with_progress(newcomer.begin.clone().into(), control, ui, stop).await {
             Ok(Reply::Session(session)) => break session,
             Ok(_) => return Err(control::unexpected_reply().into()),
-            // Stopped before the account was made.
+            // Stopped before the account was made. A failure after that has the account as its reply.
             Err(failure) if failure.reply.is_none() && stop.is_cancelled() => return Ok(()),
             // The name is taken, so ask the person for another one.
             Err(failure) if failure.code == Code::Exists && newcomer.was_asked_for_name => {

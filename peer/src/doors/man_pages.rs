@@ -29,7 +29,10 @@ pub fn completions(invocation: &Invocation, flags: &Completions) -> Result<u8> {
 /// Writes each page to a file of its own. Returns the paths of the files.
 fn write_pages(dir: &Path, pages: &[man::ManPage]) -> Result<Vec<String>> {
     let failure = |path: &Path, e: std::io::Error| {
-        let why = format!("cannot write {}: {e}", path.display());
+        let why = match e.kind() {
+            std::io::ErrorKind::AlreadyExists => format!("{} is a file, not a folder", path.display()),
+            _ => format!("cannot write {}: {e}", path.display()),
+        };
         Failure::new(Code::Denied, why, "name a folder that you may write")
     };
     std::fs::create_dir_all(dir).map_err(|e| failure(dir, e))?;

@@ -9,7 +9,8 @@ use super::password::{self, NoPassword};
 use super::perform::{CommandError, run_until_interrupt};
 use super::{CANCELLED, Invocation, block_on, report_failure};
 use commands::DoorTask;
-use commands::api::{Code, Request, Result, Sync};
+use commands::api::{Code, Failure, Request, Result, Sync};
+use commands::control::MAYBE_DONE_HINT;
 use commands::ui::Ui;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
@@ -35,13 +36,15 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             () = interrupt.pressed() => return Ok(CANCELLED),
         };
         let code = tokio::select! {
+            // An answer that has arrived counts, even if the node has ended.
+            biased;
             result = run_until_interrupt(task.clone(), &host.control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
                 Some(result) => exit_code_of_command(result, ui),
                 None => CANCELLED,
             },
-            ended = host.ended() => exit_code_of_early_end(ended, ui),
+            ended = host.ended() => exit_code_of_ended_task(&task, ended, ui),
         };
         break (host, code);
     };
@@ -63,7 +66,28 @@ pub fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
     }
 }
 
-/// The exit code when the node of this process ends before the command: 0 if a request has shut it down, else the code of
+/// The exit code when the node of this process ends while a task runs. A failure is shown.
+pub fn exit_code_of_ended_task(task: &DoorTask, node_result: Result<()>, ui: &Ui) -> u8 {
+    match task {
+        // These wait for no answer: they run until somebody stops them.
+        DoorTask::Watch | DoorTask::WatchFolder(_) | DoorTask::Repeat { .. } => {
+            exit_code_of_early_end(node_result, ui)
+        }
+        _ => exit_code_without_answer(node_result, ui),
+    }
+}
+
+/// The exit code when the node of this process ends before it has answered a request. The failure is shown.
+pub fn exit_code_without_answer(node_result: Result<()>, ui: &Ui) -> u8 {
+    let shut_down = || {
+        let message = "another program ended calotype before it answered";
+        Failure::new(Code::Unreachable, message, MAYBE_DONE_HINT)
+    };
+    // A node without a failure of its own was shut down by a request.
+    report_failure(ui, &node_result.err().unwrap_or_else(shut_down))
+}
+
+/// The exit code when the node of this process ends before its door: 0 if a request has shut it down, else the code of
 /// its failure, which is shown.
 pub fn exit_code_of_early_end(node_result: Result<()>, ui: &Ui) -> u8 {
     node_result.map_or_else(|failure| report_failure(ui, &failure), |()| 0)
@@ -79,4 +103,20 @@ pub fn sync_request(task: &DoorTask) -> Option<Request> {
     };
     let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true };
     Some(sync.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use commands::Color;
+    use commands::names::Spelling;
+
+    use super::*;
+
+    #[test]
+    fn a_command_without_an_answer_has_failed() {
+        let ui = Ui::new(false, Spelling::Shell, Color::Never);
+        let code = |task: &DoorTask| exit_code_of_ended_task(task, Ok(()), &ui);
+        assert_eq!(code(&DoorTask::Ask(Request::Status)), Code::Unreachable.exit_code());
+        assert_eq!(code(&DoorTask::Watch), 0);
+    }
 }

@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use filters::RecipeError;
+use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
@@ -103,6 +104,10 @@ async fn run_door_task(
 ) -> Result<(), CommandError> {
     match task {
         DoorTask::Join(newcomer) => join::join_with_new_account(newcomer, control, ui, stop).await?,
+        // Such a list has no shortfall, so it is printed without being read.
+        DoorTask::Ask(request @ (Request::GetImages(_) | Request::GetMetadata(_))) if ui.json => {
+            ui.print_written_reply(ask(request, control, ui, stop).await?)?;
+        }
         DoorTask::Ask(request) => {
             let makes_account = matches!(request, Request::Register { .. });
             let reply = match ask_with_progress(request, control, ui, stop).await {
@@ -193,6 +198,16 @@ pub(super) async fn ask_with_progress(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<Reply> {
+    fail_if_incomplete(ask(request, control, ui, stop).await?)
+}
+
+/// Asks the node and shows the progress. Returns the reply, in whatever form it is wanted.
+async fn ask<T: DeserializeOwned>(
+    request: Request,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<T> {
     let meter = RefCell::new(Meter::new(ui));
     let reply = control.ask_until(request, stop, |progress| meter.borrow_mut().update(progress));
     tokio::pin!(reply);
@@ -204,7 +219,7 @@ pub(super) async fn ask_with_progress(
         }
     };
     meter.borrow_mut().clear();
-    fail_if_incomplete(reply?)
+    reply
 }
 
 /// Turns a reply into a failure if it says that something was not done, so that scripts notice.

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use super::encoding;
 use super::host::{Host, LOCK_WAIT};
 use super::interrupt::Interrupt;
-use super::oneshot::{exit_code_of_command, exit_code_of_early_end, sync_request};
+use super::oneshot::{exit_code_of_command, exit_code_of_ended_task, exit_code_without_answer, sync_request};
 use super::password::{self, NoPassword};
 use super::perform::run_until_interrupt;
 use super::{CANCELLED, Invocation, block_on, report_failure};
@@ -207,8 +207,10 @@ async fn run_task(
             },
         };
         let result = tokio::select! {
+            // An answer that has arrived counts, even if the node has ended.
+            biased;
             result = run_until_interrupt(task.clone(), &current_host.control, ui, interrupt) => result,
-            ended = current_host.ended() => return exit_code_of_early_end(ended, ui),
+            ended = current_host.ended() => return exit_code_of_ended_task(&task, ended, ui),
         };
         match result {
             // The node belonged to another process and was ending. Try the next node, or start our own.
@@ -266,10 +268,11 @@ async fn add_group(
     let album = entries.first().and_then(|entry| entry.album.clone());
     let reply = host.control.get::<AddedImages>(AddClassics { album, entries: entries.clone() });
     let reply = tokio::select! {
+        biased;
         reply = reply => reply,
         () = interrupt.pressed() => return GroupResult { lines: 1, code: CANCELLED },
         result = host.ended() => {
-            return GroupResult { lines: 1, code: exit_code_of_early_end(result, ui) };
+            return GroupResult { lines: 1, code: exit_code_without_answer(result, ui) };
         }
     };
     let (added_images, failure) = match reply {

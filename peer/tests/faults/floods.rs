@@ -5,7 +5,7 @@ use std::os::unix::net::UnixStream;
 
 use commands::api::{Request, RequestLine};
 use crdt::id::{AlbumId, BlobHash};
-use engine::wire::{Call, encode_call};
+use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_call};
 
 use crate::liar::{Liar, device_of, forge, message};
 use crate::world::{Control, Home, Up, World, number, wait_for};
@@ -158,4 +158,47 @@ fn false_bytes_are_refused_and_come_from_another() {
     world.home("alice").ok(&["save", "harbour.jpg", "saved.jpg"]);
     assert_eq!(std::fs::read(world.path("saved.jpg")).unwrap(), bytes);
     assert_eq!(alice.status().refused["blob_wrong"], 1, "asked once");
+}
+
+/// Alice names two images with false sizes. Bob has their files, so the album gets no other entries for them. Both come, and
+/// he is not to blame.
+#[test]
+fn a_false_size_keeps_no_image_back() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    for (name, side, size) in [("short.bmp", 40, "10000000"), ("long.bmp", 400, "1")] {
+        let bytes = crate::world::bitmap(side, side);
+        std::fs::write(world.path(name), &bytes).unwrap();
+        world.home("alice").ok(&["add-image", name, &blake3::hash(&bytes).to_hex(), size]);
+    }
+    world.sync(&["alice", "bob"]);
+    world.home("bob").ok(&["add-image", "short.bmp", "long.bmp"]);
+    let alice = peers[0].control();
+    wait_for("both images", || (alice.status().pending_images == 0).then_some(()));
+    assert!(!alice.status().refused.contains_key("blob_wrong"));
+}
+
+/// A file has vanished from alice's disk. Whoever asks for a part of it hears that it is not there, and she wants it again.
+#[test]
+fn a_lost_file_is_refused_and_wanted_again() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let album = album(&world.home("bob"));
+    assert_eq!(peers.remove(1).end(), 0);
+    let alice = peers[0].control();
+    world.image("harbour.bmp", 1);
+    world.home("alice").ok(&["add-image", "harbour.bmp"]);
+    let hash = blake3::hash(&crate::world::bmp(1)).to_hex().to_string();
+    std::fs::remove_file(world.path("alice/blobs").join(&hash[..2]).join(&hash)).unwrap();
+    let mut bob = Liar::with_keys_of(&world, "bob", 1 << 16);
+    let her = device_of(&world, "alice");
+    assert!(bob.link(her, &peers[0].address(), album, || false));
+    let call = Call::Blob { album, blob: BlobHash::from_hex(&hash).unwrap(), chunks: vec![(0, 1)] };
+    let frames = bob.ask(her, &encode_call(&call));
+    let refusal = frames.first().map(|frame| decode_answer(frame));
+    assert!(
+        matches!(&refusal, Some(Ok(Answer::Refused(refused))) if refused.code == RefusalCode::NotFound),
+        "{refusal:?}"
+    );
+    wait_for("the image to be missed", || (alice.status().pending_images == 1).then_some(()));
 }

@@ -1,8 +1,12 @@
 //! The live stage with real processes: four members vote, their coordinator is killed, the result becomes a version.
 
+use std::path::Path;
+use std::process::{Command, Stdio};
+
 use rustix::process::Signal;
 use serde_json::Value;
 
+use crate::clips::read;
 use crate::world::{Up, World, wait_for};
 
 const USERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
@@ -109,4 +113,49 @@ fn a_coordinator_that_was_stopped_comes_back_without_harm() {
     // The highest device, so it coordinates again, in a newer term, and nothing of the turn is lost.
     let back = together(&world, users, "the old one back", |it| term(it) > term(&turn));
     assert_eq!((coordinator(&back), &back["performer"]), (first, &others[0].into()));
+}
+
+/// Bob has no `ffmpeg`, so he cannot open a video. But he paints the clip that alice's machine made of one, and his result is verified
+/// on hers.
+#[test]
+fn a_video_is_painted_by_members_without_ffmpeg() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let [alice, bob] = users.map(|user| world.home(user));
+    let _alice_up = world.up("alice", &["--register"]);
+    let session = ["--user", "bob", "--password-file", "pw", "--register"];
+    let _bob_up = bob.up_with(&session, &[("PATH", "")]);
+    alice.ok(&["create-album", "trip"]);
+    alice.ok(&["add-user", "bob"]);
+    bob.ok(&["enter-album", "trip"]);
+    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media/h264-rotated.mp4");
+    std::fs::copy(sample, world.path("beach.mp4")).unwrap();
+    alice.ok(&["add-image", "beach.mp4"]);
+    world.sync(&users);
+    let refused = bob.run(&["stage", "open", "beach.mp4"], "");
+    assert_eq!((refused.code, refused.err.contains("ffmpeg is not installed")), (4, true), "{refused:?}");
+
+    // A video that is longer and higher than a clip may be. The second file only tries the encoder.
+    let ffmpeg_arguments = "-v error -f lavfi -i testsrc=size=24x640:rate=5:duration=21 -c:v mpeg4 long.mp4 \
+                            -frames:v 2 -c:v libwebp_anim -f webp try.webp";
+    let mut ffmpeg = Command::new("ffmpeg");
+    ffmpeg.args(ffmpeg_arguments.split_whitespace()).current_dir(world.path(".")).stdin(Stdio::null());
+    if !ffmpeg.status().is_ok_and(|status| status.success()) {
+        return println!("skipped the rest: it needs ffmpeg with libwebp");
+    }
+    alice.ok(&["add-image", "long.mp4"]);
+    alice.ok(&["stage", "open", "long.mp4"]);
+    together(&world, &users, "the clip on both screens", |it| it["image"] == "long.mp4.webp");
+    alice.ok(&["save", "long.mp4.webp", "clip.webp"]);
+    let (info, frames) = read(&std::fs::read(world.path("clip.webp")).unwrap());
+    assert_eq!((info.length_ms, frames[0].len()), (20_000, 18 * 480 * 4));
+
+    world.sync(&users);
+    bob.ok(&["stage", "propose", "sepia", "--time", "5s"]);
+    bob.ok(&["stage", "vote", "sepia"]);
+    together(&world, &users, "the winner", |it| it["style"] == "sepia");
+    bob.ok(&["stage", "keep", "--as", "old.webp"]);
+    world.sync(&users);
+    let verified = alice.json(&["verify", "old.webp"]);
+    assert_eq!((&verified["verified"], &verified["recipe"]), (&true.into(), &"sepia".into()), "{verified}");
 }

@@ -182,7 +182,7 @@ fn a_lie_is_found_without_being_looked_for() {
     drop(bobs);
     let watch = Watch::start(&world, "alice");
     peers.push(world.up("bob", &[]));
-    let why = "the pixels are those of grayscale: the step blur:2 is missing; so is its file";
+    let why = "only grayscale was applied, blur:2 was left out";
     let news = watch.hear("version-false");
     assert_eq!(
         [&news["author"], &news["name"], &news["source"], &news["recipe"], &news["why"]],

@@ -23,6 +23,7 @@ use std::sync::Arc;
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, Digest, HeaderHash, PublicKey};
 use crdt::op::Op;
+use engine::limits::SMALL_BYTES;
 use engine::wire::decode_message;
 use engine::{Action, AskId, CallId, Config, Engine, Event, FetchId, Outcome, Strategy, Token};
 use rand::{Rng as _, SeedableRng as _};
@@ -99,6 +100,8 @@ enum Input {
         link: u64,
         fetch: FetchId,
         blob: BlobHash,
+        /// The blob was asked for among small ones and is longer, so the answer has the others only.
+        left_out: bool,
     },
     /// Bring links up and down, as guards and partitions say.
     Links,
@@ -136,6 +139,8 @@ pub struct World {
     seen_by_all: BTreeMap<AlbumId, BTreeSet<HeaderHash>>,
     /// The peer of each device key.
     peer_by_key: BTreeMap<PublicKey, PeerIndex>,
+    /// The true sizes of blobs in bytes. Facts may state others.
+    blob_sizes: BTreeMap<BlobHash, u64>,
     trace: blake3::Hasher,
 }
 
@@ -161,6 +166,7 @@ impl World {
             restored: BTreeSet::new(),
             seen_by_all: BTreeMap::new(),
             peer_by_key: BTreeMap::new(),
+            blob_sizes: BTreeMap::new(),
             trace: blake3::Hasher::new(),
         }
     }
@@ -326,14 +332,24 @@ impl World {
         let from = self.peer_of(peer);
         let link = self.net.link(at, from).unwrap_or(0);
         let life = self.peers[at].life;
+        let true_size = self.blob_sizes.get(&blob).copied().unwrap_or(size);
+        let left_out = size <= SMALL_BYTES && true_size > SMALL_BYTES;
         // Blobs travel at 10,000 bytes a millisecond.
-        let time = self.now + self.net.latency(&mut self.rng) + size / 10_000;
-        self.schedule(time, Input::Fetched { at, life, from, link, fetch, blob });
+        let time = self.now + self.net.latency(&mut self.rng) + true_size / 10_000;
+        self.schedule(time, Input::Fetched { at, life, from, link, fetch, blob, left_out });
     }
 
-    fn on_fetched(&mut self, at: PeerIndex, from: PeerIndex, link: u64, fetch: FetchId, blob: BlobHash) {
+    fn on_fetched(
+        &mut self,
+        at: PeerIndex,
+        from: PeerIndex,
+        link: u64,
+        fetch: FetchId,
+        blob: BlobHash,
+        left_out: bool,
+    ) {
         let broken = self.net.link(at, from) != Some(link) || self.rng.gen_bool(self.net.broken_fetches);
-        let there = self.peers[from].disk.blobs.contains(&blob);
+        let there = self.peers[from].disk.blobs.contains(&blob) && !left_out;
         let outcome = match (broken, self.peers[from].mood()) {
             (true, _) => Outcome::Broken,
             (false, Some(mood)) => self.fetch_outcome(mood, there),
@@ -409,9 +425,9 @@ impl World {
             }
             // Its link has ended, so the message is lost.
             Input::Gossip { .. } | Input::Call { .. } | Input::Frame { .. } | Input::Ended { .. } => {}
-            Input::Fetched { at, life, from, link, fetch, blob } => {
+            Input::Fetched { at, life, from, link, fetch, blob, left_out } => {
                 if self.peers[at].life == life {
-                    self.on_fetched(at, from, link, fetch, blob);
+                    self.on_fetched(at, from, link, fetch, blob, left_out);
                 }
             }
             Input::Links => self.update_links(),

@@ -238,6 +238,8 @@ impl World {
         let Fact::Image(image) = fact else { return };
         let mut blobs = vec![image.hash];
         blobs.extend(image.preview.map(|preview| preview.hash));
+        self.blob_sizes.insert(image.hash, image.size);
+        self.blob_sizes.extend(image.preview.map(|preview| (preview.hash, preview.size)));
         self.peers[at].disk.blobs.extend(blobs.iter().copied());
         self.feed(at, Event::BlobsHere { blobs });
     }

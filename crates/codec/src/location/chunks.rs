@@ -18,6 +18,9 @@ const GIF_PLAIN: [&[u8]; 3] = [b"NETSCAPE2.0", b"ANIMEXTS1.0", b"ICCRGBG1012"];
 const GIF_CREDENTIALS: &[u8] = b"C2PA_GIF\x01\0\0";
 /// The keyword of a PNG's text that is XMP.
 const XMP_KEYWORD: &[u8] = b"XML:com.adobe.xmp";
+/// Keywords of texts that do not tell where a picture was taken (PNG, 3rd edition, §11.3.3): who made it, when, and with what.
+const PLAIN_KEYWORDS: [&[u8]; 7] =
+    [b"Author", b"Copyright", b"Creation Time", b"Disclaimer", b"Software", b"Source", b"Warning"];
 /// The beginning of ImageMagick's keywords for metadata. The type of the metadata follows; the text has its bytes as hex digits.
 const HEX_KEYWORD_HEAD: &[u8] = b"Raw profile type ";
 
@@ -87,8 +90,12 @@ impl Stripper {
                     self.strip_hex_metadata(metadata_kind, &mut new_text);
                 } else if names::is_location_property(&String::from_utf8_lossy(keyword))
                     || find(keyword, b"GPS").is_some()
+                    || names::mentions_location(&text)
                 {
                     return None;
+                } else if !PLAIN_KEYWORDS.contains(&keyword) && !keyword.contains(&b':') {
+                    // Keywords with a colon are properties that programs write, as in `date:create`.
+                    self.report_text(&format!("the text {}", readable(keyword)), &text);
                 }
                 if new_text == text {
                     return Some((same_kind, out));
@@ -215,6 +222,14 @@ impl Stripper {
                     }
                     out.extend(block);
                 }
+                // A comment.
+                None if block.starts_with(&[0x21, 0xfe]) => {
+                    let text = gif_text(&block[2..]);
+                    if !names::mentions_location(&text) {
+                        self.report_text("the comment", &text);
+                        out.extend(block);
+                    }
+                }
                 None => out.extend(block),
             }
             start = end;
@@ -231,6 +246,17 @@ impl Stripper {
         out.extend(bytes[start..].iter().take_while(|byte| **byte == 0));
         Some(out)
     }
+}
+
+/// The text of a GIF's comment, which is cut into blocks. Each begins with its length.
+fn gif_text(mut blocks: &[u8]) -> Vec<u8> {
+    let mut text = Vec::new();
+    while let [len @ 1..=u8::MAX, rest @ ..] = blocks {
+        let (block, next_blocks) = rest.split_at(rest.len().min(usize::from(*len)));
+        text.extend(block);
+        blocks = next_blocks;
+    }
+    text
 }
 
 /// The text of a PNG's text chunk, if the chunk has this keyword and the text has at most `text_bytes_max` bytes.

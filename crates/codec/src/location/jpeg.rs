@@ -181,7 +181,10 @@ impl Stripper {
                 }
                 // Bytes between segments, and comments.
                 0x00 | 0xfe => {
-                    wipe_if_location(data, &mut out[body.clone()]);
+                    let is_wiped = wipe_if_location(data, &mut out[body.clone()]);
+                    if *marker == 0xfe && !is_wiped {
+                        self.report_text("the comment", data);
+                    }
                 }
                 _ => {}
             }

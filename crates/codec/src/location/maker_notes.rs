@@ -1,9 +1,8 @@
 //! Removes the location from maker notes, the part of EXIF that each maker writes in a format of its own. The formats are known
 //! from ExifTool 13.
 
-use std::ops::Range;
-
 use super::{Stripper, readable};
+use crate::boxes::read_number;
 use crate::exif::Exif;
 
 /// Makers whose tags are all known. [`NOTE_FORMATS`] and [`NIKON_TAGS`] have those that tell a location.
@@ -37,46 +36,75 @@ const NIKON_HEAD: &[u8] = b"Nikon\0\x02";
 /// Where that structure begins in the notes.
 const NIKON_TIFF_START: usize = 10;
 const NIKON_TAGS: [u16; 2] = [0x39, 0xc3];
+/// The beginning of the private data that Adobe's converter puts into a DNG. Blocks follow: their kind (4 bytes), the length of
+/// their content (4 bytes, big-endian), and the content, padded to an even length.
+pub(super) const ADOBE_HEAD: &[u8] = b"Adobe\0";
+/// Kinds of these blocks without a location: data of Canon, Sony and Fujifilm about the sensor.
+const PLAIN_ADOBE_BLOCKS: [&[u8]; 3] = [b"CRW ", b"SR2 ", b"RAF "];
+/// Where the notes of the camera may begin in their block. Before them stand their byte order (2 bytes) and their position in the
+/// original file (4). If that was a JPEG, Camera Raw also copies the 12 bytes before the notes.
+const ADOBE_NOTES_STARTS: [usize; 2] = [6, 18];
 
 impl Stripper {
-    /// Strips the notes at `range` in an EXIF block. In known formats the location is overwritten, and nothing moves.
+    /// Strips the private data of Adobe's converter, which has the notes of the camera and other data of the original file.
+    pub(super) fn strip_adobe_data(&mut self, data: &[u8], maker: &[u8], out: &mut [u8]) {
+        let mut start = ADOBE_HEAD.len();
+        while let Some(len) = read_number(data, start + 4, 4) {
+            let kind = &data[start..start + 4];
+            let content_start = start + 8;
+            // The last block may be cut off.
+            let content_end = content_start.saturating_add(len as usize).min(data.len());
+            let (block, block_out) =
+                (&data[content_start..content_end], &mut out[content_start..content_end]);
+            let notes = if kind == b"MakN" { notes_in_adobe_block(block) } else { None };
+            if let Some((notes, original_start)) = notes {
+                let notes_out = &mut block_out[block.len() - notes.bytes().len()..];
+                self.strip_maker_notes(&notes, original_start, maker, notes_out);
+            } else {
+                let name = format!("data of Adobe's converter ({})", readable(kind));
+                self.strip_unknown(block, block_out, (!PLAIN_ADOBE_BLOCKS.contains(&kind)).then_some(name));
+            }
+            start = content_end.next_multiple_of(2);
+        }
+    }
+
+    /// Strips the notes of a camera. In known formats the location is overwritten, and nothing moves. `original_start` is where the
+    /// notes began in the EXIF block that the camera wrote.
     pub(super) fn strip_maker_notes(
         &mut self,
-        exif: &Exif<'_>,
+        notes: &Exif<'_>,
+        original_start: usize,
         maker: &[u8],
-        range: Range<usize>,
         out: &mut [u8],
     ) {
-        let notes = &exif.bytes()[range.clone()];
+        let bytes = notes.bytes();
         let maker = readable(maker);
         let lower_maker = maker.to_ascii_lowercase();
-        let is_nikon = notes.starts_with(NIKON_HEAD);
-        if is_nikon {
-            let tiff_range = range.start + NIKON_TIFF_START..range.end;
-            if let Some(tiff) = exif.bytes().get(tiff_range.clone()).and_then(Exif::new)
-                && has_entries(&tiff, tiff.first_ifd())
-            {
-                let offsets_origin = 0;
-                wipe_values(&tiff, tiff.first_ifd(), &NIKON_TAGS, offsets_origin, &mut out[tiff_range]);
-                return;
-            }
+        let is_nikon = bytes.starts_with(NIKON_HEAD);
+        if is_nikon
+            && let Some(tiff) = bytes.get(NIKON_TIFF_START..).and_then(Exif::new)
+            && has_entries(&tiff, tiff.first_ifd())
+        {
+            let offsets_origin = 0;
+            let tiff_out = &mut out[NIKON_TIFF_START..];
+            wipe_values(&tiff, tiff.first_ifd(), &NIKON_TAGS, offsets_origin, tiff_out);
+            return;
         }
         let is_format =
-            |format: &&NoteFormat| lower_maker.starts_with(format.maker) && notes.starts_with(format.head);
+            |format: &&NoteFormat| lower_maker.starts_with(format.maker) && bytes.starts_with(format.head);
         let format = NOTE_FORMATS.iter().find(is_format);
         if let Some(format) = format {
-            let tiff = exif.with_bytes(notes);
             // Offsets of values count from the beginning of the EXIF block or of the notes. The right choice is the one with which
             // all values lie within the notes.
             let fits = |notes_start: usize| {
-                let entries = tiff.entries(format.directory);
-                let mut values = entries.filter_map(|entry| tiff.claimed_value_range(&entry));
-                values.all(|value| value.start >= notes_start && value.end - notes_start <= notes.len())
+                let entries = notes.entries(format.directory);
+                let mut values = entries.filter_map(|entry| notes.claimed_value_range(&entry));
+                values.all(|value| value.start >= notes_start && value.end - notes_start <= bytes.len())
             };
-            if has_entries(&tiff, format.directory)
-                && let Some(notes_start) = [range.start, 0].into_iter().find(|start| fits(*start))
+            if has_entries(notes, format.directory)
+                && let Some(notes_start) = [original_start, 0].into_iter().find(|start| fits(*start))
             {
-                wipe_values(&tiff, format.directory, format.tags, notes_start, &mut out[range]);
+                wipe_values(notes, format.directory, format.tags, notes_start, out);
                 return;
             }
         }
@@ -88,8 +116,20 @@ impl Stripper {
             false => format!("notes of the camera ({maker})"),
         };
         // Removes all of the notes if they mention a location. Otherwise they stay, and are reported unless they are known.
-        self.strip_unknown(notes, &mut out[range], (!is_known).then_some(name));
+        self.strip_unknown(bytes, out, (!is_known).then_some(name));
     }
+}
+
+/// The notes of the camera in a block of Adobe's converter, and where they began in the original file.
+fn notes_in_adobe_block(block: &[u8]) -> Option<(Exif<'_>, usize)> {
+    let original_start = read_number(block, 2, 4)? as usize;
+    let has_head = |start: &usize| {
+        let notes = block.get(*start..).unwrap_or_default();
+        let mut heads = NOTE_FORMATS.iter().map(|format| format.head).chain([NIKON_HEAD]);
+        heads.any(|head| !head.is_empty() && notes.starts_with(head))
+    };
+    let start = ADOBE_NOTES_STARTS.into_iter().find(has_head).unwrap_or(ADOBE_NOTES_STARTS[0]);
+    Some((Exif::without_header(block.get(start..)?, &block[..2])?, original_start))
 }
 
 /// Whether there is a directory. Where it cannot be read, it has no entries.

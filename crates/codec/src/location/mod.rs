@@ -5,7 +5,7 @@
 //! overwritten with zeros or blanks, so that all offsets stay right, also those of gain maps and maker notes.
 //!
 //! Some metadata cannot be read but could tell the location. It is removed as a whole if nobody will miss it. Otherwise it stays, and
-//! [`Stripped::unread`] names it.
+//! [`Stripped::unread`] names it. Comments may name a place in words that only people understand: see [`Stripped::texts`].
 
 mod boxed;
 mod chunks;
@@ -40,6 +40,9 @@ pub struct Stripped {
     /// Parts that could not be read and were left in the file, such as `notes of the camera (Acme)`. They may still tell the
     /// location. The names come from the file: remove control characters before you show them.
     pub unread: Vec<String>,
+    /// Comments of a JPEG or GIF and texts of a PNG that were left in the file, each with its beginning, such as
+    /// `the comment "Our hut"`. They may name the place. A picture that is written anew does not have them.
+    pub texts: Vec<String>,
 }
 
 /// Removes the location from a file; `None` if nothing had to be removed. [`strip_location`] also says what could not be read.
@@ -83,7 +86,11 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
         media: undecoded.map_or(media.name(), UndecodedMedia::name),
         reason: "its parts are not where it says, so the location cannot be taken out".to_owned(),
     })?;
-    Ok(Stripped { bytes: (out != bytes).then_some(out), unread: stripper.unread.into_iter().collect() })
+    Ok(Stripped {
+        bytes: (out != bytes).then_some(out),
+        unread: stripper.unread.into_iter().collect(),
+        texts: stripper.texts.into_iter().collect(),
+    })
 }
 
 /// Removes the location from one file. Its functions get a section of the original, and remove the location from `out`, which begins
@@ -92,6 +99,8 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
 struct Stripper {
     /// Names of data that could not be read: see [`Stripped::unread`].
     unread: BTreeSet<String>,
+    /// See [`Stripped::texts`].
+    texts: BTreeSet<String>,
     /// How many pictures or boxes contain the section that is being stripped.
     depth: u32,
     /// Whether data behind the picture was cut off, which may be a film. Then properties that announce a film are removed, too.
@@ -207,6 +216,18 @@ impl Stripper {
         let is_wiped = wipe_if_location(data, out);
         let has_content = data.iter().any(|byte| *byte != 0);
         self.unread.extend(name.filter(|_| !is_wiped && has_content));
+    }
+
+    /// Reports a text that stays, with its beginning, so that people can judge whether it names a place.
+    fn report_text(&mut self, name: &str, text: &[u8]) {
+        /// Most characters of a text that are shown.
+        const SHOWN_MAX: usize = 40;
+        let text = String::from_utf8_lossy(text);
+        let text = text.trim_matches(|c: char| c.is_whitespace() || c.is_control());
+        if !text.is_empty() {
+            let beginning: String = text.chars().take(SHOWN_MAX).collect();
+            self.texts.insert(format!("{name} {beginning:?}"));
+        }
     }
 }
 

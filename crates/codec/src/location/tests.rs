@@ -127,7 +127,7 @@ fn strip(bytes: &[u8]) -> Stripped {
 /// Strips a file and checks the result: it has the same pixels, orientation and date, and no location. Stripping it again changes
 /// nothing.
 fn check(bytes: &[u8]) -> Vec<u8> {
-    let Stripped { bytes: stripped, unread } = strip(bytes);
+    let Stripped { bytes: stripped, unread, .. } = strip(bytes);
     let stripped = stripped.expect("there is a place");
     assert_eq!(unread, Vec::<String>::new());
     for part in PLACES {
@@ -370,6 +370,80 @@ fn notes_of_cameras_lose_the_location() {
     }
 }
 
+/// Adobe's converter puts the notes of the camera, and other data of the original file, into the private data of a DNG.
+#[test]
+fn dngs_lose_the_location_in_their_private_data() {
+    let order = Order { little: true };
+    let dng = |maker: &[u8], more: &[(u16, u16, Value<'_>)]| {
+        let mut entries = vec![(0x010f, 2, Value::Bytes(maker)), (0xc612, 1, Value::Bytes(&[1, 4, 0, 0]))];
+        entries.extend(more);
+        [order.header(), order.directory(8, &entries, 0)].concat()
+    };
+    let adobe_block = |kind: &[u8], content: &[u8]| {
+        let pad = vec![0; content.len() % 2];
+        [kind, &(content.len() as u32).to_be_bytes(), content, &pad].concat()
+    };
+    let fields = [(0x39, 7, Value::Bytes(b"0100Bern")), (0x84, 2, Value::Bytes(b"20mm f/1.7"))];
+    let nikon = [&b"Nikon\0\x02\x11\0\0"[..], &order.header(), &order.directory(8, &fields, 0)].concat();
+    // These notes began at byte 700 of the original file, from whose beginning their offsets count.
+    let fields = [(0x51, 2, Value::Bytes(b"20mm f/1.7\0")), (0x6d, 7, Value::Bytes(b"Bern\0\0\0\0"))];
+    let panasonic = [&b"Panasonic\0\0\0"[..], &order.directory(700 + 12, &fields, 0)].concat();
+    for (maker, notes, before_notes) in [
+        (&b"NIKON CORP\0"[..], &nikon, &b""[..]),
+        (b"Panasonic\0", &panasonic, b""),
+        // From a JPEG, Camera Raw copies 12 other bytes too.
+        (b"Panasonic\0", &panasonic, b"12 bytes too"),
+    ] {
+        let content = [&b"II\0\0\x02\xbc"[..], before_notes, notes].concat();
+        let blocks = [adobe_block(b"SR2 ", b"odd"), adobe_block(b"MakN", &content)].concat();
+        let private_data = [maker_notes::ADOBE_HEAD, &blocks].concat();
+        let bytes = dng(maker, &[(0xc634, 1, Value::Bytes(&private_data))]);
+        let Stripped { bytes: stripped, unread, .. } = strip(&bytes);
+        let stripped = stripped.expect("there is a place");
+        assert!(!has(&stripped, b"Bern") && has(&stripped, b"20mm f/1.7"), "{}", maker.escape_ascii());
+        assert_eq!((stripped.len(), unread), (bytes.len(), Vec::new()));
+        assert_eq!(strip(&stripped).bytes, None);
+    }
+    // What cannot be read stays, and is reported.
+    let private_data = [maker_notes::ADOBE_HEAD, &adobe_block(b"Pano", b"who knows what")].concat();
+    let bytes = dng(
+        b"Acme\0",
+        &[
+            (0xc634, 1, Value::Bytes(&private_data)),
+            (0xc68c, 7, Value::Bytes(b"packed, with GPS5 by chance")),
+        ],
+    );
+    let unread = ["data of Adobe's converter (Pano)", "the original RAW file in it"].map(str::to_owned);
+    assert_eq!(strip(&bytes), Stripped { bytes: None, unread: unread.into(), texts: Vec::new() });
+}
+
+/// Anything may stand in a comment. One with coordinates is removed; another stays, and is reported with its beginning.
+#[test]
+fn comments_are_removed_or_reported() {
+    let gif = |text: &[u8]| {
+        let (first, second) = text.split_at(4);
+        let comment = [&b"!\xfe\x04"[..], first, &[second.len() as u8], second, b"\0"].concat();
+        [&b"GIF89a\x01\0\x01\0\0\0\0"[..], &comment, b",\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;"].concat()
+    };
+    let png = |text: &[u8]| {
+        let plain = file(Media::Png, None);
+        let texts = [chunk(b"tEXt", b"Software\0calotype"), chunk(b"tEXt", &[b"Comment\0", text].concat())];
+        [&plain[..33], &texts.concat(), &plain[33..]].concat()
+    };
+    let jpeg = |text: &[u8]| jpeg(&[segment(0xfe, text)]);
+    for (make, name) in [
+        (&gif as &dyn Fn(&[u8]) -> Vec<u8>, "the comment"),
+        (&png, "the text Comment"),
+        (&jpeg, "the comment"),
+    ] {
+        let stripped = strip(&make(b"Our hut in Bern\0"));
+        let texts = vec![format!("{name} \"Our hut in Bern\"")];
+        assert_eq!(stripped, Stripped { bytes: None, unread: Vec::new(), texts });
+        let stripped = strip(&make(b"latitude 46.948"));
+        assert!(stripped.texts.is_empty() && !has(&stripped.bytes.unwrap(), b"46.948"), "{name}");
+    }
+}
+
 /// A thermal camera writes a file of records over several segments. Here the record with the location is cut in two.
 #[test]
 fn thermal_pictures_lose_the_location() {
@@ -394,8 +468,8 @@ fn thermal_pictures_lose_the_location() {
     assert!(has(&stripped, b"temperatures") && !has(&stripped, b"46.") && !has(&stripped, b"948"));
     // Data of an unknown maker is reported.
     let other = jpeg(&[segment(0xe5, b"RMETA\0 fields")]);
-    let expect = Stripped { bytes: None, unread: vec!["the maker's data APP5 (RMETA)".to_owned()] };
-    assert_eq!(strip(&other), expect);
+    let unread = vec!["the maker's data APP5 (RMETA)".to_owned()];
+    assert_eq!(strip(&other), Stripped { bytes: None, unread, texts: Vec::new() });
 }
 
 fn chunk(kind: &[u8], data: &[u8]) -> Vec<u8> {

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::maker_notes::ADOBE_HEAD;
 use super::{Stripper, photoshop};
 use crate::exif::{Entry, Exif};
 
@@ -14,8 +15,10 @@ const IPTC: u16 = 0x83bb;
 const PHOTOSHOP: u16 = 0x8649;
 const MAKER: u16 = 0x010f;
 const MAKER_NOTES: u16 = 0x927c;
-/// Maker notes that a program copied into a DNG.
+/// Private data of a DNG: maker notes, or what Adobe's converter took over from the original file.
 const PRIVATE_DATA: u16 = 0xc634;
+/// The original file in a DNG, packed.
+const ORIGINAL_FILE: u16 = 0xc68c;
 /// The position and the length of a thumbnail, which is a JPEG.
 const THUMBNAIL_START: u16 = 0x0201;
 const THUMBNAIL_LEN: u16 = 0x0202;
@@ -86,8 +89,17 @@ impl Stripper {
                         self.strip_resources(&bytes[range.clone()], &mut out[range.clone()]);
                         false
                     }
+                    (PRIVATE_DATA, Some(range)) if bytes[range.clone()].starts_with(ADOBE_HEAD) => {
+                        self.strip_adobe_data(&bytes[range.clone()], maker, &mut out[range.clone()]);
+                        false
+                    }
                     (MAKER_NOTES | PRIVATE_DATA, Some(range)) => {
-                        self.strip_maker_notes(&exif, maker, range.clone(), out);
+                        let notes = exif.with_bytes(&bytes[range.clone()]);
+                        self.strip_maker_notes(&notes, range.start, maker, &mut out[range.clone()]);
+                        false
+                    }
+                    (ORIGINAL_FILE, Some(_)) => {
+                        self.unread.insert("the original RAW file in it".to_owned());
                         false
                     }
                     (tag, Some(range)) if exif.is_text(entry) && !PERSONAL_TEXTS.contains(&tag) => {

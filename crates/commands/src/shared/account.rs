@@ -58,14 +58,15 @@ impl Show for Session {
             (clean(&self.user), clean(&self.central), human::short_id(&self.device));
         let mut out = format!("{text} {user} on {central} (this device: {device})");
         if let Some(words) = &self.recovery_words {
-            out.push_str(&format!("\n{}", recovery_words_text(words, Some(&self.central))));
+            out.push_str(&format!("\n{}", recovery_words_text(&self.user, words, Some(&self.central))));
         }
         page_with_next(out, next)
     }
 }
 
-/// The recovery words in numbered lines, and what they are for. `central` is the address of the central, if it is known.
-pub fn recovery_words_text(words: &str, central: Option<&str>) -> String {
+/// The recovery words of `user` in numbered lines, and what they are for. `central` is the address of the central, if it
+/// is known.
+pub fn recovery_words_text(user: &str, words: &str, central: Option<&str>) -> String {
     let words: Vec<&str> = words.split(' ').collect();
     let mut out = String::from(
         "\nThese 24 words bring your account back when all your devices are lost.\n\
@@ -76,17 +77,19 @@ pub fn recovery_words_text(words: &str, central: Option<&str>) -> String {
     for line in numbered_words.chunks(WORDS_PER_LINE) {
         out.push_str(&format!("  {}\n", line.join(" ").trim_end()));
     }
-    // /recover has to know which central to ask.
-    if let Some(central) = central.filter(|central| !central.is_empty()) {
-        let place_note = if central == EMBEDDED || is_loopback(central) {
-            " (on this machine; the port may change)"
-        } else {
-            ""
-        };
-        out.push_str(&format!(
-            "\nWrite the address of the central server beside them: {}{place_note}\n",
+    match central {
+        None | Some("") => {}
+        // It would be lost with this machine, so the account has to be made anew on another central.
+        Some(central) if central == EMBEDDED || is_loopback(central) => out.push_str(&format!(
+            "\nYour central server is on this machine. If the machine is lost, type on another one:\n  \
+             calotype recover {} --yes\n",
+            quote_if_needed(user)
+        )),
+        // /recover has to know which central to ask.
+        Some(central) => out.push_str(&format!(
+            "\nWrite the address of the central server beside them: {}\n",
             clean(central)
-        ));
+        )),
     }
     out
 }

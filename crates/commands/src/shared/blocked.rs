@@ -1,53 +1,109 @@
-//! Blocks and unblocks devices, for the commands `block` and `unblock`. This machine does not connect with a blocked
-//! device.
+//! Blocks and unblocks users and devices, for the commands `block` and `unblock`. This machine does not connect with a
+//! blocked device, nor with any device of a blocked user.
 
 use store::Write;
 
 use crate::prelude::*;
 
-/// Blocks all known devices of the user with this name, and those whose keys begin with these digits. A device that the
-/// user adds later is not blocked.
-pub async fn block(node: &Handle, user_or_digits: &str) -> Result<()> {
-    set_blocked(node, user_or_digits.to_owned(), true).await
+/// Blocks the user with this name, also on devices that they add later. If nobody has the name, blocks the known devices
+/// whose keys begin with these digits.
+pub async fn block(node: &Handle, name_or_digits: &str) -> Result<()> {
+    set_blocked(node, name_or_digits.to_owned(), true).await
 }
 
-/// Ends what [`block`] did, for devices that are still known. The address book forgets a device only if it is full and
-/// the device was never linked.
-pub async fn unblock(node: &Handle, user_or_digits: &str) -> Result<()> {
-    set_blocked(node, user_or_digits.to_owned(), false).await
+/// Ends what [`block`] did. If that is done for one device of a blocked user, those that are known besides it stay
+/// blocked, each by itself.
+pub async fn unblock(node: &Handle, name_or_digits: &str) -> Result<()> {
+    set_blocked(node, name_or_digits.to_owned(), false).await
 }
 
-async fn set_blocked(node: &Handle, peer: String, is_blocked: bool) -> Result<()> {
-    let change_devices = move |node: &mut Node| {
-        let digits = peer.to_ascii_lowercase();
-        let has_digits = |device: &PublicKey| digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits);
-        let matching_devices = node.known_devices.iter().filter(|(device, known_device)| {
-            has_digits(device) || node.name_of(&known_device.certificate.user()) == peer
+async fn set_blocked(node: &Handle, name_or_digits: String, is_blocked: bool) -> Result<()> {
+    let change_blocks = move |node: &mut Node| {
+        let users = users_shown_as(node, &name_or_digits);
+        let digits = name_or_digits.to_ascii_lowercase();
+        // A name may read like the first digits of somebody else's key. So digits count only if nobody has the name.
+        let devices = find_devices(node, |device, user| match users.is_empty() {
+            true => digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits),
+            false => users.contains(user),
         });
-        let devices: Vec<PublicKey> = matching_devices.map(|(device, _)| *device).collect();
-        if devices.is_empty() {
-            let message = format!("no member or device {peer:?}");
+        if users.is_empty() && devices.is_empty() {
+            let message = format!("no member or device {name_or_digits:?}");
             return Err(Failure::new(Code::NotFound, message, "/peers lists them"));
         }
         let mut writes = Vec::new();
-        for device in devices {
-            let (space, key) = ("blocked", device.0.to_vec());
-            if is_blocked {
-                node.blocked_devices.insert(device);
-                writes.push(Write::Put { space, key, value: Vec::new() });
-            } else {
-                node.blocked_devices.remove(&device);
-                writes.push(Write::Delete { space, key });
+        if users.is_empty() && !is_blocked {
+            let owners = devices.iter().filter_map(|device| node.known_devices.get(device));
+            let owners = owners.map(|known_device| known_device.certificate.user());
+            let blocked_owners: BTreeSet<UserId> =
+                owners.filter(|user| node.gate.is_user_blocked(user)).collect();
+            for device in find_devices(node, |_, user| blocked_owners.contains(user)) {
+                writes.push(set_device_blocked(node, device, true));
             }
-            match &node.net {
-                Some(net) if is_blocked => net.block(device),
-                Some(net) => net.unblock(device),
-                None => {}
+            for user in blocked_owners {
+                writes.push(set_user_blocked(node, user, false));
             }
+        }
+        // The devices of a blocked user need no entries of their own.
+        let need_entries = is_blocked && users.is_empty();
+        for device in &devices {
+            writes.push(set_device_blocked(node, *device, need_entries));
+        }
+        for user in users {
+            writes.push(set_user_blocked(node, user, is_blocked));
+        }
+        if let Some(net) = &node.net {
+            for device in devices {
+                match is_blocked {
+                    true => net.block(device),
+                    false => net.unblock(device),
+                }
+            }
+            // Ends links with devices for which the address book had no room.
+            net.recheck();
         }
         node.dial_known_devices();
         Ok(node.write_durably(writes))
     };
-    let durable = node.with(change_devices).await??;
+    let durable = node.with(change_blocks).await??;
     wait_until_stored(durable).await
+}
+
+/// The users who are shown by this name: other members of the albums here, and whoever has a known device.
+fn users_shown_as(node: &Node, name: &str) -> BTreeSet<UserId> {
+    let own_user = node.user();
+    let members = node.engine.albums().flat_map(|album| album.members()).map(|member| member.user);
+    let other_members = members.filter(|user| Some(*user) != own_user);
+    let owners = node.known_devices.values().map(|known_device| known_device.certificate.user());
+    let users: BTreeSet<UserId> = other_members.chain(owners).collect();
+    users.into_iter().filter(|user| node.name_of(user) == name).collect()
+}
+
+/// The known devices that a condition picks by their keys and their users.
+fn find_devices(node: &Node, is_meant: impl Fn(&PublicKey, &UserId) -> bool) -> Vec<PublicKey> {
+    let known_devices = node.known_devices.iter();
+    let meant =
+        known_devices.filter(|(device, known_device)| is_meant(device, &known_device.certificate.user()));
+    meant.map(|(device, _)| *device).collect()
+}
+
+/// Returns the write that keeps this over a restart.
+fn set_user_blocked(node: &mut Node, user: UserId, is_blocked: bool) -> Write {
+    node.gate.set_user_blocked(user, is_blocked);
+    entry_write("blocked-users", user.0.to_vec(), is_blocked)
+}
+
+/// Returns the write that keeps this over a restart.
+fn set_device_blocked(node: &mut Node, device: PublicKey, is_blocked: bool) -> Write {
+    match is_blocked {
+        true => node.blocked_devices.insert(device),
+        false => node.blocked_devices.remove(&device),
+    };
+    entry_write("blocked", device.0.to_vec(), is_blocked)
+}
+
+fn entry_write(space: &'static str, key: Vec<u8>, is_there: bool) -> Write {
+    match is_there {
+        true => Write::Put { space, key, value: Vec::new() },
+        false => Write::Delete { space, key },
+    }
 }

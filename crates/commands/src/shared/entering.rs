@@ -80,6 +80,7 @@ pub fn knows_own_role(node: &Node, album: &Album) -> bool {
 /// album's name, for the failure.
 pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instant) -> Result<EnteredAlbum> {
     let start_sync = move |node: &mut Node| {
+        // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
         node.entered_albums.insert(id);
         node.put("entered", &id.0, Vec::new());
         let now = node.now();

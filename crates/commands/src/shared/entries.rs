@@ -71,7 +71,7 @@ pub fn remarks(image: &ImageEntry) -> String {
     if image.damaged {
         remarks.push("damaged".to_owned());
     }
-    match image.state.as_str() {
+    match &*image.state {
         "ready" => {}
         "fetching" => remarks.push("downloading".to_owned()),
         "missing" => remarks.push("not downloaded yet".to_owned()),

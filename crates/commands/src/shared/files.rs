@@ -82,7 +82,7 @@ fn not_downloaded(name: &str) -> Failure {
 
 /// The image's name, if it has one of the endings that fit its bytes; otherwise with the first of these endings behind
 /// it. For the system chooses a program by the ending, and a member may have called a picture `holiday.html`.
-fn with_fitting_ending(name: &str, fitting: &[&str]) -> String {
+pub fn with_fitting_ending(name: &str, fitting: &[&str]) -> String {
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     if ending.is_some_and(|ending| fitting.contains(&ending.as_str())) {
         return name.to_owned();

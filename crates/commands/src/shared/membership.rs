@@ -148,16 +148,19 @@ impl Show for Membership {
             (_, "none") => page_with_next(format!("{user} is no longer a member of {album}"), "/members"),
             ("none", _) => {
                 let next =
-                    format!("{user} enters it with /enterAlbum {}", terminal::quote_if_needed(&self.album));
+                    format!("{user} enters it with /enterAlbum {}", terminal::as_argument(&self.album));
                 page_with_next(format!("{user} is {role} of {album} now"), next)
             }
             _ => page_with_next(format!("{user} is {role} of {album} now, was {was}"), "/members"),
         };
         let rank = |role: &str| Role::try_from(role.to_owned()).unwrap_or(Role::None);
         if rank(&self.role) < rank(&self.was) {
-            page.notes = format!(
-                "what {user} did stays if it has arrived here; what arrives later and goes beyond the role is put on hold\n"
-            );
+            let later_changes = match &*role {
+                "none" => "changes that arrive later".to_owned(),
+                role => format!("changes that arrive later and that a {role} may not make"),
+            };
+            page.notes =
+                format!("what you have from {user} stays; {later_changes} do not count (/held lists them)\n");
         }
         if !self.announced {
             page.notes

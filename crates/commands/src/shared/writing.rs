@@ -205,8 +205,17 @@ impl FolderWriter {
 /// Creates a folder if it does not exist.
 pub fn create_folder(dir: &Path) -> Result<()> {
     std::fs::create_dir_all(dir).map_err(|error| {
-        let message = format!("cannot make {}: {error}", dir.display());
-        Failure::new(Code::Denied, message, "choose a folder that you may write to")
+        let (message, hint) = match error.kind() {
+            std::io::ErrorKind::AlreadyExists => (
+                format!("{} is a file, not a folder", dir.display()),
+                "name another folder, or move the file away",
+            ),
+            _ => (
+                format!("cannot make the folder {}: {error}", dir.display()),
+                "choose a folder that you may write to",
+            ),
+        };
+        Failure::new(Code::Denied, message, hint)
     })
 }
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use crate::LocalAnswer;
 use crate::api::{Code, Failure, Notice, Reply, SCHEMA};
@@ -89,9 +90,28 @@ fn envelope_line<T: Serialize>(envelope: Envelope<'_, T>) -> String {
     text
 }
 
+/// A reply as the node wrote it: `{"images":{…}}`, for example. It is only for printing. A list of 100,000 images is
+/// printed so in a fifth of the time that reading it and writing it again takes.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub struct WrittenReply(BTreeMap<String, Box<RawValue>>);
+
+impl WrittenReply {
+    /// The same line as [`Reply::json`] makes.
+    pub fn into_line(self) -> String {
+        let content = self.0.into_values().next().map(|json| escape(String::from(Box::<str>::from(json))));
+        let keys = content.as_deref().and_then(|json| json.strip_prefix('{')).unwrap_or("}");
+        let comma = if keys == "}" { "" } else { "," };
+        format!("{{\"schema\":{SCHEMA}{comma}{keys}\n")
+    }
+}
+
 /// Replaces characters that act on a terminal. In JSON they can only be inside strings, where an escape means the same.
 fn escape(json: String) -> String {
-    let is_plain = json.bytes().all(|byte| matches!(byte, b' '..=b'~'));
+    // Without an early end within a piece, the compiler compares many bytes at once.
+    let is_plain_piece =
+        |piece: &[u8]| piece.iter().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~'));
+    let is_plain = json.as_bytes().chunks(4096).all(is_plain_piece);
     if is_plain || !json.contains(clean::is_control_or_invisible) {
         return json;
     }
@@ -112,6 +132,15 @@ fn escape(json: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_written_reply_gives_the_same_line() {
+        for (name, reply) in crate::ui::samples::replies() {
+            let written: WrittenReply =
+                serde_json::from_str(&serde_json::to_string(&reply).unwrap()).unwrap();
+            assert_eq!(written.into_line(), reply.json(), "{name}");
+        }
+    }
 
     #[test]
     fn escapes_mean_the_same() {

@@ -19,6 +19,7 @@ pub mod picture;
 mod progress;
 mod screen;
 
+pub use json::WrittenReply;
 pub use page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use progress::{Meter, progress_eraser};
 pub use screen::{Screen, lines_per_page, screen_columns};
@@ -58,6 +59,11 @@ impl Ui {
             return write_out(&reply.json());
         }
         self.print_page(&render_reply(reply, self.out, screen_columns()))
+    }
+
+    /// Prints a reply of the node as JSON.
+    pub fn print_written_reply(&self, reply: WrittenReply) -> io::Result<()> {
+        write_out(&reply.into_line())
     }
 
     /// Prints an answer that needed no node.

@@ -1,6 +1,8 @@
 //! News as lines of text for people.
 
-use super::{clean, human, quote_if_needed, shorten};
+use terminal::as_argument;
+
+use super::{clean, human, shorten};
 use crate::api::{News, Notice};
 use crate::shared::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
@@ -36,10 +38,10 @@ pub fn text(notice: &Notice) -> String {
                 None => String::new(),
             };
             format!(
-                "{}'s {} of {source} ({}) is not what its recipe makes{because}",
+                "{}'s {} is not what {} of {source} gives{because}",
                 short(author),
-                short(recipe),
-                short(image)
+                short(image),
+                short(recipe)
             )
         }
         News::Rated { name: image, by, stars, mean, .. } => {
@@ -75,7 +77,7 @@ pub fn text(notice: &Notice) -> String {
             format!("{} removed {} from {album}", short(by), short(user))
         }
         News::Invited { by, .. } => {
-            let enter = quote_if_needed(notice.album.as_deref().unwrap_or_default());
+            let enter = as_argument(notice.album.as_deref().unwrap_or_default());
             format!("{} added you to {album}: /enterAlbum {enter}", short(by))
         }
         News::CodeUsed { user, .. } => format!("{} joined {album} with your code", short(user)),
@@ -110,7 +112,7 @@ pub fn text(notice: &Notice) -> String {
         }
         News::Fork { user } => {
             format!(
-                "a device of {} tells two different histories of {album}: was its home copied? The proof is kept",
+                "two copies of a device of {} are changing {album}: was its calotype folder copied? One of the two has to end",
                 short(user)
             )
         }
@@ -130,7 +132,7 @@ pub fn text(notice: &Notice) -> String {
             let votes = human::count(*votes, "vote", "votes");
             format!("{} won with {votes}: /stage keep adds the result to {album}", short(recipe))
         }
-        News::StageDecided { winner: None, .. } => "the vote ended without a vote".to_owned(),
+        News::StageDecided { winner: None, .. } => "the vote is over; nobody voted".to_owned(),
         News::StageMade { recipe, percent: 100 } => {
             format!("{} is made in full: /stage keep adds it to {album}", short(recipe))
         }
@@ -142,9 +144,9 @@ pub fn text(notice: &Notice) -> String {
         News::StageClosed { user: None } => format!("the stage of {album} was forgotten and is closed"),
         News::StageCoordinator { user, .. } => format!("{} coordinates the stage of {album}", short(user)),
         News::StageDropped { count } => {
-            let events = human::count(*count, "event", "events");
+            let things = human::count(*count, "thing", "things");
             format!(
-                "the others went on without you on the stage of {album}: the last {events} here do not count"
+                "you were cut off from the stage of {album}, and the others went on without the last {things} that you saw there: /stage"
             )
         }
         News::MoreChanges { count, .. } => {

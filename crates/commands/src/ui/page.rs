@@ -31,11 +31,11 @@ pub fn render_reply(reply: &Reply, paint: Paint, columns: Option<usize>) -> Page
     terminal::table::with_screen_width(columns, || reply.as_show().page(paint, columns))
 }
 
-/// A remark about files from which the place where they were taken should have been removed, but which may still tell it:
-/// these parts of them cannot be read.
+/// A remark about files from which the place where they were taken should have been removed, but which may still tell it
+/// in these parts.
 pub fn unremoved_place_note(paths: &[String], parts: &[String]) -> String {
     format!(
-        "{} may still tell where it was taken: calotype cannot read {}, so it stays in the file\n",
+        "{} may still tell where it was taken: calotype cannot check {}, so it stays in the file\n",
         human::list_names(paths, 3),
         clean(&parts.join(", "))
     )

@@ -300,7 +300,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             verified(
                 Some(false),
                 Some(Difference::Pixels),
-                Some("the pixels are those of grayscale: the step blur:2 is missing; so is its file".into()),
+                Some("only grayscale was applied, blur:2 was left out".into()),
             ),
         ),
         ("another file", verified(Some(false), Some(Difference::File), None)),

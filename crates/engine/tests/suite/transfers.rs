@@ -1,9 +1,9 @@
 //! Transfers of blobs: who is asked, from whom blobs are fetched, and what is forgotten.
 
 use crdt::Draft;
-use crdt::fact::{Fact, Role};
+use crdt::fact::{Fact, Image, Role};
 use crdt::id::{AlbumId, BlobHash, Incarnation};
-use engine::limits::{FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MS};
+use engine::limits::{FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MS, SMALL_BYTES};
 use engine::wire::{Call, encode_answer};
 use engine::{Action, Event, FetchId, Outcome, Strategy};
 
@@ -223,6 +223,45 @@ fn a_liar_is_banned_for_that_blob() {
     assert_eq!(questions(&again), 1, "a new link is a new chance");
 }
 
+/// The album states a size that is too small, so Bob leaves the image out of his answer with small ones. It is fetched
+/// by itself the next time.
+#[test]
+fn what_is_left_out_among_small_blobs_is_fetched_by_itself() {
+    let mut alice = SingleEngine::new();
+    let Fact::Image(image) = people::image("a.jpg") else { unreachable!() };
+    let false_size = Fact::Image(Image { size: 1, preview: None, ..image });
+    alice.engine.edit(0, alice.album, vec![false_size], vec![]).unwrap();
+    let mut actions = alice.drain();
+    let mut retry_ms = HAVE_RETRY_MS;
+    for is_small in [true, false, true] {
+        actions = have(&mut alice, &actions, true);
+        let fetch = actions.iter().find_map(|action| match action {
+            Action::Fetch { fetch, size, .. } => Some((*fetch, *size <= SMALL_BYTES)),
+            _ => None,
+        });
+        let (fetch, asked_as_small) = fetch.unwrap();
+        assert_eq!(asked_as_small, is_small);
+        end(&mut alice, fetch, Outcome::NotThere);
+        actions = alice.wait(retry_ms);
+        retry_ms *= 2;
+    }
+}
+
+/// Bob names an image with a false size, and nobody states the true one. Alice has its file, and all get it from her.
+#[test]
+fn a_false_size_keeps_no_image_back() {
+    for size in [0, SMALL_BYTES, crdt::limits::INTEGER_MAX] {
+        let mut world = World::of(8, 3, Strategy::Op);
+        let album = world.shared_album(Role::Contributor);
+        let Fact::Image(image) = people::image("a.jpg") else { unreachable!() };
+        world.write(1, album, Fact::Image(Image { size, ..image }));
+        world.settle(album);
+        world.add_bytes(0, &people::image("a.jpg"));
+        world.settle(album);
+        assert!((0..3).all(|at| world.engine(at).is_here(&people::blob("a.jpg"))), "{size} bytes");
+    }
+}
+
 /// Bob's answers to `have` are too short, too long, never end, or do not come.
 #[test]
 fn wrong_answers_to_have() {
@@ -263,7 +302,7 @@ fn what_rots_is_fetched_again() {
     assert!(alice.feed(Event::BlobGone { blob: people::blob("nobody's") }).is_empty());
 }
 
-/// A peer that took a blob is remembered as long as an album names the blob and the peer is linked.
+/// A peer that took a blob is remembered as long as the blob is here, even if its image is removed and brought back.
 #[test]
 fn copies_are_known_while_they_matter() {
     let mut alice = SingleEngine::new();
@@ -276,7 +315,10 @@ fn copies_are_known_while_they_matter() {
     assert!(!alice.engine.held_elsewhere(&people::blob("not here")));
     let id = alice.engine.album(&alice.album).unwrap().images().next().unwrap().id;
     alice.engine.edit(0, alice.album, vec![], vec![id]).unwrap();
-    assert!(!alice.engine.held_elsewhere(&image.hash), "nobody names it any more");
+    alice.engine.edit(0, alice.album, vec![Fact::Image(image.clone())], vec![]).unwrap();
+    assert!(alice.engine.held_elsewhere(&image.hash), "it was brought back");
+    alice.feed(Event::BlobGone { blob: image.hash });
+    assert!(!alice.engine.held_elsewhere(&image.hash), "it is not here any more");
 }
 
 /// Two members who have everything meet again after both were restarted. No blob travels, yet each learns that the

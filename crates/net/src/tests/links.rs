@@ -179,6 +179,18 @@ async fn a_dropped_handle_stops_everything() {
     b.unlinked(key).await;
 }
 
+/// Whoever stops a net knows that its links end. A `LinkDown` that comes by chance would be taken for one of the next net.
+#[tokio::test]
+async fn a_stopped_net_reports_no_end_of_a_link() {
+    let mut node = Node::start(1).await;
+    let (shared, peer) = (node.net.shared.clone(), device(2).public());
+    node.net.shutdown().await;
+    for _ in 0..32 {
+        shared.send_event(Event::LinkDown { peer, reason: "shutting down".to_owned() }).await;
+    }
+    assert!(node.events.try_recv().is_err(), "there is room, but nothing comes");
+}
+
 #[tokio::test]
 async fn one_does_not_dial_oneself_and_not_without_end() {
     let node = Node::start(1).await;

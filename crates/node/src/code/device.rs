@@ -33,9 +33,11 @@ pub struct DeviceApproval {
 pub enum ApprovalOutcome {
     /// A machine was added to the account. `label` is what it calls itself; empty if that is no valid name.
     Approved { device: PublicKey, label: String },
-    /// The code is used up, and no machine was added. The text says why: the words were wrong, for example. If the
-    /// connection was lost, this is not certain: the new machine may have its certificate.
+    /// The code is used up, and no machine was added. The text says why: the words were wrong, for example.
     Burnt(&'static str),
+    /// The code is used up, and the new machine may or may not have its certificate: the central did not confirm that it
+    /// took the answer.
+    Unsure,
 }
 
 impl DeviceApproval {
@@ -140,11 +142,9 @@ pub async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, 
     };
     let end = if matches!(outcome, ApprovalOutcome::Burnt(_)) { End::Burnt } else { End::Used };
     let outcome = match client.mail(exchange, fourth_message, Some(end)).await {
-        // The new machine may or may not have the answer. One code never certifies twice. The device stays known here, so
-        // that `devices` lists it and the user can revoke it.
-        Err(_) if matches!(outcome, ApprovalOutcome::Approved { .. }) => {
-            ApprovalOutcome::Burnt("the connection was lost before the new machine had its answer")
-        }
+        // One code never certifies twice. The device stays known here, so that `devices` lists it and the user can revoke
+        // it.
+        Err(_) if matches!(outcome, ApprovalOutcome::Approved { .. }) => ApprovalOutcome::Unsure,
         // A warning must reach the user even if somebody in between cuts the connection.
         _ => outcome,
     };

@@ -62,8 +62,8 @@ pub struct AlbumOffer {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
     v: u64,
-    /// The central's key, as the device that answers sees it. All zeros, for a guest across the internet, if it has reached
-    /// no central.
+    /// The central's key, as the device that answers sees it. All zeros if that device has reached no central, as is possible
+    /// when a guest comes across the internet.
     pub central: Digest,
     /// Who answers.
     pub cert: Certificate,
@@ -119,7 +119,8 @@ pub struct Answer {
     /// For kind `device`: the new device's certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cert: Option<Certificate>,
-    /// For kind `device`: the root's seed, sealed under the password.
+    /// For kind `device`: the root's seed, sealed under the password. It comes with every certificate; the new machine refuses
+    /// an answer without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sealed_root: Option<Bytes>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -256,7 +257,8 @@ impl Joiner {
     }
 
     /// Reads the second message of a code of this kind. Fails with [`MessageError::WrongWords`] if the other side has
-    /// another code, and with other errors if a message was changed or is for another purpose.
+    /// another code or somebody in between changed a message, which look the same. Other errors mean that the message is
+    /// malformed, wrongly signed or for another purpose.
     pub fn read_offer(&self, kind: MailboxKind, second_message: &[u8]) -> Result<OpenedOffer, MessageError> {
         let message: SecondMessage = from_json(second_message)?;
         let (spake2, first_message) = self.start();
@@ -281,6 +283,9 @@ impl Joiner {
 
 impl OpenedOffer {
     /// The third message, by the joiner's device: its certificate for an album, its key alone for an account.
+    ///
+    /// The key that seals this message may seal no other text. So whoever repeats the claim for an offer, even after a restart,
+    /// must pass the same arguments.
     pub fn make_claim(
         &self,
         central: Digest,

@@ -35,7 +35,7 @@ pub struct SilenceTexts {
 
 /// Finds the cause. For that it may send one HTTP request, to [`UNUSED_ADDRESS`].
 pub async fn find_cause() -> SilenceCause {
-    // These are IPv4 addresses only.
+    // These are IPv4 addresses only, without loopback.
     if !reach::own_addresses().is_empty() {
         let shows_page = timeout(PAGE_WAIT, has_web_page((UNUSED_ADDRESS, 80).into())).await;
         return if shows_page.unwrap_or(false) { SilenceCause::WebPage } else { SilenceCause::Unknown };

@@ -92,6 +92,7 @@ pub struct MadePart {
     pub pixels: Raster,
     /// Number of rows of the whole picture.
     pub picture_height: u32,
+    pub(super) picture: Arc<PreparedPicture>,
     maker: PublicKey,
 }
 
@@ -428,7 +429,8 @@ impl Dispatcher {
                     {
                         let picture_height = wanted.picture.outline.shape.height;
                         let rows = wanted.rows.clone();
-                        let made_part = MadePart { rows, pixels, picture_height, maker: device };
+                        let picture = wanted.picture.clone();
+                        let made_part = MadePart { rows, pixels, picture_height, picture, maker: device };
                         // Sending fails if nobody waits for the part any more.
                         let _ = wanted.sender.send(Ok(made_part));
                     }

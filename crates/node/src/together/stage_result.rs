@@ -134,7 +134,9 @@ impl StageResult {
         let shared_work = SharedWork::begin_stage_result(node, album, recipe, own_device).await;
         let add_strip = |part: &MadePart| {
             // Encoding a strip takes only a few milliseconds, so it is done here.
-            let jpeg = codec::preview_within(&part.pixels, STRIP_SIDE_MAX).unwrap_or_default();
+            let icc = part.picture.source.decoded.metadata.icc.as_deref();
+            let jpeg = codec::preview_with_profile(&part.pixels, STRIP_SIDE_MAX, icc);
+            let jpeg = jpeg.unwrap_or_default();
             let strip = Strip { rows: part.rows.clone(), width: part.pixels.width, jpeg: Arc::new(jpeg) };
             let mut strips = lock(&self.strips);
             strips.insert(part.rows.start, strip);

@@ -79,7 +79,8 @@ impl Part {
         self.inner.lock().list.is_none()
     }
 
-    /// Takes the chunk list from any peer, if it is the true one, and stores it. Calling this again does nothing.
+    /// Takes the chunk list from any peer, if it is the true one, and stores it. Calling this again does nothing. The true
+    /// list is refused too if the blob's size was stated falsely and makes another number of chunks.
     pub fn set_list(&self, list: &[Hash]) -> Result<(), PartError> {
         let inner = &self.inner;
         if !verify_list(&inner.hash, inner.size, list) {
@@ -92,7 +93,8 @@ impl Part {
             store().map_err(write_error(&path, inner.size))?;
             state.list = Some(list.into());
             // An earlier process may have left chunks and lost their list.
-            inner.find_chunks(&mut state).map_err(write_error(&path, inner.size))?;
+            let part_path = inner.paths.part(&inner.hash);
+            inner.find_chunks(&mut state).map_err(write_error(&part_path, inner.size))?;
         }
         Ok(())
     }
@@ -116,8 +118,10 @@ impl Part {
     }
 
     /// Verifies one chunk and writes it. A chunk that is here already is not written again. A written chunk survives
-    /// a kill at once. A power cut may lose it, which the next [`crate::Blobs::part_begin`] finds out. After
-    /// [`PartError::WrongChunk`] the sender is to blame, after [`PartError::FalseSize`] whoever stated the size.
+    /// a kill at once. A power cut may lose it, which the next [`crate::Blobs::part_begin`] finds out.
+    ///
+    /// After [`PartError::FalseSize`] whoever stated the size is to blame. After [`PartError::WrongChunk`] it is the sender,
+    /// except if the stated size makes a single chunk: then that size may be false instead.
     pub fn write_chunk(&self, index: u32, bytes: &[u8]) -> Result<Progress, PartError> {
         let inner = &self.inner;
         let list = {
@@ -201,7 +205,7 @@ impl Inner {
         options.read(true).write(true).create(true).truncate(false).mode(FILE_MODE);
         let file = options.open(&path).map_err(write_error(&path, size))?;
         let chunks = chunk_count(size) as usize;
-        // A blob of one chunk or none has the empty list.
+        // A blob of one chunk or none has the empty list. For one without bytes `part_begin` has checked the hash.
         let list = (chunks <= 1).then(|| Vec::new().into());
         let state = State { list, is_here: vec![false; chunks], has_ended: false };
         let inner = Inner { paths: paths.clone(), hash: *hash, size, file, state: Mutex::new(state) };
@@ -325,6 +329,19 @@ mod tests {
         complete_blob(&part.inner).unwrap();
         blobs.remove_part(&part.hash()).unwrap();
         assert!(matches!(move_to_blob(&part), Err(PartError::Ended { .. })));
+    }
+
+    #[test]
+    fn an_error_names_the_file_that_cannot_be_read() {
+        let (_dir, blobs, _) = complete_part();
+        let bytes = vec![7_u8; CHUNK_BYTES + 5];
+        let part = blobs.part_begin(blake3::hash(&bytes).as_bytes(), bytes.len() as u64).unwrap();
+        // The file ends within the second chunk.
+        part.inner.file.write_all_at(b"x", chunk_begin(1)).unwrap();
+        part.inner.file.set_len(chunk_begin(1) + 1).unwrap();
+        let error = part.set_list(&crate::chunk_list_of(&bytes)).unwrap_err();
+        let part_path = part.inner.paths.part(&part.hash());
+        assert!(matches!(&error, PartError::Io { path, .. } if *path == part_path), "{error}");
     }
 
     #[test]

@@ -132,8 +132,11 @@ impl Pictures {
     async fn make_jpeg(&self, path: String, size: Size) -> Result<Vec<u8>> {
         let picture = self.decode(path).await?;
         let side_max = if size == Size::Small { codec::PREVIEW_SIDE_MAX } else { PICTURE_SIDE_MAX };
-        let jpeg = run_blocking(move || codec::preview_within(&picture.decoded.raster, side_max)).await?;
-        jpeg.map_err(|error| error.failure())
+        let jpeg = run_blocking(move || {
+            let decoded = &picture.decoded;
+            codec::preview_with_profile(&decoded.raster, side_max, decoded.metadata.icc.as_deref())
+        });
+        jpeg.await?.map_err(|error| error.failure())
     }
 
     async fn decode(&self, path: String) -> Result<decoder::Picture> {
@@ -173,7 +176,9 @@ impl Pictures {
             let on_progress =
                 &mut |_| if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
             let filtered = recipe.apply(&picture.decoded.raster, on_progress).map_err(|e| e.failure())?;
-            codec::preview_within(&filtered, codec::PREVIEW_SIDE_MAX).map_err(|error| error.failure())
+            let icc = picture.decoded.metadata.icc.as_deref();
+            codec::preview_with_profile(&filtered, codec::PREVIEW_SIDE_MAX, icc)
+                .map_err(|error| error.failure())
         });
         Ok(Bytes::from(jpeg.await??))
     }

@@ -5,8 +5,8 @@ use commands::bare;
 /// Most lines of the history.
 pub const LINES_MAX: usize = 5_000;
 
-/// The lines that the history keeps for a typed one, the newest last. For `/register` and `/login` only the user's name is kept,
-/// whatever else was typed. For a command without its slash both possible meanings are kept.
+/// The lines that the history keeps for a typed one, the newest last. For `/register`, `/login` and `/recover` only the user's name is
+/// kept, whatever else was typed. For a command without its slash both possible meanings are kept.
 pub fn lines_to_keep(line: &str) -> Vec<String> {
     let line = line.trim();
     // A paste of several lines is kept as it is.
@@ -42,6 +42,8 @@ mod tests {
         check("register alice secret", &["/register alice"]);
         check("/Login alice secret", &["/Login alice"]);
         check("Login alice secret", &["/login alice"]);
+        check("/recover alice abandon ability able", &["/recover alice"]);
+        check("recover alice abandon ability able", &["/recover alice"]);
     }
 
     #[test]

@@ -111,6 +111,8 @@ pub fn seeds() -> Vec<Seed> {
     seeds
 }
 
+/// The costliest filters on the largest picture, and an input with more samples than its picture has. [`crate::Target`] says
+/// what these inputs are for.
 pub fn large() -> Vec<Vec<u8>> {
     let make_input =
         |recipe: &str, kind: u8| [&[63, 63, kind][..], recipe.as_bytes(), b"\n\x01\xff\x80"].concat();

@@ -28,7 +28,7 @@ const PIECES: [&str; 14] = [
     "%00",
 ];
 
-/// Changes `input` at a few places. Parts of `others` may be put in.
+/// Changes `input` at a few places. Parts of `others` may be put in, so there must be at least one.
 pub fn make_mutant(rng: &mut ChaCha8Rng, input: &[u8], others: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = input.to_vec();
     for _ in 0..1 << rng.gen_range(0..4) {

@@ -1,6 +1,6 @@
 //! Fuzz target: messages of a live stage's coordinator, for a device that follows it.
 
-use ::stage::limits::{EVENTS_MAX, MESSAGE_BYTES_MAX};
+use ::stage::limits::{EVENTS_MAX, MESSAGE_BYTES_MAX, QUEUE_MAX};
 use ::stage::{Action, Event, MemberAct, Stage, is_stage};
 use crdt::Author;
 use crdt::id::{AlbumId, BlobHash, Incarnation};
@@ -50,7 +50,8 @@ pub fn run(data: &[u8]) {
         assert!(stage.next_timer().is_none_or(|at| at > now));
     }
     let events: Vec<_> = stage.events().map(|event| (event.lamport, event.device)).collect();
-    assert!(events.is_sorted() && events.len() <= 4 * EVENTS_MAX);
+    // A full list still takes the end of the vote, of each turn and of the stage.
+    assert!(events.is_sorted() && events.len() <= 4 * EVENTS_MAX + QUEUE_MAX + 3);
 }
 
 /// The messages of the coordinator while the other member opens a stage and both vote.

@@ -37,7 +37,7 @@ export async function undo(commands = undoableChanges.at(-1)) {
   try {
     const reply = await requestChange({ do: "undo", commands });
     // The notice offers to redo, but Ctrl-Z must undo the change before. So the entry that `showChange` made is taken off again.
-    showChange(reply, `Undone: ${reply.did || "nothing of it was left"}`, "Redo");
+    showChange(reply, reply.did ? `Undone: ${reply.did}` : "Nothing was left to undo", "Redo");
     if (reply.commands.length) undoableChanges.pop();
   } catch (error) {
     showError(error, "Not undone");

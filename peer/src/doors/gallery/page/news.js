@@ -2,7 +2,7 @@
 
 import { reload, showFailure, state } from "./album.js";
 import { loadJson, me } from "./api.js";
-import { loadStage } from "./stage.js";
+import { loadStage, showArrived } from "./stage.js";
 import { $, cleanText } from "./text.js";
 
 const COLLECT_TIME = 250; // ms for which news is collected before the page loads what has changed
@@ -89,6 +89,7 @@ const NEWS_TEXTS = {
 function handleNews(news) {
   if (news.album && news.album !== state.album) return;
   if (news.kind.startsWith("stage-")) return loadStage();
+  if (news.kind === "bytes-ready") showArrived(news.hash);
   const newsText = NEWS_TEXTS[news.kind]?.(news);
   // The user's own changes have their own notices.
   const isOwnChange = (news.by ?? news.author) === me.user;

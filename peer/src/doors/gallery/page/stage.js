@@ -12,6 +12,8 @@ const VOTE_TIME = 30000; // ms for which members can vote
 
 /** The state of the stage as `api/stage` tells it. `image` is null while no picture is on the stage. */
 let stage = null;
+/** The image whose file came while it was on the stage. Until then its small picture stood there, which does not play. */
+let arrivedHash = "";
 /** By how many ms this device's clock is behind that of the gallery's machine, which sets the deadlines. */
 let clockDelay = 0;
 let isLoading = false;
@@ -68,11 +70,20 @@ function showStage(newStage) {
   updateClock();
 }
 
+/** Shows the image with this hash anew if it is on the stage: its file is here now. */
+export function showArrived(hash) {
+  if (!stage?.image || stage.hash !== hash) return;
+  arrivedHash = hash;
+  showPicture();
+}
+
 /** Shows the picture on the stage, with the recipe that won last. */
 function showPicture() {
   const { image, hash, style: recipe } = stage;
   $("stage-image-name").textContent = cleanText(image);
-  const source = recipe ? `filtered/${hash}?${new URLSearchParams({ recipe, moves: true })}` : `large/${hash}`;
+  // With another address the browser asks for the picture again.
+  const original = hash === arrivedHash ? `large/${hash}?arrived` : `large/${hash}`;
+  const source = recipe ? `filtered/${hash}?${new URLSearchParams({ recipe, moves: true })}` : original;
   if (isHash(hash) && $("stage-picture").getAttribute("src") !== source) $("stage-picture").src = source;
   $("stage-picture").alt = recipe ? `${cleanText(image)}, ${cleanText(recipe)}` : cleanText(image);
   $("stage-recipe").textContent = recipe ? cleanText(recipe) : "as it is";
@@ -167,7 +178,10 @@ async function changeStage(act) {
   }
 }
 
-export const openStage = (image) => changeStage({ open: { name: image.name } });
+export function openStage(image) {
+  if (image.media?.startsWith("video/")) showNotice("Making a clip of the video…");
+  changeStage({ open: { name: image.name } });
+}
 
 $("ask-turn-button").onclick = () => changeStage("ask");
 $("propose-button").onclick = () => {
