@@ -18,8 +18,9 @@
 //! The picture is cut into *bands* of whole rows of blocks, which the threads code side by side. A band needs nothing of the others but the
 //! mean of the block before it, and [`jpeg_bits`](crate::jpeg_bits) joins their bits.
 
+use std::io::{self, Write};
 use std::ops::Range;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use crate::instruction_sets::for_several_instruction_sets;
 use crate::jpeg_bits::{BandBits, BandJoiner};
@@ -40,30 +41,110 @@ pub(crate) enum Colors {
     Rgb,
 }
 
+/// The mean of a block, for each component.
+type Means = [i16; 3];
+
+/// Writes a JPEG without chroma subsampling, some rows at a time.
+pub(crate) struct JpegWriter {
+    picture: Picture,
+    colors: Colors,
+    joiner: BandJoiner,
+}
+
 /// What each thread needs to know of the picture.
-struct Picture<'a> {
-    /// The pixels, row by row.
-    samples: &'a [u8],
+struct Picture {
     /// Width and height, in pixels.
     size: (usize, usize),
+    /// How many rows were coded before those that are being added.
+    rows_done: usize,
+    /// Of the last block of those rows. The mean of a block is coded as its difference from the one before.
+    last_means: Means,
     /// For luma and for chroma.
     quantizers: [Quantizer; 2],
     /// For luma and for chroma.
     codes: [Codes; 2],
 }
 
-/// Writes a JPEG without chroma subsampling.
-///
-/// `samples` has the pixels row by row. Width and height are 1 to 65,535 pixels, `quality` is 1 to 100. `app_segments` are the
-/// application segments, each with its number and content.
-pub(crate) fn write(
-    samples: &[u8],
+impl JpegWriter {
+    /// Width and height are 1 to 65,535 pixels, `quality` is 1 to 100. `app_segments` are the application segments, each with its
+    /// number and content.
+    pub fn new(size: (u16, u16), colors: Colors, quality: u8, app_segments: &[(u8, Vec<u8>)]) -> JpegWriter {
+        let steps = [scale_steps(&LUMA_STEPS, quality), scale_steps(&CHROMA_STEPS, quality)];
+        let picture = Picture {
+            size: (usize::from(size.0), usize::from(size.1)),
+            rows_done: 0,
+            last_means: [0; 3],
+            quantizers: steps.map(|steps| Quantizer::new(&steps)),
+            codes: [Codes::new(&LUMA_DC, &LUMA_AC), Codes::new(&CHROMA_DC, &CHROMA_AC)],
+        };
+        JpegWriter {
+            picture,
+            colors,
+            joiner: BandJoiner::append_to(headers(size, colors, &steps, app_segments)),
+        }
+    }
+
+    /// Codes the next rows in bands, with all threads of the current rayon pool. Their number must be a multiple of 8, unless they
+    /// are the last.
+    pub fn add_rows(&mut self, samples: &[u8]) {
+        let (picture, colors) = (&self.picture, self.colors);
+        assert!(picture.rows_done.is_multiple_of(8), "a row of blocks cannot be coded in two parts");
+        let width = picture.size.0;
+        let end = picture.rows_done + samples.len() / (width * if colors == Colors::Gray { 1 } else { 3 });
+        let band_rows = 8 * (BAND_BLOCKS / width.div_ceil(8)).max(1);
+        // The threads take the bands from top to bottom, so that few of them have to wait for one before.
+        let tops = (picture.rows_done..end).step_by(band_rows);
+        let threads = rayon::current_num_threads().min(tops.len());
+        let bands = Mutex::new((self.joiner.next_band()..).zip(tops));
+        let (joiner, last_means) = (Mutex::new(&mut self.joiner), OnceLock::new());
+        let code_until_done = || {
+            let mut bits = BandBits::default();
+            loop {
+                let next = bands.lock().unwrap_or_else(PoisonError::into_inner).next();
+                let Some((number, top)) = next else { return };
+                let rows = top..end.min(top + band_rows);
+                bits.clear();
+                let means = match colors {
+                    Colors::Gray => code_gray_band(picture, samples, rows, &mut bits),
+                    Colors::Rgb => code_rgb_band(picture, samples, rows, &mut bits),
+                };
+                if top + band_rows >= end {
+                    last_means.get_or_init(|| means);
+                }
+                joiner.lock().unwrap_or_else(PoisonError::into_inner).add(number, &bits);
+            }
+        };
+        rayon::in_place_scope(|scope| {
+            for _ in 1..threads {
+                scope.spawn(|_| code_until_done());
+            }
+            code_until_done();
+        });
+        self.picture.last_means = last_means.into_inner().unwrap_or(self.picture.last_means);
+        self.picture.rows_done = end;
+    }
+
+    /// Writes the bytes that are complete to `file`, and forgets them.
+    pub fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
+        self.joiner.move_bytes_to(file)
+    }
+
+    /// Returns the bytes that were not moved. All rows must have been added.
+    pub fn finish(self) -> Vec<u8> {
+        let mut out = self.joiner.finish();
+        // The marker that ends a picture.
+        out.extend([0xff, 0xd9]);
+        out
+    }
+}
+
+/// All that stands before the coded picture. `steps` are the quantization steps for luma and for chroma.
+fn headers(
     (width, height): (u16, u16),
     colors: Colors,
-    quality: u8,
+    steps: &[[u8; 64]; 2],
     app_segments: &[(u8, Vec<u8>)],
 ) -> Vec<u8> {
-    let steps = [scale_steps(&LUMA_STEPS, quality), scale_steps(&CHROMA_STEPS, quality)];
     // The marker that begins a picture.
     let mut out = vec![0xff, 0xd8];
     // JFIF 1.02, square pixels, no thumbnail.
@@ -88,7 +169,7 @@ pub(crate) fn write(
     }
     scan.extend([0, 63, 0]);
     push_segment(&mut out, 0xc0, &frame);
-    for (number, steps) in (0..).zip(&steps) {
+    for (number, steps) in (0..).zip(steps) {
         let ordered_steps = ZIGZAG.iter().map(|position| steps[usize::from(*position)]);
         push_segment(&mut out, 0xdb, &[number].into_iter().chain(ordered_steps).collect::<Vec<u8>>());
     }
@@ -99,48 +180,7 @@ pub(crate) fn write(
         push_segment(&mut out, 0xc4, &[&[*number][..], &codes.counts, codes.symbols].concat());
     }
     push_segment(&mut out, 0xda, &scan);
-    let picture = Picture {
-        samples,
-        size: (usize::from(width), usize::from(height)),
-        quantizers: steps.map(|steps| Quantizer::new(&steps)),
-        codes: [Codes::new(&LUMA_DC, &LUMA_AC), Codes::new(&CHROMA_DC, &CHROMA_AC)],
-    };
-    let mut out = code_bands(&picture, colors, out);
-    // The marker that ends a picture.
-    out.extend([0xff, 0xd9]);
     out
-}
-
-/// Codes the picture in bands, with all threads of the current rayon pool, and appends it to `out`.
-fn code_bands(picture: &Picture, colors: Colors, out: Vec<u8>) -> Vec<u8> {
-    let (width, height) = picture.size;
-    let band_rows = 8 * (BAND_BLOCKS / width.div_ceil(8)).max(1);
-    // The threads take the bands from top to bottom, so that few of them have to wait for one before.
-    let bands = (0..height).step_by(band_rows).enumerate();
-    let threads = rayon::current_num_threads().min(bands.len());
-    let bands = Mutex::new(bands);
-    let joiner = Mutex::new(BandJoiner::append_to(out));
-    let code_until_done = || {
-        let mut bits = BandBits::default();
-        loop {
-            let next = bands.lock().unwrap_or_else(PoisonError::into_inner).next();
-            let Some((number, top)) = next else { return };
-            let rows = top..height.min(top + band_rows);
-            bits.clear();
-            match colors {
-                Colors::Gray => code_gray_band(picture, rows, &mut bits),
-                Colors::Rgb => code_rgb_band(picture, rows, &mut bits),
-            }
-            joiner.lock().unwrap_or_else(PoisonError::into_inner).add(number, &bits);
-        }
-    };
-    rayon::in_place_scope(|scope| {
-        for _ in 1..threads {
-            scope.spawn(|_| code_until_done());
-        }
-        code_until_done();
-    });
-    joiner.into_inner().unwrap_or_else(PoisonError::into_inner).finish()
 }
 
 /// Appends a segment: marker, length, content. The caller must see to it that the content fits a segment.
@@ -185,46 +225,48 @@ impl Quantizer {
 }
 
 for_several_instruction_sets! {
-    fn code_gray_band(picture: &Picture, rows: Range<usize>, bits: &mut BandBits) {
+    fn code_gray_band(picture: &Picture, samples: &[u8], rows: Range<usize>, bits: &mut BandBits) -> Means {
         let to_luma = |pixels: &[[u8; 1]; ROW_PIXELS]| {
             let [gray] = split_channels(pixels);
             [gray.map(|sample| i16::from(sample) - 128)]
         };
-        code_band::<1, 1>(picture, rows, bits, to_luma);
+        code_band::<1, 1>(picture, samples, rows, bits, to_luma)
     }
 }
 
 for_several_instruction_sets! {
-    fn code_rgb_band(picture: &Picture, rows: Range<usize>, bits: &mut BandBits) {
-        code_band::<3, 3>(picture, rows, bits, |pixels| rgb_to_ycbcr(&split_channels(pixels)));
+    fn code_rgb_band(picture: &Picture, samples: &[u8], rows: Range<usize>, bits: &mut BandBits) -> Means {
+        code_band::<3, 3>(picture, samples, rows, bits, |pixels| rgb_to_ycbcr(&split_channels(pixels)))
     }
 }
 
 /// Codes the blocks of a band. At each position, the blocks of all components follow each other. A pixel has `N` samples, which
-/// `convert` turns into `M` components.
+/// `convert` turns into `M` components. `samples` begin with the first row that is not done. Returns the means of the last block.
 #[inline(always)]
 fn code_band<const N: usize, const M: usize>(
     picture: &Picture,
+    samples: &[u8],
     rows: Range<usize>,
     bits: &mut BandBits,
     convert: impl Fn(&[[u8; N]; ROW_PIXELS]) -> [[i16; ROW_PIXELS]; M],
-) {
+) -> Means {
     let (width, height) = picture.size;
-    let pixels = picture.samples.as_chunks::<N>().0;
+    let pixels = samples.as_chunks::<N>().0;
     // For each component, the samples of [`LANES`] blocks side by side, and what becomes of them.
     let (mut rows_of_samples, mut coefficients) = ([[[0; ROW_PIXELS]; 8]; M], [[[0; LANES]; 64]; M]);
     let mut transformed = [[0; LANES]; 64];
     let mut padded_row = [[0; N]; ROW_PIXELS];
-    // The mean of the last block, for each component.
-    let mut last_means = [0; M];
+    let mut last_means = picture.last_means;
     let groups_in_row = width.div_ceil(ROW_PIXELS);
     let first_group = rows.start / 8 * groups_in_row;
-    // The first block needs the means of the one before the band, so the group before is computed as well.
-    for group in first_group.saturating_sub(1)..rows.end.div_ceil(8) * groups_in_row {
+    // The first block needs the means of the one before the band. If another thread codes that, its group is computed here as well.
+    for group in
+        first_group - usize::from(rows.start > picture.rows_done)..rows.end.div_ceil(8) * groups_in_row
+    {
         let (top, left) = (group / groups_in_row * 8, group % groups_in_row * ROW_PIXELS);
         for y in 0..8 {
             // Blocks that reach beyond the picture repeat its last row and column.
-            let row_start = (top + y).min(height - 1) * width;
+            let row_start = ((top + y).min(height - 1) - picture.rows_done) * width;
             let row = &pixels[row_start + left..row_start + width.min(left + ROW_PIXELS)];
             let full_row = match row.first_chunk() {
                 Some(full_row) => full_row,
@@ -255,8 +297,11 @@ fn code_band<const N: usize, const M: usize>(
                 }
             }
         }
-        last_means = coefficients.each_ref().map(|blocks| blocks[0][lane(blocks_in_picture - 1)]);
+        for (mean, blocks) in last_means.iter_mut().zip(&coefficients) {
+            *mean = blocks[0][lane(blocks_in_picture - 1)];
+        }
     }
+    last_means
 }
 
 /// Separates a row of pixels into its channels.
@@ -347,7 +392,9 @@ mod tests {
         let app_segments = [(1, b"one".to_vec()), (13, b"thirteen".to_vec())];
         let theirs = write_by_crate(samples, size, colors, quality);
         for pool in POOLS.iter() {
-            let ours = pool.install(|| write(samples, size, colors, quality, &app_segments));
+            let mut writer = JpegWriter::new(size, colors, quality, &app_segments);
+            pool.install(|| writer.add_rows(samples));
+            let ours = writer.finish();
             let difference = ours.iter().zip(&theirs).position(|(a, b)| a != b);
             assert!(
                 ours == theirs,
@@ -426,7 +473,8 @@ mod tests {
     fn the_plain_body_writes_the_same() {
         let samples = samples(300 * 50 * 3, 2, 5);
         let picture = Picture {
-            samples: &samples,
+            rows_done: 0,
+            last_means: [0; 3],
             size: (300, 50),
             quantizers: [LUMA_STEPS, CHROMA_STEPS].map(|steps| Quantizer::new(&scale_steps(&steps, 92))),
             codes: [Codes::new(&LUMA_DC, &LUMA_AC), Codes::new(&CHROMA_DC, &CHROMA_AC)],
@@ -434,9 +482,9 @@ mod tests {
         let [plain, fast] = [false, true].map(|is_fast| {
             let mut bits = BandBits::default();
             if is_fast {
-                code_rgb_band(&picture, 16..50, &mut bits);
+                code_rgb_band(&picture, &samples, 16..50, &mut bits);
             } else {
-                code_band::<3, 3>(&picture, 16..50, &mut bits, |pixels| {
+                code_band::<3, 3>(&picture, &samples, 16..50, &mut bits, |pixels| {
                     rgb_to_ycbcr(&split_channels(pixels))
                 });
             }

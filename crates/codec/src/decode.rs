@@ -14,6 +14,7 @@ use crate::baseline_decoder::RowDecoder;
 use crate::exif::{Exif, strip_prefix};
 use crate::media::Media;
 use crate::moment::Moment;
+use crate::png_rows::PngRows;
 use crate::scanned_tiff::ScannedTiff;
 use crate::tiff as tiff_directory;
 use crate::{CodecError, frames, jpeg, orient, png_late_metadata, raw, version_metadata, xmp};
@@ -136,7 +137,13 @@ pub struct PictureRows<'a> {
     pub notes: Vec<String>,
     /// The metadata that versions keep.
     pub metadata: Metadata,
-    decoder: RowDecoder<'a>,
+    decoder: RowReader<'a>,
+}
+
+/// What decodes the pixels row by row.
+enum RowReader<'a> {
+    Jpeg(Box<RowDecoder<'a>>),
+    Png(Box<PngRows<'a>>),
 }
 
 impl PictureRows<'_> {
@@ -144,25 +151,30 @@ impl PictureRows<'_> {
     /// nothing, and [`decode()`] says what is wrong.
     ///
     /// `take` may be called by another thread, and should allocate no memory there.
-    pub fn decode(&self, take: impl FnMut(&[u8]) -> io::Result<()> + Send) -> io::Result<bool> {
-        self.decoder.decode(take)
+    pub fn decode(self, take: impl FnMut(&[u8]) -> io::Result<()> + Send) -> io::Result<bool> {
+        match self.decoder {
+            RowReader::Jpeg(decoder) => decoder.decode(take),
+            RowReader::Png(decoder) => decoder.decode(take),
+        }
     }
 }
 
-/// Opens a picture to take its pixels row by row. `None` if the file must be decoded as a whole: that goes for all but ordinary JPEGs which are
+/// Opens a picture to take its pixels row by row. `None` if the file must be decoded as a whole: that goes for all but ordinary JPEGs and PNGs which are
 /// stored upright.
 pub fn open_rows<'a>(bytes: &'a [u8], limits: &Limits) -> Option<PictureRows<'a>> {
     let media = sniff(bytes, limits).ok()?;
     let opened = catch_panics(media, || Opened::new(Purpose::Pixels, media, bytes, limits)).ok()?;
-    match opened.reader {
-        Reader::Jpeg(jpeg, headers) if opened.probe.orientation == 1 => Some(PictureRows {
-            channels: headers.channels,
-            notes: opened.notes,
-            metadata: opened.metadata,
-            decoder: RowDecoder::new(jpeg, headers.size)?,
-        }),
-        _ => None,
-    }
+    let (channels, decoder) = match opened.reader {
+        _ if opened.probe.orientation != 1 => return None,
+        Reader::Jpeg(jpeg, headers) => {
+            (headers.channels, RowReader::Jpeg(RowDecoder::new(jpeg, headers.size)?.into()))
+        }
+        Reader::Image(_, channels) if media == Media::Png => {
+            (channels, RowReader::Png(PngRows::new(bytes)?.into()))
+        }
+        _ => return None,
+    };
+    Some(PictureRows { channels, notes: opened.notes, metadata: opened.metadata, decoder })
 }
 
 /// Decodes a whole file to check it and to make a preview. A JPEG with more pixels than the limits allow is decoded at a smaller size.
@@ -600,7 +612,7 @@ fn size_in_first_bytes(media: Media, bytes: &[u8]) -> Option<(u32, u32)> {
 }
 
 /// Most bytes that a PNG's texts and profiles may take.
-const PNG_CHUNKS_MAX: u64 = 64 << 20;
+pub(crate) const PNG_CHUNKS_MAX: u64 = 64 << 20;
 
 /// The decoder of the crate `image` for a file, and whether there are frames that it will not show.
 fn image_decoder<'a>(

@@ -2,15 +2,15 @@
 
 use std::borrow::Cow;
 
-use filters::{Raster, Samples};
+use filters::{Raster, Samples, Shape};
 use thiserror::Error;
 
-use crate::baseline;
+use crate::baseline::{Colors, JpegWriter};
 use crate::decode::Metadata;
 use crate::eight_bit;
 use crate::exif::Exif;
 use crate::media::Media;
-use crate::quick_png;
+use crate::quick_png::Compressor;
 use crate::version_metadata::{self, XmpRules};
 
 /// The JPEG encoder: jpeg-encoder, quality 92, no chroma subsampling.
@@ -20,7 +20,7 @@ pub const ENCODER_WEBP: &str = "image-webp-0.2.4/lossless";
 /// The PNG encoder.
 pub const ENCODER_PNG: &str = "png-0.18.1/balanced";
 /// The PNG encoder for files that leave the album. No peer makes these again to compare them.
-const ENCODER_PNG_QUICK: &str = "quick-png";
+pub(crate) const ENCODER_PNG_QUICK: &str = "quick-png";
 /// For each encoder its three ids. Files with the first one have neither XMP nor IPTC: those without such metadata, and those of
 /// the earliest programs. Files with the second one have XMP, IPTC or both; those with the third one have less of XMP
 /// ([`XmpRules`]).
@@ -137,8 +137,12 @@ fn encode_version_with(
 
 /// Replaces the second id of an encoder by its third one.
 fn with_third_id(encoded: Encoded) -> Encoded {
-    let ids = ENCODER_IDS.iter().find(|ids| ids[1] == encoded.encoder);
-    Encoded { encoder: ids.map_or(encoded.encoder, |ids| ids[2]), ..encoded }
+    Encoded { encoder: third_id(encoded.encoder), ..encoded }
+}
+
+/// The third id of an encoder for its second one; any other id as it is.
+fn third_id(id: &'static str) -> &'static str {
+    ENCODER_IDS.iter().find(|ids| ids[1] == id).map_or(id, |ids| ids[2])
 }
 
 /// Writes a version with the same bytes as the program that named this encoder: earlier programs kept less or more of the metadata (see
@@ -221,20 +225,24 @@ pub(crate) fn kept_metadata(
     metadata: &Metadata,
     xmp_rules: XmpRules,
 ) -> Result<KeptMetadata, EncodeError> {
-    let size = (raster.width, raster.height);
-    check_sample_count(raster.samples.len(), size, raster.channels.count())?;
+    check_sample_count(raster.samples.len(), (raster.width, raster.height), raster.channels.count())?;
+    Ok(metadata_for_shape(raster.shape(), metadata, xmp_rules))
+}
+
+fn metadata_for_shape(shape: Shape, metadata: &Metadata, xmp_rules: XmpRules) -> KeptMetadata {
+    let size = (shape.width, shape.height);
     let exif = metadata.exif.as_deref().and_then(Exif::new);
-    let icc = metadata.icc.as_deref().filter(|icc| icc_fits(icc, raster));
+    let icc = metadata.icc.as_deref().filter(|icc| icc_fits(icc, shape));
     let xmp_by = |rules| version_metadata::xmp_of_version(metadata.xmp.as_deref()?, size, rules);
     let xmp = xmp_by(xmp_rules);
     let needs_third_id = xmp != xmp_by(XmpRules::Meta2);
     let metadata = Metadata {
-        exif: exif.map(|exif| exif.patched_for_version(raster.width, raster.height)),
+        exif: exif.map(|exif| exif.patched_for_version(shape.width, shape.height)),
         icc: icc.map(<[u8]>::to_vec),
         xmp,
         iptc: metadata.iptc.as_deref().and_then(version_metadata::iptc_of_version),
     };
-    Ok(KeptMetadata { metadata, needs_third_id })
+    KeptMetadata { metadata, needs_third_id }
 }
 
 /// Checks that a picture of this size has as many samples as it needs.
@@ -243,9 +251,9 @@ fn check_sample_count(found: usize, (width, height): (u32, u32), channels: usize
     if expected == found && found > 0 { Ok(()) } else { Err(EncodeError::SampleCount { expected, found }) }
 }
 
-/// Whether a profile is for the colours of the raster: bytes 16 to 19 of its header (ICC.1:2022 §7.2.6).
-fn icc_fits(icc: &[u8], raster: &Raster) -> bool {
-    let color_space: &[u8] = if raster.channels.colors() == 1 { b"GRAY" } else { b"RGB " };
+/// Whether a profile is for the colours of the picture: bytes 16 to 19 of its header (ICC.1:2022 §7.2.6).
+fn icc_fits(icc: &[u8], shape: Shape) -> bool {
+    let color_space: &[u8] = if shape.channels.colors() == 1 { b"GRAY" } else { b"RGB " };
     icc.get(16..20) == Some(color_space)
 }
 
@@ -263,8 +271,30 @@ pub(crate) fn jpeg(
     quality: u8,
     metadata: &Metadata,
 ) -> Result<Encoded, EncodeError> {
-    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
     check_sample_count(samples.len(), size, colors)?;
+    let (mut writer, encoder) = start_jpeg(size, colors, quality, metadata)?;
+    writer.add_rows(samples);
+    Ok(Encoded { bytes: writer.finish(), media: Media::Jpeg, encoder })
+}
+
+/// Begins the JPEG that [`encode_file`] writes of a picture without alpha. Also returns the id of the encoder.
+pub(crate) fn start_jpeg_file(
+    shape: Shape,
+    metadata: &Metadata,
+) -> Result<(JpegWriter, &'static str), EncodeError> {
+    let KeptMetadata { metadata, needs_third_id } = metadata_for_shape(shape, metadata, XmpRules::Meta3);
+    let (writer, id) = start_jpeg((shape.width, shape.height), shape.channels.colors(), QUALITY, &metadata)?;
+    Ok((writer, if needs_third_id { third_id(id) } else { id }))
+}
+
+/// Begins a JPEG with this metadata. Also returns the id of the encoder.
+fn start_jpeg(
+    size: (u32, u32),
+    colors: usize,
+    quality: u8,
+    metadata: &Metadata,
+) -> Result<(JpegWriter, &'static str), EncodeError> {
+    let to_error = EncodeError::from_encoder(ENCODER_JPEG);
     // Application segments, each with its number: 1 (APP1) for EXIF and XMP, 13 for IPTC, 2 for the colour profile.
     let mut segments = Vec::new();
     let exif = metadata.exif.as_deref().filter(|exif| exif.len() <= JPEG_EXIF_MAX);
@@ -282,10 +312,11 @@ pub(crate) fn jpeg(
     }
     let to_u16 = |side: u32| u16::try_from(side).map_err(|error| to_error(&error));
     let size = (to_u16(size.0)?, to_u16(size.1)?);
-    let colors = if colors == 1 { baseline::Colors::Gray } else { baseline::Colors::Rgb };
-    let bytes = baseline::write(samples, size, colors, quality, &segments);
-    let encoder = encoder_id(ENCODER_JPEG, xmp.is_some() || iptc.is_some());
-    Ok(Encoded { bytes, media: Media::Jpeg, encoder })
+    let colors = if colors == 1 { Colors::Gray } else { Colors::Rgb };
+    Ok((
+        JpegWriter::new(size, colors, quality, &segments),
+        encoder_id(ENCODER_JPEG, xmp.is_some() || iptc.is_some()),
+    ))
 }
 
 fn webp(raster: &Raster, samples: &[u8], metadata: Metadata) -> Result<Encoded, EncodeError> {
@@ -313,32 +344,39 @@ fn webp(raster: &Raster, samples: &[u8], metadata: Metadata) -> Result<Encoded, 
     Ok(Encoded { bytes, media: Media::Webp, encoder: encoder_id(ENCODER_WEBP, has_xmp) })
 }
 
-fn png(raster: &Raster, metadata: Metadata, compression: Compression) -> Result<Encoded, EncodeError> {
-    let to_error = |error: png::EncodingError| EncodeError::from_encoder(ENCODER_PNG)(&error);
-    let mut info = png::Info::with_size(raster.width, raster.height);
-    info.color_type = match raster.channels.count() {
+/// The header of the PNG that [`encode_file`] writes of a picture with 8 bits.
+pub(crate) fn png_file_info(shape: Shape, metadata: &Metadata) -> png::Info<'static> {
+    png_info(shape, png::BitDepth::Eight, metadata_for_shape(shape, metadata, XmpRules::Meta3).metadata)
+}
+
+/// The header of a PNG with this metadata.
+fn png_info(shape: Shape, depth: png::BitDepth, metadata: Metadata) -> png::Info<'static> {
+    let mut info = png::Info::with_size(shape.width, shape.height);
+    info.color_type = match shape.channels.count() {
         1 => png::ColorType::Grayscale,
         2 => png::ColorType::GrayscaleAlpha,
         3 => png::ColorType::Rgb,
         _ => png::ColorType::Rgba,
     };
-    let samples: Cow<[u8]> = match &raster.samples {
-        Samples::U8(samples) => {
-            info.bit_depth = png::BitDepth::Eight;
-            Cow::Borrowed(samples)
-        }
-        Samples::U16(samples) => {
-            info.bit_depth = png::BitDepth::Sixteen;
-            Cow::Owned(samples.iter().flat_map(|sample| sample.to_be_bytes()).collect())
-        }
-    };
+    info.bit_depth = depth;
     info.exif_metadata = metadata.exif.map(Cow::Owned);
     info.icc_profile = metadata.icc.map(Cow::Owned);
     // The XMP is always UTF-8: `xmp_of_version` keeps no other packet.
     let xmp = metadata.xmp.and_then(|xmp| String::from_utf8(xmp).ok());
-    let has_xmp = xmp.is_some();
-    let text_chunk = |xmp| png::text_metadata::ITXtChunk::new("XML:com.adobe.xmp", xmp);
-    info.utf8_text.extend(xmp.map(text_chunk));
+    info.utf8_text.extend(xmp.map(|xmp| png::text_metadata::ITXtChunk::new("XML:com.adobe.xmp", xmp)));
+    info
+}
+
+fn png(raster: &Raster, metadata: Metadata, compression: Compression) -> Result<Encoded, EncodeError> {
+    let to_error = |error: png::EncodingError| EncodeError::from_encoder(ENCODER_PNG)(&error);
+    let (depth, samples): (_, Cow<[u8]>) = match &raster.samples {
+        Samples::U8(samples) => (png::BitDepth::Eight, Cow::Borrowed(samples)),
+        Samples::U16(samples) => {
+            (png::BitDepth::Sixteen, samples.iter().flat_map(|sample| sample.to_be_bytes()).collect())
+        }
+    };
+    let info = png_info(raster.shape(), depth, metadata);
+    let has_xmp = !info.utf8_text.is_empty();
     let mut bytes = Vec::new();
     let mut encoder = png::Encoder::with_info(&mut bytes, info).map_err(to_error)?;
     if compression == Compression::ForVersions {
@@ -349,9 +387,9 @@ fn png(raster: &Raster, metadata: Metadata, compression: Compression) -> Result<
         Compression::ForVersions => writer.write_image_data(&samples).map_err(to_error)?,
         Compression::Quick => {
             let pixel_bytes = samples.len() / (raster.width as usize * raster.height as usize);
-            for part in quick_png::compress(&samples, pixel_bytes * raster.width as usize, pixel_bytes) {
-                writer.write_chunk(png::chunk::IDAT, &part).map_err(to_error)?;
-            }
+            let mut compressor =
+                Compressor::new(pixel_bytes * raster.width as usize, pixel_bytes, raster.height);
+            compressor.write_rows(&samples, &mut writer).map_err(to_error)?;
         }
     }
     writer.finish().map_err(to_error)?;

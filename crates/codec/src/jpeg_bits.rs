@@ -4,6 +4,7 @@
 //! [`BandJoiner`] shifts the bands into place, one after the other.
 
 use std::collections::BTreeMap;
+use std::io::{self, Write};
 
 /// Space for one block, in bytes. Up to 7 bits stand before it; the code and the value of its mean have at most 11 + 11 bits, those of its
 /// 63 other coefficients 16 + 10 bits each. That is 209 bytes, and [`BitCursor::put`] writes up to 7 bytes more.
@@ -95,6 +96,18 @@ impl BandJoiner {
     /// Writes to the end of `out`.
     pub fn append_to(out: Vec<u8>) -> BandJoiner {
         BandJoiner { out, rest: 0, rest_len: 0, next_band: 0, waiting: BTreeMap::new() }
+    }
+
+    /// Writes the bytes that are complete to `file`, and forgets them.
+    pub fn move_bytes_to(&mut self, file: &mut dyn Write) -> io::Result<()> {
+        file.write_all(&self.out)?;
+        self.out.clear();
+        Ok(())
+    }
+
+    /// The number of the first band that is not written yet.
+    pub fn next_band(&self) -> usize {
+        self.next_band
     }
 
     /// Adds the band `number`; the first one is 0.

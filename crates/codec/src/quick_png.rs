@@ -4,11 +4,15 @@
 //! one deflate stream (RFC 1951, the "sync flush" of zlib). The first band also has the two bytes with which a zlib stream begins, and
 //! the last one its checksum (RFC 1950).
 
+use std::io::Write;
+
 use flate2::{Compress, Compression, FlushCompress, Status};
 use rayon::prelude::*;
 
 /// Bytes of samples in a band. A band cannot refer to the 32 kB before it, which costs nothing noticeable at this size.
-const BAND_BYTES: usize = 1 << 20;
+const BAND_BYTES: usize = 1 << 18;
+/// Most bands that are compressed at once, and so are in memory twice.
+const BANDS_AT_ONCE: usize = 64;
 /// How a zlib stream begins: deflate with a window of 32 kB, compressed quickly.
 const ZLIB_HEAD: [u8; 2] = [0x78, 0x01];
 /// The checksum's modulus, the largest prime below 2^16.
@@ -25,30 +29,67 @@ struct Band {
     filtered_bytes: usize,
 }
 
-/// Compresses samples, given as bytes in the order of the PNG. Returns the parts of the zlib stream, one for each `IDAT` chunk.
-pub(crate) fn compress(samples: &[u8], row_bytes: usize, pixel_bytes: usize) -> Vec<Vec<u8>> {
-    let band_bytes = (BAND_BYTES / row_bytes).max(1) * row_bytes;
-    let band_count = samples.len().div_ceil(band_bytes);
-    let compress_band = |(index, rows): (usize, &[u8])| {
-        let start = index * band_bytes;
-        let above =
-            start.checked_sub(row_bytes).map_or(vec![0; row_bytes], |above| samples[above..start].to_vec());
-        let filtered = filter_rows(rows, &above, pixel_bytes);
-        let mut adler = simd_adler32::Adler32::new();
-        adler.write(&filtered);
-        let bytes = deflate(&filtered, index + 1 == band_count);
-        Band { bytes, checksum: adler.finish(), filtered_bytes: filtered.len() }
-    };
-    let bands: Vec<Band> = samples.par_chunks(band_bytes).enumerate().map(compress_band).collect();
-    let checksum = bands.iter().fold(1, joined_checksum);
-    let mut parts: Vec<Vec<u8>> = bands.into_iter().map(|band| band.bytes).collect();
-    if let Some(first) = parts.first_mut() {
-        first.splice(..0, ZLIB_HEAD);
+/// Compresses a picture, some rows at a time. The bytes do not depend on how many rows come at once, nor on the number of threads.
+pub(crate) struct Compressor {
+    row_bytes: usize,
+    pixel_bytes: usize,
+    /// The row above the next band (zeros for the first), then the rows that wait until their band is complete.
+    rows: Vec<u8>,
+    /// Bytes of samples that have not been added yet.
+    bytes_left: usize,
+    /// Adler-32 of the filtered rows so far; `None` before the first band.
+    checksum: Option<u32>,
+}
+
+impl Compressor {
+    pub fn new(row_bytes: usize, pixel_bytes: usize, height: u32) -> Compressor {
+        let (rows, bytes_left) = (vec![0; row_bytes], row_bytes * height as usize);
+        Compressor { row_bytes, pixel_bytes, rows, bytes_left, checksum: None }
     }
-    if let Some(last) = parts.last_mut() {
-        last.extend(checksum.to_be_bytes());
+
+    /// Takes the next samples, as bytes in the order of the PNG. Writes an `IDAT` chunk for each band that they complete.
+    pub fn write_rows(
+        &mut self,
+        samples: &[u8],
+        file: &mut png::Writer<impl Write>,
+    ) -> Result<(), png::EncodingError> {
+        let band_bytes = (BAND_BYTES / self.row_bytes).max(1) * self.row_bytes;
+        for samples in samples.chunks(BANDS_AT_ONCE * band_bytes) {
+            self.rows.extend_from_slice(samples);
+            self.bytes_left -= samples.len();
+            let mut bands = self.compress_bands(band_bytes).into_iter().peekable();
+            while let Some(mut band) = bands.next() {
+                if self.checksum.is_none() {
+                    band.bytes.splice(..0, ZLIB_HEAD);
+                }
+                // The checksum of no bytes is 1.
+                let checksum = *self.checksum.insert(joined_checksum(self.checksum.unwrap_or(1), &band));
+                if self.bytes_left == 0 && bands.peek().is_none() {
+                    band.bytes.extend(checksum.to_be_bytes());
+                }
+                file.write_chunk(png::chunk::IDAT, &band.bytes)?;
+            }
+        }
+        Ok(())
     }
-    parts
+
+    /// Compresses the complete bands among the waiting rows side by side, and removes their rows.
+    fn compress_bands(&mut self, band_bytes: usize) -> Vec<Band> {
+        let (waiting_bytes, is_end) = (self.rows.len() - self.row_bytes, self.bytes_left == 0);
+        let ready_bytes = if is_end { waiting_bytes } else { waiting_bytes / band_bytes * band_bytes };
+        let compress_band = |index: usize| {
+            let (start, end) = (index * band_bytes, ready_bytes.min((index + 1) * band_bytes));
+            let (above, rows) = self.rows[start..self.row_bytes + end].split_at(self.row_bytes);
+            let filtered = filter_rows(rows, above, self.pixel_bytes);
+            let mut adler = simd_adler32::Adler32::new();
+            adler.write(&filtered);
+            let bytes = deflate(&filtered, is_end && end == ready_bytes);
+            Band { bytes, checksum: adler.finish(), filtered_bytes: filtered.len() }
+        };
+        let bands = (0..ready_bytes.div_ceil(band_bytes)).into_par_iter().map(compress_band).collect();
+        self.rows.drain(..ready_bytes);
+        bands
+    }
 }
 
 /// The Adler-32 of some bytes and a band after them. Its lower half is 1 and the sum of the bytes; its upper half is the sum of all
@@ -163,7 +204,6 @@ mod tests {
             [(1, 1, 1), (1, 5, 8), (3, 2, 3), (700, 1, 4), (900, 1_200, 3), (5, 300_000, 1), (400_000, 3, 6)];
         for (width, height, pixel_bytes) in sizes {
             let (row_bytes, samples) = (width * pixel_bytes, samples(width * pixel_bytes * height));
-            let parts = compress(&samples, row_bytes, pixel_bytes);
             let (color, depth) = match pixel_bytes {
                 1 => (png::ColorType::Grayscale, png::BitDepth::Eight),
                 3 => (png::ColorType::Rgb, png::BitDepth::Eight),
@@ -176,7 +216,7 @@ mod tests {
             encoder.set_color(color);
             encoder.set_depth(depth);
             let mut writer = encoder.write_header().unwrap();
-            parts.iter().for_each(|part| writer.write_chunk(png::chunk::IDAT, part).unwrap());
+            Compressor::new(row_bytes, pixel_bytes, height as u32).write_rows(&samples, &mut writer).unwrap();
             writer.finish().unwrap();
             let mut decoded = vec![0; samples.len()];
             let decoder = png::Decoder::new(std::io::Cursor::new(file));
@@ -185,13 +225,23 @@ mod tests {
         }
     }
 
+    /// The values are worked out by hand from section 9.2 of the specification.
     #[test]
-    fn each_filter_is_chosen_where_it_suits() {
-        let mut chosen = [false; FILTERS as usize];
-        let (rows, row_bytes) = (samples(3_000_000), 3_000);
-        for row in filter_rows(&rows, &[0; 3_000], 3).chunks(row_bytes + 1) {
-            chosen[usize::from(row[0])] = true;
+    fn each_filter_gives_what_the_specification_says() {
+        let (above, row) = ([10, 200, 190, 7], [12, 20, 15, 9]);
+        let expected =
+            [[12, 20, 15, 9], [12, 8, 251, 250], [2, 76, 81, 2], [7, 170, 166, 254], [2, 76, 251, 2]];
+        for (filter, expected) in (0..FILTERS).zip(expected) {
+            let mut filtered = [0; 4];
+            apply_filter(filter, &row, &above, 1, &mut filtered);
+            assert_eq!(filtered, expected, "filter {filter}");
         }
-        assert!(chosen[1..].iter().all(|chosen| *chosen), "{chosen:?}");
+    }
+
+    #[test]
+    fn a_row_gets_the_filter_that_suits_it() {
+        let above = [10, 200, 90, 7];
+        let chosen = |row: [u8; 4]| filter_rows(&row, &above, 1)[0];
+        assert_eq!([[0, 1, 0, 1], [50, 51, 52, 53], above, [5, 102, 96, 51]].map(chosen), [0, 1, 2, 3]);
     }
 }

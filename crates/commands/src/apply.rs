@@ -70,12 +70,12 @@ pub struct ApplyReport {
     /// Parts of the source that could not be read and may still tell where it was taken, if that was to be removed.
     #[serde(default)]
     pub location_unsure: Vec<String>,
-    /// Time in milliseconds, including the decoder's process and the transfer of the pixels from it.
+    /// Milliseconds of waiting for the decoder's process. It also works while earlier rows are filtered and encoded.
     pub decode_ms: f64,
     pub filter_ms: f64,
     pub encode_ms: f64,
-    /// The most memory that this process or its decoder used at once, in bytes. Only the larger one counts, as the
-    /// pixels move from one to the other. `null` if the system does not tell.
+    /// The most memory that this process and its decoder used at once, in bytes; `null` if the system does not tell. Where the two
+    /// work side by side, the pages of the program that they share count twice.
     pub peak_bytes: Option<u64>,
 }
 

@@ -8,16 +8,18 @@
 //! | `wire` | the protocol between the decoder and the process that started it |
 //! | `limits` | what a decoder may take |
 //! | `clip` | reads pictures that move, frame by frame |
+//! | `rows` | hands on pixels while later ones are still being decoded |
 //! | `series` | decoders that stay for many small pictures |
 //! | `sidecar` | reads files beside photos that say when these were taken |
 //! | `explain` | error codes and hints |
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 pub mod child;
 mod clip;
 pub mod explain;
 mod limits;
+mod rows;
 mod series;
 mod sidecar;
 mod wire;
@@ -42,6 +44,7 @@ use tokio::time::{MissedTickBehavior, interval};
 pub use clip::Clip;
 use limits::ADMITTED_TIMES_HEIC;
 pub use limits::{ADMITTED_BYTES, ADMITTED_TIMES, AT_ONCE_MAX, Limits};
+pub use rows::{Decoding, PictureRows, RowsPiece};
 pub use series::Series;
 use wire::{
     ARGUMENT, ARGUMENT_SERIES, Answer, GO, PictureSummary, Question, RowsEnd, SampleLayout, SentHeader,
@@ -300,10 +303,7 @@ impl Decoder {
         file: &[u8],
         conversation: impl AsyncFnOnce(&mut DecoderProcess) -> Result<T, AnswerFailure>,
     ) -> Result<T, DecodeError> {
-        let (bytes, limit) = (file.len() as u64, self.limits.codec.file_bytes_max);
-        if bytes > limit {
-            return Err(CodecError::FileTooLarge { bytes, limit }.into());
-        }
+        self.check_file_size(file)?;
         let _permit = self.process_permits.acquire().await.expect("never closed");
         let mut decoder = self.start(Lifetime::OneFile)?;
         let answer = conversation(&mut decoder).await;
@@ -313,6 +313,11 @@ impl Decoder {
         // The exit status only matters if the answer is not complete.
         let status = end_process(&mut child).await;
         answer.map_err(|failure| failure.into_error(status))
+    }
+
+    fn check_file_size(&self, file: &[u8]) -> Result<(), CodecError> {
+        let (bytes, limit) = (file.len() as u64, self.limits.codec.file_bytes_max);
+        if bytes > limit { Err(CodecError::FileTooLarge { bytes, limit }) } else { Ok(()) }
     }
 
     /// Starts a decoder process.
@@ -350,14 +355,14 @@ impl Decoder {
         self.memory.clone().acquire_many_owned(units).await.expect("never closed")
     }
 
-    /// Asks a running decoder for the picture or preview of one file, and reads its whole answer.
-    async fn ask_process_for_picture(
+    /// Gives a file to a running decoder, reads the header of its picture, and reserves the memory for it.
+    async fn ask_for_header(
         &self,
         file: &[u8],
         question: Question,
         reservation: MemoryReservation,
         DecoderProcess { stdin, stdout, .. }: &mut DecoderProcess,
-    ) -> Result<PictureAnswer, AnswerFailure> {
+    ) -> Result<(Probe, OwnedSemaphorePermit), AnswerFailure> {
         let header = async {
             send_question(stdin, question, file).await?;
             read_answer::<SentHeader>(stdout).await
@@ -367,7 +372,19 @@ impl Decoder {
         // The picture takes memory in the decoder and in this process, so wait until there is room for both.
         let times = if probe.media == Media::Heic { ADMITTED_TIMES_HEIC } else { ADMITTED_TIMES };
         let bytes = if reservation == MemoryReservation::Made { probe.decoded_bytes * times } else { 0 };
-        let reserved_memory = self.reserve_memory(bytes).await;
+        Ok((probe, self.reserve_memory(bytes).await))
+    }
+
+    /// Asks a running decoder for the picture or preview of one file, and reads its whole answer.
+    async fn ask_process_for_picture(
+        &self,
+        file: &[u8],
+        question: Question,
+        reservation: MemoryReservation,
+        process: &mut DecoderProcess,
+    ) -> Result<PictureAnswer, AnswerFailure> {
+        let (probe, reserved_memory) = self.ask_for_header(file, question, reservation, process).await?;
+        let DecoderProcess { stdin, stdout, .. } = process;
         let content = async {
             stdin.write_all(&[GO]).await?;
             let mut content = read_content(stdout, &probe, question).await?;
@@ -413,13 +430,13 @@ impl PictureAnswer {
     }
 }
 
-/// Reads a picture or a preview, with all that is said of it.
-async fn read_content(
+/// Reads all that comes before the samples of a picture. Also returns their form, if they were asked for.
+async fn read_description(
     stdout: &mut ChildStdout,
     probe: &Probe,
     question: Question,
-) -> Result<PictureContent, AnswerFailure> {
-    let mut summary = read_answer::<PictureSummary>(stdout).await??.check(question)?;
+) -> Result<(PictureContent, Option<SampleLayout>), AnswerFailure> {
+    let summary = read_answer::<PictureSummary>(stdout).await??.check(question)?;
     let layout = summary.layout(probe)?;
     let metadata = Metadata {
         exif: read_block(stdout, summary.exif).await?,
@@ -428,13 +445,22 @@ async fn read_content(
         iptc: read_block(stdout, summary.iptc).await?,
     };
     let preview = read_block(stdout, summary.preview).await?.unwrap_or_default();
-    let mut is_void = false;
-    let raster = match layout {
-        Some(layout) if summary.row_by_row => {
+    Ok((PictureContent { summary, metadata, preview, raster: None, is_void: false }, layout))
+}
+
+/// Reads a picture or a preview, with all that is said of it.
+async fn read_content(
+    stdout: &mut ChildStdout,
+    probe: &Probe,
+    question: Question,
+) -> Result<PictureContent, AnswerFailure> {
+    let (mut content, layout) = read_description(stdout, probe, question).await?;
+    content.raster = match layout {
+        Some(layout) if content.summary.row_by_row => {
             let mut samples = vec![0; layout.count];
             let samples_left = read_rows(stdout, &mut samples).await?;
             let end = read_answer::<RowsEnd>(stdout).await??;
-            (is_void, summary.peak_bytes) = (!end.is_whole, end.peak_bytes);
+            (content.is_void, content.summary.peak_bytes) = (!end.is_whole, end.peak_bytes);
             if end.is_whole && samples_left > 0 {
                 return Err("fewer pixels than its header said".into());
             }
@@ -444,7 +470,7 @@ async fn read_content(
         Some(layout) => Some(read_raster(stdout, probe, layout).await?),
         None => None,
     };
-    Ok(PictureContent { summary, metadata, preview, raster, is_void })
+    Ok(content)
 }
 
 /// The result of `work`, if it comes in time. Time in which this process was stopped (Ctrl-Z) does not count.

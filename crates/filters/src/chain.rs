@@ -38,17 +38,20 @@ pub(crate) struct Cut {
 impl Cut {
     /// A cut of `height` rows for `threads` threads. If `band_rows` is `None`, bands are as high as suits the caches.
     fn new(plans: &[Plan], height: u32, threads: usize, band_rows: Option<u32>) -> Cut {
-        let largest_radius = plans.iter().map(Plan::radius).max().unwrap_or(0);
-        let halo = halo(plans);
-        // A kernel that keeps sums of columns starts anew with each band, so one with a large radius gets high bands.
-        let suitable_rows = BAND_ROWS_MIN.max(largest_radius.saturating_mul(2));
-        let band_rows = band_rows.unwrap_or(suitable_rows).max(1);
+        let (halo, band_rows) = (halo(plans), self::band_rows(plans, band_rows));
         // Several stripes per thread let quick threads take over work from slow ones. But the rows in the halo of each
         // stripe are computed twice, so a stripe is at least four halos high.
         let stripes = if threads > 1 { (threads as u32).saturating_mul(4) } else { 1 };
         let stripe_rows = height.div_ceil(stripes).max(band_rows).max(halo.saturating_mul(4));
         Cut { band_rows, stripe_rows }
     }
+}
+
+/// The height of bands: the chosen one, or else what suits the caches.
+pub(crate) fn band_rows(plans: &[Plan], chosen: Option<u32>) -> u32 {
+    let largest_radius = plans.iter().map(Plan::radius).max().unwrap_or(0);
+    // A kernel that keeps sums of columns starts anew with each band, so one with a large radius gets high bands.
+    chosen.unwrap_or(BAND_ROWS_MIN.max(largest_radius.saturating_mul(2))).max(1)
 }
 
 /// The shape of the chain's result. There must be at least one step.
@@ -101,14 +104,14 @@ pub(crate) fn renew_rows(
     progress: &mut ProgressCallback<'_>,
 ) -> Result<(), FilterError> {
     let cut = Cut::new(plans, rows.len() as u32, rayon::current_num_threads(), band_rows);
-    let len = result_shape(plans).row_len();
+    let (shape, len) = (source.shape(), result_shape(plans).row_len());
     let samples = rows.start as usize * len..rows.end as usize * len;
     match (&source.samples, &mut out.samples) {
         (Samples::U8(source), Samples::U8(out)) => {
-            write_rows(plans, source, cut, rows, &mut out[samples], progress)
+            write_rows(plans, View::new(shape, 0, source), cut, rows, &mut out[samples], progress)
         }
         (Samples::U16(source), Samples::U16(out)) => {
-            write_rows(plans, source, cut, rows, &mut out[samples], progress)
+            write_rows(plans, View::new(shape, 0, source), cut, rows, &mut out[samples], progress)
         }
         _ => unreachable!("a step keeps the depth of its samples"),
     }
@@ -183,14 +186,14 @@ fn run_stripes<T: Depth>(
         return run_single_stripe(plans, source, rows, cut.band_rows, progress);
     }
     let mut out = vec![T::default(); len * height as usize];
-    write_rows(plans, source, cut, rows, &mut out, progress)?;
+    write_rows(plans, View::new(plans[0].source_shape(), 0, source), cut, rows, &mut out, progress)?;
     Ok(out)
 }
 
 /// Writes the rows `rows` of the result to `out`, stripe by stripe, with all threads.
-fn write_rows<T: Depth>(
+pub(crate) fn write_rows<T: Depth>(
     plans: &[Plan],
-    source: &[T],
+    source: View<T>,
     cut: Cut,
     rows: Range<u32>,
     out: &mut [T],
@@ -202,7 +205,7 @@ fn write_rows<T: Depth>(
     let threads = rayon::current_num_threads().min(stripes.len());
     let work = SharedWork {
         plans,
-        source: View::new(plans[0].source_shape(), 0, source),
+        source,
         band_rows: cut.band_rows as usize,
         stripes: Mutex::new(stripes),
         cancelled: AtomicBool::new(false),

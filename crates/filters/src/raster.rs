@@ -163,11 +163,7 @@ impl Raster {
     /// `"calotype pixels 1\n"`, width u32 LE, height u32 LE, channels u8 (1–4), bits u8 (8 or 16), then the
     /// rows from the top, 16-bit samples little-endian.
     pub fn pixel_hash(&self) -> [u8; 32] {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(b"calotype pixels 1\n");
-        hasher.update(&self.width.to_le_bytes());
-        hasher.update(&self.height.to_le_bytes());
-        hasher.update(&[self.channels.count() as u8, self.samples.bits()]);
+        let PixelHasher(mut hasher) = PixelHasher::new(self.shape(), self.samples.bits());
         match &self.samples {
             Samples::U8(samples) => {
                 hasher.update(samples);
@@ -183,6 +179,31 @@ impl Raster {
             }
         }
         *hasher.finalize().as_bytes()
+    }
+}
+
+/// Computes [`Raster::pixel_hash`] of a picture whose rows come one after the other.
+pub struct PixelHasher(blake3::Hasher);
+
+impl PixelHasher {
+    /// For a picture of this shape, with samples of `bits` (8 or 16).
+    pub fn new(shape: Shape, bits: u8) -> PixelHasher {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(b"calotype pixels 1\n");
+        hasher.update(&shape.width.to_le_bytes());
+        hasher.update(&shape.height.to_le_bytes());
+        hasher.update(&[shape.channels.count() as u8, bits]);
+        PixelHasher(hasher)
+    }
+
+    /// Adds the next samples; those of 16 bits with the low byte first.
+    pub fn add(&mut self, samples: &[u8]) {
+        self.0.update(samples);
+    }
+
+    /// The hash of all that was added.
+    pub fn finish(&self) -> [u8; 32] {
+        *self.0.finalize().as_bytes()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Makes versions: filtered pictures as albums keep them. A version has the file, a preview, and what other peers need to
-//! make it again and compare the result. [`clip`] makes those of animations and videos.
+//! make it again and compare the result. [`clip`] makes those of animations.
 
-#![allow(missing_docs, reason = "for the programs alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 pub mod clip;
 
@@ -91,8 +91,9 @@ pub enum VersionError {
     Filter(#[from] filters::FilterError),
     #[error(transparent)]
     Encode(#[from] codec::EncodeError),
+    /// A clip cannot be written; `Encode` is the same for a still picture.
     #[error(transparent)]
-    Write(#[from] codec::ClipError),
+    WriteClip(#[from] codec::ClipError),
     #[error(transparent)]
     Inexact(#[from] codec::Inexact),
 }
@@ -101,8 +102,8 @@ impl ExplainedError for VersionError {
     fn explain(&self) -> (Code, Cow<'static, str>) {
         match self {
             VersionError::Decode(error) => match error.explain() {
-                // The album lists this file as a picture, so it was one and must be damaged. Films and the like are
-                // listed too (`OnlyKept`), and are no pictures.
+                // The album lists this file as a picture, so it was one and must be damaged. But albums also list files
+                // that calotype only stores (`OnlyKept`), such as MP4 videos; these are no pictures indeed.
                 (Code::NotAnImage, hint)
                     if !matches!(error, DecodeError::File(CodecError::OnlyKept { .. })) =>
                 {
@@ -112,7 +113,7 @@ impl ExplainedError for VersionError {
             },
             VersionError::Filter(error) => error.explain(),
             VersionError::Encode(error) => error.explain(),
-            VersionError::Write(error) => error.explain(),
+            VersionError::WriteClip(error) => error.explain(),
             VersionError::Inexact(error) => error.explain(),
         }
     }

@@ -14,8 +14,9 @@ use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 use versions::clip::{DecodedFrames, Frames};
 
-use super::apply::{NewFile, ms_since, read_file, run_blocking};
+use super::apply::{ms_since, read_file, run_blocking};
 use super::ffmpeg::{self, SoundSource};
+use super::new_file::NewFile;
 use commands::api::{ApplyReport, Progress, Result};
 use commands::ui::{Meter, Ui};
 use decoder::Decoder;
@@ -153,7 +154,7 @@ fn filter(
     self_test.check_recipe(&engine, &recipe).map_err(|error| error.failure())?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = NewFile::beside(&to)?;
-    let write_failure = |error: std::io::Error| super::apply::write_failure(&to, &error);
+    let write_failure = |error: std::io::Error| super::new_file::write_failure(&to, &error);
     let buffered_file = || file.second_handle().map(BufWriter::new).map_err(write_failure);
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
@@ -194,7 +195,7 @@ fn filter(
     let clip = match result {
         _ if stop.is_cancelled() => return Ok(Outcome::Stopped),
         Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(Outcome::Stopped),
-        Err(VersionError::Write(codec::ClipError::Io(error))) => return Err(write_failure(error)),
+        Err(VersionError::WriteClip(codec::ClipError::Io(error))) => return Err(write_failure(error)),
         result => result.map_err(|error| error.failure_of(from.display()))?,
     };
     drop(writer);

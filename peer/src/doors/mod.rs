@@ -26,6 +26,7 @@ mod host;
 mod interrupt;
 mod join;
 mod man_pages;
+mod new_file;
 mod oneshot;
 mod password;
 mod perform;

@@ -8,7 +8,8 @@ use codec::{Decoded, Media};
 use filters::{Raster, Recipe, Samples};
 use tokio_util::sync::CancellationToken;
 
-use super::apply::{filter_progress, media_for, replace_file, run_blocking};
+use super::apply::{filter_progress, media_for, run_blocking};
+use super::new_file::replace_file;
 use commands::api::{
     Code, ComparedImage, Failure, ImageComparison, PictureFile, PreviewReport, Result, ShownImage,
 };

@@ -15,7 +15,7 @@ use codec::{CodecError, Media, Metadata, decode, decode_small, encode_as};
 use commands::api::{Code, PictureFile, ShownImage};
 use commands::ui::{Ui, picture};
 use commands::{Color, names::Spelling};
-use decoder::{DecodeError, Decoder, Limits};
+use decoder::{DecodeError, Decoder, Decoding, Limits, RowsPiece};
 use filters::{Channels, Raster, Samples};
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -440,6 +440,17 @@ fn end(is_whole: bool) -> Vec<u8> {
     framed(&format!(r#"{{"Ok":{{"is_whole":{is_whole},"peak_bytes":null}}}}"#))
 }
 
+/// What follows the rows that a decoder sends; `None` if it sends a whole picture.
+async fn last_piece(decoder: &Decoder) -> Result<Option<RowsPiece>, DecodeError> {
+    let Decoding::InRows(mut rows) = decoder.start_decoding(b"a file").await? else { return Ok(None) };
+    loop {
+        match rows.next().await? {
+            RowsPiece::Samples(_) => {}
+            last => return Ok(Some(last)),
+        }
+    }
+}
+
 /// A decoder that was taken over by what it decoded can say what it likes: sizes, lengths, endless words, half a picture.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_decoder_that_lies_is_not_believed() {
@@ -480,6 +491,11 @@ async fn a_decoder_that_lies_is_not_believed() {
     for (name, words) in disbelieved {
         let error = said(name, words).await.unwrap_err();
         assert!(matches!(error, DecodeError::Disbelieved(_)), "{name}: {error:?}");
+        // Whoever takes the rows as they come is not fooled either. They ask anew after an answer that counts for nothing.
+        match last_piece(&Decoder::new(dir.path().join(name), Limits::default())).await {
+            Ok(Some(RowsPiece::Void)) => assert_eq!(name, "for ever"),
+            other => assert!(matches!(other, Err(DecodeError::Disbelieved(_))), "{name}"),
+        }
     }
     // A half picture, and the script then waits to be asked more: the pipe is closed, it ends, and is gone.
     let script = dir.path().join("half");

@@ -1,21 +1,21 @@
 //! `calotype apply`: applies a recipe to an image file, and writes the result to another file. It needs neither an album nor a
-//! node. The file is decoded in a child process. Clips are done by [`clip`].
+//! node. The file is decoded in a child process. Most pictures go through [`in_rows`]; clips are done by [`clip`].
 
-use std::fs::File;
-use std::io::Write as _;
+mod in_rows;
+
 use std::ops::ControlFlow;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use codec::Media;
-use filters::{Draft, Progress, Recipe, RecipeError};
-use tempfile::NamedTempFile;
+use codec::{Media, Probe, SelfTest};
+use filters::{Draft, Progress, Recipe, RecipeError, Shape};
 use tokio_util::sync::CancellationToken;
 
+use self::in_rows::Outcome;
 use super::clip::{self, ClipKind};
 use super::interrupt::Interrupt;
+use super::new_file::NewFile;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output};
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
 use commands::apply::{Apply, explain_missing_style};
@@ -23,7 +23,7 @@ use commands::paths;
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
 use decoder::explain::{self, ExplainedError as _};
-use decoder::{Decoder, Picture};
+use decoder::{Decoder, Decoding, Picture};
 
 /// The hint if the name of the new file has none of these endings.
 const ENDINGS_HINT: &str = "use a name that ends in .png, .jpg, .webp, .gif or .mp4";
@@ -91,13 +91,12 @@ async fn apply(
     // A step such as `transfer:sunset.jpg` names another picture. Its final form has only what it takes from that one.
     let mut steps = Vec::new();
     for (feature, path) in draft.pictures() {
-        let strip_gps = false;
         let named_picture = tokio::select! {
-            file = decode_file(&decoder, Path::new(path), strip_gps) => file,
+            picture = decode_file(&decoder, Path::new(path)) => picture,
             () = stop.cancelled() => return Ok(None),
         };
         let named_picture = named_picture.map_err(|error| explain_missing_style(error, feature, path));
-        let raster = named_picture?.picture.decoded.raster;
+        let raster = named_picture?.decoded.raster;
         let step = run_blocking(move || feature.step_from(&raster)).await?;
         steps.push(step.map_err(|error| error.failure_of(path))?);
     }
@@ -118,27 +117,130 @@ async fn apply(
     }
     // Without one the new file is a GIF or a video, and such a clip is done by now.
     let media = media.unwrap_or(Media::Webp);
-    let source = tokio::select! {
-        file = decode_file(&decoder, from, strip_gps) => file?,
-        () = stop.cancelled() => return Ok(None),
+    let Some(read) = stop.run_until_cancelled(read_file(&decoder, from, strip_gps)).await else {
+        return Ok(None);
     };
-    let (to, stop) = (to.clone(), stop.clone());
-    run_blocking(move || pool.install(|| filter(source, &to, media, &recipe, tile, &ui, &stop))).await?
-}
-
-/// A decoded image file.
-struct DecodedFile {
-    picture: Picture,
-    decode_ms: f64,
-    /// Parts of the file that may still tell the location.
-    location_unsure: Vec<String>,
-}
-
-async fn decode_file(decoder: &Decoder, from: &Path, strip_gps: bool) -> Result<DecodedFile> {
-    let (bytes, location_unsure) = read_file(decoder, from, strip_gps).await?;
+    let (bytes, location_unsure) = read?;
+    let (from, to, stop) = (from.clone(), to.clone(), stop.clone());
+    let job = Arc::new(Job { from, to, media, recipe, tile, pool, ui, stop });
     let start = Instant::now();
-    let picture = decoder.decode(&bytes).await.map_err(|error| error.failure_of(from.display()))?;
-    Ok(DecodedFile { picture, decode_ms: ms_since(start), location_unsure })
+    let Some((written, source)) = filter_file(&job, &decoder, bytes).await? else { return Ok(None) };
+    let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
+    let decode_ms = ms_since(start) - filter_ms - encode_ms;
+    Ok(Some(ApplyReport {
+        path: job.to.display().to_string(),
+        size: run_blocking(move || file.finish()).await??,
+        recipe: job.recipe.to_string(),
+        width: shape.width,
+        height: shape.height,
+        frames: None,
+        length_ms: None,
+        megapixels: f64::from(source.probe.width) * f64::from(source.probe.height) / 1e6,
+        pixel_hash: blake3::Hash::from_bytes(pixel_hash).to_hex().to_string(),
+        pixel_engine: codec::pixel_engine(source.probe.media),
+        encoder: encoder.to_owned(),
+        damaged: source.damaged,
+        location_unsure,
+        decode_ms: round_ms(decode_ms),
+        filter_ms: round_ms(filter_ms),
+        encode_ms: round_ms(encode_ms),
+        peak_bytes: source.peak_bytes,
+    }))
+}
+
+/// What is to be made of a still picture.
+struct Job {
+    from: PathBuf,
+    to: PathBuf,
+    /// The type of the new file.
+    media: Media,
+    recipe: Recipe,
+    /// See [`Options::tile`].
+    tile: Option<u32>,
+    pool: Arc<rayon::ThreadPool>,
+    ui: Ui,
+    stop: CancellationToken,
+}
+
+impl Job {
+    /// Tries the decoder, the filters and the encoder that are used here, since a wrong result should not be written. The caller checks
+    /// the encoder, once it knows its id.
+    fn run_self_test(&self, source: &Probe) -> Result<SelfTest> {
+        let self_test = SelfTest::of(&self.recipe, &[source.media, self.media]);
+        self_test
+            .check_recipe(&codec::pixel_engine(source.media), &self.recipe)
+            .map_err(|error| error.failure())?;
+        Ok(self_test)
+    }
+}
+
+/// The new file, which does not have its name yet, and what is in it.
+struct Written {
+    file: NewFile,
+    shape: Shape,
+    pixel_hash: [u8; 32],
+    encoder: &'static str,
+    filter_ms: f64,
+    encode_ms: f64,
+}
+
+/// What the report says of the source and of decoding it.
+struct SourceReport {
+    probe: Probe,
+    damaged: Option<String>,
+    peak_bytes: Option<u64>,
+}
+
+/// Decodes, filters and writes a picture: row by row as far as that is possible. Returns `None` if it was cancelled.
+async fn filter_file(
+    job: &Arc<Job>,
+    decoder: &Decoder,
+    bytes: Vec<u8>,
+) -> Result<Option<(Written, SourceReport)>> {
+    let decode_failed = |error: decoder::DecodeError| error.failure_of(job.from.display());
+    let own_peak = || Memory::of_this_process().peak();
+    let Some(decoding) = job.stop.run_until_cancelled(decoder.start_decoding(&bytes)).await else {
+        return Ok(None);
+    };
+    let picture = match decoding.map_err(decode_failed)? {
+        Decoding::Whole(picture) => picture,
+        Decoding::InRows(rows) => {
+            let probe = rows.probe.clone();
+            match in_rows::filter_arriving(job, rows).await? {
+                (Outcome::Done(written), decoder_peak) => {
+                    let peak_bytes = own_peak().zip(decoder_peak).map(|(own, decoder)| own + decoder);
+                    return Ok(Some((*written, SourceReport { probe, damaged: None, peak_bytes })));
+                }
+                (Outcome::Stopped, _) => return Ok(None),
+                (Outcome::NotPossible, _) => match job.stop.run_until_cancelled(decoder.decode(&bytes)).await
+                {
+                    Some(picture) => picture.map_err(decode_failed)?,
+                    None => return Ok(None),
+                },
+            }
+        }
+    };
+    drop(bytes);
+    let job = job.clone();
+    run_blocking(move || {
+        let written = match job.pool.install(|| in_rows::filter_whole(&job, &picture))? {
+            Outcome::Done(written) => Some(*written),
+            Outcome::Stopped => None,
+            Outcome::NotPossible => job.pool.install(|| filter_at_once(&job, &picture))?,
+        };
+        // The pixels have moved from one process to the other, so the two did not have them at the same time.
+        let peak_bytes = own_peak().max(picture.peak_bytes);
+        let source =
+            SourceReport { probe: picture.decoded.probe, damaged: picture.decoded.damaged, peak_bytes };
+        Ok(written.filter(|_| !job.stop.is_cancelled()).map(|written| (written, source)))
+    })
+    .await?
+}
+
+async fn decode_file(decoder: &Decoder, from: &Path) -> Result<Picture> {
+    let strip_gps = false;
+    let (bytes, _) = read_file(decoder, from, strip_gps).await?;
+    decoder.decode(&bytes).await.map_err(|error| error.failure_of(from.display()))
 }
 
 /// Reads a file, and removes the location if `strip_gps`. Also returns the names of the parts that may still tell the location.
@@ -155,7 +257,7 @@ pub(super) async fn read_file(
         let limits = decoder.limits().codec;
         let found =
             codec::strip_location(&bytes, &limits).map_err(|error| error.failure_of(from.display()))?;
-        Ok((found.bytes.unwrap_or(bytes), found.unread))
+        Ok((found.bytes.unwrap_or(bytes), [found.unread, found.texts].concat()))
     } else {
         Ok((bytes, Vec::new()))
     }
@@ -168,30 +270,19 @@ pub(super) async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + S
     tokio::task::spawn_blocking(work).await.map_err(failure)
 }
 
-/// Filters a decoded picture and writes the file. Returns `None` if it was cancelled.
-fn filter(
-    file: DecodedFile,
-    to: &Path,
-    media: Media,
-    recipe: &Recipe,
-    tile: Option<u32>,
-    ui: &Ui,
-    stop: &CancellationToken,
-) -> Result<Option<ApplyReport>> {
-    let source = &file.picture.decoded;
-    let pixel_engine = codec::pixel_engine(source.probe.media);
-    // Tries the decoder, the filters and the encoder that are used here, since a wrong result should not be written.
-    let self_test = codec::SelfTest::of(recipe, &[source.probe.media, media]);
-    self_test.check_recipe(&pixel_engine, recipe).map_err(|error| error.failure())?;
+/// Filters a whole picture, and then encodes the whole result. Returns `None` if it was cancelled.
+fn filter_at_once(job: &Job, picture: &Picture) -> Result<Option<Written>> {
+    let source = &picture.decoded;
+    let self_test = job.run_self_test(&source.probe)?;
     let filter_start = Instant::now();
-    let mut meter = Meter::new(ui);
+    let mut meter = Meter::new(&job.ui);
     let mut on_progress = |progress| {
         meter.update(&filter_progress(progress));
-        if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if job.stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
-    let result = match tile {
-        Some(rows) => recipe.apply_in_bands(&source.raster, rows, &mut on_progress),
-        None => recipe.apply(&source.raster, &mut on_progress),
+    let result = match job.tile {
+        Some(rows) => job.recipe.apply_in_bands(&source.raster, rows, &mut on_progress),
+        None => job.recipe.apply(&source.raster, &mut on_progress),
     };
     drop(meter);
     let result = match result {
@@ -199,42 +290,30 @@ fn filter(
         result => result.map_err(|error| error.failure())?,
     };
     let filter_ms = ms_since(filter_start);
-    let megapixels = f64::from(source.raster.width) * f64::from(source.raster.height) / 1e6;
 
     let encode_start = Instant::now();
-    let encoded = codec::encode_file(media, &result, &source.metadata).map_err(|error| error.failure())?;
-    self_test.check(encoded.encoder).map_err(|error| error.failure())?;
-    let encode_ms = ms_since(encode_start);
-    if stop.is_cancelled() {
-        return Ok(None);
-    }
-    // The hash is computed while the disk writes.
-    let (written, pixel_hash) = rayon::join(|| replace_file(to, &encoded.bytes), || result.pixel_hash());
-    written?;
-    Ok(Some(ApplyReport {
-        path: to.display().to_string(),
-        size: encoded.bytes.len() as u64,
-        recipe: recipe.to_string(),
-        width: result.width,
-        height: result.height,
-        frames: None,
-        length_ms: None,
-        megapixels,
-        pixel_hash: blake3::Hash::from_bytes(pixel_hash).to_hex().to_string(),
-        pixel_engine,
-        encoder: encoded.encoder.to_owned(),
-        damaged: file.picture.decoded.damaged,
-        location_unsure: file.location_unsure,
-        decode_ms: file.decode_ms,
+    let (encoded, pixel_hash) =
+        rayon::join(|| codec::encode_file(job.media, &result, &source.metadata), || result.pixel_hash());
+    let codec::Encoded { bytes, encoder, .. } = encoded.map_err(|error| error.failure())?;
+    self_test.check(encoder).map_err(|error| error.failure())?;
+    let file = NewFile::with_bytes(&job.to, &bytes)?;
+    Ok(Some(Written {
+        file,
+        shape: result.shape(),
+        pixel_hash,
+        encoder,
         filter_ms,
-        encode_ms,
-        peak_bytes: Memory::of_this_process().peak().max(file.picture.peak_bytes),
+        encode_ms: ms_since(encode_start),
     }))
 }
 
 /// Milliseconds since a moment, to three decimal places.
 pub(super) fn ms_since(start: Instant) -> f64 {
-    (start.elapsed().as_secs_f64() * 1e6).round() / 1e3
+    round_ms(start.elapsed().as_secs_f64() * 1e3)
+}
+
+fn round_ms(ms: f64) -> f64 {
+    (ms * 1e3).round() / 1e3
 }
 
 pub(super) fn filter_progress(progress: Progress) -> api::Progress {
@@ -253,61 +332,4 @@ pub(super) fn media_for(to: &Path) -> Result<Media> {
             Err(Failure::new(Code::Usage, message, "use a name that ends in .png, .jpg or .webp"))
         }
     }
-}
-
-/// Replaces a file. Even after a crash it has either its old content or all of the new one.
-pub(super) fn replace_file(to: &Path, bytes: &[u8]) -> Result<()> {
-    let file = NewFile::beside(to)?;
-    file.second_handle()
-        .and_then(|mut handle| handle.write_all(bytes))
-        .map_err(|error| write_failure(to, &error))?;
-    file.finish().map(drop)
-}
-
-/// A temporary file that gets its final name once it is complete. It may replace an older file of that name.
-pub(super) struct NewFile {
-    to: PathBuf,
-    file: NamedTempFile,
-}
-
-impl NewFile {
-    /// Creates the temporary file in the folder of `to`, because a file can only be renamed within one file system.
-    pub fn beside(to: &Path) -> Result<NewFile> {
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(".calotype-");
-        // The process's umask applies, as for any new file.
-        builder.permissions(std::fs::Permissions::from_mode(0o666));
-        let file = builder.tempfile_in(to.parent().unwrap_or(Path::new(".")));
-        Ok(NewFile { to: to.to_path_buf(), file: file.map_err(|error| write_failure(to, &error))? })
-    }
-
-    pub fn path(&self) -> &Path {
-        self.file.path()
-    }
-
-    /// A second handle of the file, to write into.
-    pub fn second_handle(&self) -> std::io::Result<File> {
-        self.file.as_file().try_clone()
-    }
-
-    /// Gives the file its final name. Returns its size in bytes.
-    pub fn finish(self) -> Result<u64> {
-        let finish = || {
-            self.file.as_file().sync_all()?;
-            let size = self.file.as_file().metadata()?.len();
-            self.file.persist(&self.to).map_err(|error| error.error)?;
-            Ok(size)
-        };
-        finish().map_err(|error| write_failure(&self.to, &error))
-    }
-}
-
-/// The failure for a file that cannot be written.
-pub(super) fn write_failure(to: &Path, error: &std::io::Error) -> Failure {
-    let (code, hint) = match error.kind() {
-        std::io::ErrorKind::NotFound => (Code::NotFound, "create its folder first"),
-        std::io::ErrorKind::StorageFull => (Code::DiskFull, "free some space and try again"),
-        _ => (Code::Denied, "choose a file that you may write"),
-    };
-    Failure::new(code, format!("cannot write {}: {error}", to.display()), hint)
 }

@@ -1,0 +1,70 @@
+//! Writes a file of the user's so that it appears whole or not at all, also after a crash.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
+
+use commands::api::{Code, Failure, Result};
+
+/// Replaces a file. Even after a crash it has either its old content or all of the new one.
+pub(super) fn replace_file(to: &Path, bytes: &[u8]) -> Result<()> {
+    NewFile::with_bytes(to, bytes)?.finish().map(drop)
+}
+
+/// A temporary file that gets its final name once it is complete. It may replace an older file of that name.
+pub(super) struct NewFile {
+    to: PathBuf,
+    file: NamedTempFile,
+}
+
+impl NewFile {
+    /// Creates the temporary file in the folder of `to`, because a file can only be renamed within one file system.
+    pub fn beside(to: &Path) -> Result<NewFile> {
+        let mut builder = tempfile::Builder::new();
+        builder.prefix(".calotype-");
+        // The process's umask applies, as for any new file.
+        builder.permissions(std::fs::Permissions::from_mode(0o666));
+        let file = builder.tempfile_in(to.parent().unwrap_or(Path::new(".")));
+        Ok(NewFile { to: to.to_path_buf(), file: file.map_err(|error| write_failure(to, &error))? })
+    }
+
+    /// As [`NewFile::beside`], with this content.
+    pub fn with_bytes(to: &Path, bytes: &[u8]) -> Result<NewFile> {
+        let mut new_file = NewFile::beside(to)?;
+        new_file.file.write_all(bytes).map_err(|error| write_failure(to, &error))?;
+        Ok(new_file)
+    }
+
+    pub fn path(&self) -> &Path {
+        self.file.path()
+    }
+
+    /// A second handle of the file, to write into.
+    pub fn second_handle(&self) -> std::io::Result<File> {
+        self.file.as_file().try_clone()
+    }
+
+    /// Gives the file its final name. Returns its size in bytes.
+    pub fn finish(self) -> Result<u64> {
+        let finish = || {
+            self.file.as_file().sync_all()?;
+            let size = self.file.as_file().metadata()?.len();
+            self.file.persist(&self.to).map_err(|error| error.error)?;
+            Ok(size)
+        };
+        finish().map_err(|error| write_failure(&self.to, &error))
+    }
+}
+
+/// The failure for a file that cannot be written.
+pub(super) fn write_failure(to: &Path, error: &std::io::Error) -> Failure {
+    let (code, hint) = match error.kind() {
+        std::io::ErrorKind::NotFound => (Code::NotFound, "create its folder first"),
+        std::io::ErrorKind::StorageFull => (Code::DiskFull, "free some space and try again"),
+        _ => (Code::Denied, "choose a file that you may write"),
+    };
+    Failure::new(code, format!("cannot write {}: {error}", to.display()), hint)
+}
