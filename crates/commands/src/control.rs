@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
 use tokio_util::sync::CancellationToken;
@@ -48,7 +47,7 @@ impl Control {
     }
 
     /// As `ask`. Once `stop` is cancelled, the node finishes early and answers with what was done by then.
-    pub async fn ask_until<T: DeserializeOwned>(
+    pub async fn ask_until<T: ReadReply>(
         &self,
         request: Request,
         stop: &CancellationToken,
@@ -78,7 +77,7 @@ impl Control {
         }
     }
 
-    /// Sends a request that needs no progress, because it is answered at once.
+    /// Sends a request and waits for its answer, without showing progress. Most such requests are answered at once.
     pub async fn ask_at_once(&self, request: Request) -> Result<Reply> {
         self.ask(request, |_| {}).await
     }
@@ -196,6 +195,18 @@ impl NewsStream {
     }
 }
 
+/// A form in which a door takes the node's reply.
+pub trait ReadReply: Sized {
+    /// Reads a whole line of the node.
+    fn read_answer(line: Vec<u8>) -> serde_json::Result<Answer<Self>>;
+}
+
+impl ReadReply for Reply {
+    fn read_answer(line: Vec<u8>) -> serde_json::Result<Answer<Reply>> {
+        serde_json::from_slice(&line)
+    }
+}
+
 /// The lines that the node sends for one request.
 struct AnswerStream {
     lines: BufReader<UnixStream>,
@@ -204,13 +215,12 @@ struct AnswerStream {
 }
 
 impl AnswerStream {
-    async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<Answer<T>>> {
+    async fn next<T: ReadReply>(&mut self) -> Result<Option<Answer<T>>> {
         let read = self.lines.read_until(b'\n', &mut self.line).await;
         if read.is_err() || self.line.last() != Some(&b'\n') {
             return Ok(None);
         }
-        let answer = serde_json::from_slice(&self.line);
-        self.line.clear();
+        let answer = T::read_answer(std::mem::take(&mut self.line));
         answer.map(Some).map_err(|e| {
             let message = format!(
                 "the calotype that runs here answered in a way that this one does not understand: {e}"

@@ -63,10 +63,10 @@ impl Command for GetImages {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_images = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
-            let selected = self.select.find(node, album)?;
+            let mut selected = self.select.find(node, album)?;
             Ok(Reply::Images(Images {
                 album: album.name().to_owned(),
-                images: selected.entries(node, album),
+                images: selected.take_entries(node, album),
                 total: selected.total,
                 offset: selected.offset,
                 in_album: album.image_count() as u64,

@@ -69,7 +69,7 @@ impl Command for GetMetadata {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_metadata = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
-            let selected = self.select.find(node, album)?;
+            let mut selected = self.select.find(node, album)?;
             let linked: Vec<_> = node.engine.linked().map(|(_, user)| user).collect();
             let me = node.user();
             let members = album.members().filter(|member| member.role > Role::None);
@@ -84,7 +84,7 @@ impl Command for GetMetadata {
                 album_id: album.id().hex(),
                 owner: owner.unwrap_or_default(),
                 members: members.collect(),
-                images: selected.entries(node, album),
+                images: selected.take_entries(node, album),
                 total: selected.total,
                 offset: selected.offset,
                 in_album: album.image_count() as u64,

@@ -90,8 +90,9 @@ pub struct SelectedImages {
 }
 
 impl SelectedImages {
-    pub fn entries(&self, node: &Node, album: &Album) -> Vec<ImageEntry> {
-        node.image_entries(album, &self.views)
+    /// Turns the views into entries of a reply, and leaves none.
+    pub fn take_entries(&mut self, node: &Node, album: &Album) -> Vec<ImageEntry> {
+        node.image_entries(album, std::mem::take(&mut self.views))
     }
 }
 

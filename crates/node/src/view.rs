@@ -99,20 +99,20 @@ impl Node {
     }
 
     pub fn image_entry(&self, album: &Album, view: &ImageView) -> ImageEntry {
-        self.image_entry_by(album, view, self.name_of(&view.user))
+        self.image_entry_by(album, view.clone(), self.name_of(&view.user))
     }
 
     /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all the rest.
-    pub fn image_entries(&self, album: &Album, views: &[ImageView]) -> Vec<ImageEntry> {
+    pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
         let mut authors = BTreeMap::new();
-        let entry = |view: &ImageView| {
+        let entry = |view: ImageView| {
             let author = authors.entry(view.user).or_insert_with(|| self.name_of(&view.user));
             self.image_entry_by(album, view, author.clone())
         };
-        views.iter().map(entry).collect()
+        views.into_iter().map(entry).collect()
     }
 
-    fn image_entry_by(&self, album: &Album, view: &ImageView, author: String) -> ImageEntry {
+    fn image_entry_by(&self, album: &Album, view: ImageView, author: String) -> ImageEntry {
         let image = &view.image;
         let local = self.engine.is_here(&image.hash);
         let state = match (local, self.engine.is_fetching(&image.hash)) {
@@ -123,7 +123,7 @@ impl Node {
         let (shape, version) = (image.shape.as_ref(), image.version.as_deref());
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
         ImageEntry {
-            name: view.name.clone(),
+            name: view.name,
             hash: image.hash.hex(),
             size: image.size,
             width: shape.map(|shape| shape.width),

@@ -6,7 +6,6 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use filters::RecipeError;
-use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
@@ -14,7 +13,7 @@ use super::preview::{self, PreviewOptions};
 use super::{folder, join, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Result, ShownImage};
-use commands::control::{Control, was_ending};
+use commands::control::{Control, ReadReply, was_ending};
 use commands::ui::{Meter, Ui, picture};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
@@ -202,7 +201,7 @@ pub(super) async fn ask_with_progress(
 }
 
 /// Asks the node and shows the progress. Returns the reply, in whatever form it is wanted.
-async fn ask<T: DeserializeOwned>(
+async fn ask<T: ReadReply>(
     request: Request,
     control: &Control,
     ui: &Ui,

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde::Serialize;
+use serde::de::Error as _;
 
 use crate::LocalAnswer;
-use crate::api::{Code, Failure, Notice, Reply, SCHEMA};
+use crate::api::{Answer, Code, Failure, Notice, Reply, SCHEMA};
+use crate::control::ReadReply;
 use crate::names::{self, Spelling};
 use terminal::clean;
 
@@ -90,19 +91,29 @@ fn envelope_line<T: Serialize>(envelope: Envelope<'_, T>) -> String {
     text
 }
 
-/// A reply as the node wrote it: `{"images":{…}}`, for example. It is only for printing. A list of 100,000 images is
-/// printed so in a fifth of the time that reading it and writing it again takes.
-#[derive(Debug, Deserialize)]
-#[serde(transparent)]
-pub struct WrittenReply(BTreeMap<String, Box<RawValue>>);
+/// A reply with at least one key, as the line that [`Reply::json`] makes of it. The node has written that JSON already, so only the
+/// ends of its line are changed. For a list of 100,000 images that takes a tenth of the time of reading it and writing it again.
+#[derive(Debug)]
+pub struct WrittenReply(pub(super) String);
 
-impl WrittenReply {
-    /// The same line as [`Reply::json`] makes.
-    pub fn into_line(self) -> String {
-        let content = self.0.into_values().next().map(|json| escape(String::from(Box::<str>::from(json))));
-        let keys = content.as_deref().and_then(|json| json.strip_prefix('{')).unwrap_or("}");
-        let comma = if keys == "}" { "" } else { "," };
-        format!("{{\"schema\":{SCHEMA}{comma}{keys}\n")
+impl ReadReply for WrittenReply {
+    fn read_answer(line: Vec<u8>) -> serde_json::Result<Answer<Self>> {
+        let mut line = String::from_utf8(line).map_err(serde_json::Error::custom)?;
+        // The line is `{"reply":{"NAME":{KEYS}}}` and a line end.
+        let keys = line.strip_prefix(r#"{"reply":{"#).and_then(|rest| rest.split_once('{'));
+        let Some(keys_len) = keys.filter(|(_, keys)| keys.ends_with("}}}\n")).map(|(_, keys)| keys.len())
+        else {
+            return match serde_json::from_str::<Answer<Reply>>(&line)? {
+                Answer::Accepted => Ok(Answer::Accepted),
+                Answer::Progress(progress) => Ok(Answer::Progress(progress)),
+                Answer::Reply(reply) => Ok(Answer::Reply(WrittenReply(reply.json()))),
+                Answer::Failure(failure) => Ok(Answer::Failure(failure)),
+                Answer::Notice(notice) => Ok(Answer::Notice(notice)),
+            };
+        };
+        line.replace_range(..line.len() - keys_len, &format!("{{\"schema\":{SCHEMA},"));
+        line.truncate(line.len() - "}}\n".len());
+        Ok(Answer::Reply(WrittenReply(escape(line) + "\n")))
     }
 }
 
@@ -136,9 +147,11 @@ mod tests {
     #[test]
     fn a_written_reply_gives_the_same_line() {
         for (name, reply) in crate::ui::samples::replies() {
-            let written: WrittenReply =
-                serde_json::from_str(&serde_json::to_string(&reply).unwrap()).unwrap();
-            assert_eq!(written.into_line(), reply.json(), "{name}");
+            let line = serde_json::to_string(&Answer::Reply(&reply)).unwrap() + "\n";
+            let Ok(Answer::Reply(written)) = WrittenReply::read_answer(line.into_bytes()) else {
+                panic!("{name}")
+            };
+            assert_eq!(written.0, reply.json(), "{name}");
         }
     }
 

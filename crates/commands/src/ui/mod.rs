@@ -63,7 +63,7 @@ impl Ui {
 
     /// Prints a reply of the node as JSON.
     pub fn print_written_reply(&self, reply: WrittenReply) -> io::Result<()> {
-        write_out(&reply.into_line())
+        write_out(&reply.0)
     }
 
     /// Prints an answer that needed no node.
