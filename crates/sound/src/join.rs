@@ -36,7 +36,10 @@ impl Stems {
 
     /// All samples, little-endian, stem after stem.
     pub fn to_bytes(&self) -> Vec<u8> {
-        self.0.iter().flatten().flatten().flat_map(|sample| sample.to_le_bytes()).collect()
+        let stem_bytes = |stem: &Vec<Frame>| {
+            stem.as_flattened().iter().map(|sample| sample.to_le_bytes()).collect::<Vec<_>>()
+        };
+        self.0.each_ref().map(stem_bytes).concat().into_flattened()
     }
 
     /// Reads what [`Stems::to_bytes`] wrote.

@@ -44,7 +44,7 @@ pub use flac::Flac;
 pub use grid::{block_count, input_range, output_range};
 pub use join::{Joiner, Stems};
 pub use separate::Separator;
-pub use song::{Song, SongInfo, count_frames};
+pub use song::{Song, SongInfo, count_frames, frames_from_bytes, frames_to_bytes};
 
 /// Frames a second. Songs with another rate are converted to this one when they are read.
 pub const RATE: u32 = 44_100;

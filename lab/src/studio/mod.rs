@@ -29,6 +29,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a child may take for a block, including the time to load its models. After that the attempt has failed, and the queue
 /// gives the job to a worker again. The queue itself sets no limit: a worker keeps its jobs for as long as it lives.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(600);
+/// Tells glibc's `malloc` to keep what is freed, in one heap (its manual, "Memory Allocation Tunables"). Otherwise a child gives
+/// hundreds of megabytes back after each block, and the system has to clear them again for the next one.
+const KEEP_MEMORY: &str =
+    "glibc.malloc.trim_threshold=2000000000:glibc.malloc.mmap_max=0:glibc.malloc.arena_max=1";
 
 // The kinds of a child's messages. The kind is the first byte of a message.
 /// Some samples of a song. More messages follow.
@@ -142,7 +146,8 @@ impl Studio {
         if let (ModelChoice::Own, Some(own_models)) = (models, &self.own_models) {
             arguments.push(own_models.folder.as_os_str().to_owned());
         }
-        let mut child = child_command(&arguments)?.stdin(Stdio::piped()).spawn()?;
+        let mut child =
+            child_command(&arguments)?.env("GLIBC_TUNABLES", KEEP_MEMORY).stdin(Stdio::piped()).spawn()?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| internal("no pipe"))?;
         let mut process = SeparatorProcess { models, child, input, output };

@@ -65,11 +65,7 @@ fn read_song() -> std::io::Result<()> {
         frames.clear();
         match song.read(&mut frames, MESSAGE_FRAMES) {
             Ok(0) => return send_message(&mut output, ANSWER, &song.lost_pieces().to_le_bytes()),
-            Ok(_) => {
-                let bytes: Vec<u8> =
-                    frames.iter().flatten().flat_map(|sample| sample.to_le_bytes()).collect();
-                send_message(&mut output, SAMPLES, &bytes)?;
-            }
+            Ok(_) => send_message(&mut output, SAMPLES, &sound::frames_to_bytes(&frames))?,
             Err(error) => return send_failure(&mut output, error),
         }
     }
@@ -120,9 +116,5 @@ fn receive_block() -> std::io::Result<BlockInput> {
     let (block, frames, size) = (read_number()?, read_number()?, read_number()?);
     let mut bytes = vec![0; size.min(MESSAGE_BYTES_MAX) as usize];
     input.read_exact(&mut bytes)?;
-    let parse_frame = |bytes: &[u8; 8]| {
-        let [a, b, c, d, e, f, g, h] = *bytes;
-        [f32::from_le_bytes([a, b, c, d]), f32::from_le_bytes([e, f, g, h])]
-    };
-    Ok(BlockInput { block, frames, sound: bytes.as_chunks().0.iter().map(parse_frame).collect() })
+    Ok(BlockInput { block, frames, sound: sound::frames_from_bytes(&bytes) })
 }
