@@ -3,10 +3,13 @@
 # processor for itself and all that it starts, as if it were a machine of its own. So it needs an idle machine, and as many members
 # take part as there are processors, at most three.
 #
-#   scripts/bench_together.sh [PICTURES] [RECIPE]
+# Processors that share a core or a cache slow each other down. So it also prints what they gain when `calotype apply` runs on each of
+# them by itself: no shared work can gain more.
+#
+#   scripts/bench_together.sh [PICTURES] [RECIPE] [ROUNDS]
 set -euo pipefail
 cd "$(dirname "$0")/.."
-pictures="${1:-12}" recipe="${2:-style:starry}"
+pictures="${1:-12}" recipe="${2:-style:starry}" rounds="${3:-3}"
 calotype="$(realpath "${CALOTYPE:-${CARGO_TARGET_DIR:-target}/release/calotype}")"
 dir="$(mktemp -d)"
 peers=()
@@ -61,18 +64,28 @@ run() {
   echo $(($(date +%s%3N) - begun)) $(($(spent) - before))
   in_home a undo >/dev/null 2>&1
 }
-linked $((${#users[@]} - 1))
+# Milliseconds for all pictures if this many processors each take their share by `apply`.
+apart() {
+  local begun jobs=()
+  begun="$(date +%s%3N)"
+  for ((core = 0; core < $1; core++)); do
+    for ((n = core; n < pictures; n += $1)); do
+      taskset --cpu-list "$core" "$calotype" apply "p$n.bmp" "made-$core.webp" "$recipe" >/dev/null
+    done &
+    jobs+=($!)
+  done
+  wait "${jobs[@]}"
+  echo $(($(date +%s%3N) - begun))
+}
+all="${#users[@]}"
+linked $((all - 1))
 # Each process tries its filters when they are first used.
 run --together >/dev/null
-for ((members = ${#users[@]}; members > 0; members--)); do
-  linked $((members - 1))
-  for _ in 1 2 3; do echo "$members $(run --together)"; done
-  kill "${peers[members - 1]}"
-done >taken
-# The best run of each counts, as other load on the machine only ever makes a run slower.
-sort -k 1,1n -k 2,2n taken | awk -v n="$pictures" '
-  $1 != members {
-    members = $1
-    if (members == 1) alone = $2
-    printf "%d pictures, %d at work: %.1f s (%.2f x), %.1f s of processor time\n", n, members, $2 / 1000, alone / $2, $3 / 100
-  }'
+# One and all take turns, so that both meet the same load on the machine.
+for ((round = 0; round < rounds; round++)); do
+  echo "$(run) $(run --together) $(apart 1) $(apart "$all")"
+done | awk -v n="$pictures" -v all="$all" '
+  { printf "alone %.1f s (%.1f s of processor time), together %.1f s (%.1f s); apart %.1f s and %.1f s\n", $1 / 1000, $2 / 100, $3 / 1000, $4 / 100, $5 / 1000, $6 / 1000 }
+  # The best run of each counts, as other load on the machine only ever makes a run slower.
+  { for (i = 1; i <= NF; i++) if (NR == 1 || $i < best[i]) best[i] = $i }
+  END { printf "%d pictures, %d members: %.2f x one; as many processors apart: %.2f x\n", n, all, best[1] / best[3], best[5] / best[6] }'

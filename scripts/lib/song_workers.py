@@ -2,7 +2,9 @@
 
     song_workers.py CALOTYPE-LAB SONG FOLDER ROUNDS
 
-One and two workers take turns. The best time of each counts, as other load on the machine only ever makes a run slower.
+There is one processor for each worker, and the service and this program run on those too. Otherwise a single worker would have help
+from the idle processor, which two cannot have on a machine with two. One and two workers take turns.
+The best time of each counts, as other load on the machine only ever makes a run slower.
 """
 
 import base64
@@ -15,6 +17,7 @@ import time
 
 # Each question costs the service and this program less than a thousandth of a second.
 POLL_SECONDS = 0.05
+PROCESSORS = sorted(os.sched_getaffinity(0))
 
 
 def request(address, method, path, body=b"", headers=None):
@@ -42,6 +45,8 @@ def upload(address, song):
 def seconds_taken(program, song, folder, workers):
     """Returns the seconds from the start of the song's work to its end, by a service of its own."""
     os.makedirs(folder)
+    # Processes that are started from now on inherit this.
+    os.sched_setaffinity(0, PROCESSORS[:workers])
     ready = os.path.join(folder, "ready")
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
     serve = [program, "serve", "--http", "127.0.0.1:0", "--workers", "0", "--data", os.path.join(folder, "data")]
