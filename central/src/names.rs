@@ -1,5 +1,5 @@
 //! Which names new accounts may have. A name may have no invisible characters, and must not read like the name of
-//! another account. Letters of different scripts count as different, even if they are drawn alike, as the Latin and the
+//! another account (`registry/naming.rs` checks that, by [`caseless()`]). Letters of different scripts count as different, even if they are drawn alike, as the Latin and the
 //! Cyrillic a. Existing accounts keep their names.
 //!
 //! Nothing that is computed here is stored. Unicode's tables grow, so the central compares all names anew at each
@@ -54,12 +54,13 @@ fn is_ignorable(c: char) -> bool {
 }
 
 /// What a name looks like: without invisible characters, and with one form for the variants of a character, such as wide
-/// letters and ligatures (NFKC, Unicode Standard Annex 15). By this, peers find users whose names look the same. The central
-/// compares the names of accounts by [`caseless()`].
+/// letters and ligatures (NFKC, Unicode Standard Annex 15). By this, peers find users whose names look the same; letter
+/// case stays, as people can see it. The central is stricter with new accounts, and compares their names by [`caseless()`].
 pub fn visible_form(name: &str) -> String {
     if name.is_ascii() {
         return name.to_owned();
     }
+    // Invisible characters go first, as they would keep a letter from its accent; and again after NFKC, which may bring some.
     name.chars().filter(|c| !is_unseen(*c)).nfkc().filter(|c| !is_unseen(*c)).nfc().collect()
 }
 

@@ -1,5 +1,15 @@
-//! Self-checks of an album, for debug builds, tests and the simulation. They compute its state a second time, from
-//! nothing but the received ops. What the album updates op by op must equal that after every op.
+//! Self-checks of an album, for debug builds, tests and the simulation. An album *keeps* its state up to date op by op. Here it is
+//! computed *anew*, from the owner and all received ops at once. After every op the two must be equal.
+//!
+//! | term | meaning |
+//! |---|---|
+//! | valid | an op whose author had the right to write it; the others are *held* |
+//! | needed | a valid op, or one in the past of a valid op |
+//! | head | a needed op that no later needed op of its author follows |
+//! | live | a fact of a valid op that no valid op removes |
+//! | standing | whether an op's author counts as owner, curator or anybody else; ops are judged in this order |
+//! | in force | a fact about a member's role by which the ops of later standings are judged |
+//! | text | the bytes of an op as it travels; an album keeps only its values, and writes the text again from them |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +27,7 @@ struct Judgement {
 }
 
 impl Album {
-    /// Computes validity, needed ops, heads, live facts, indices and roles anew, O(n), and compares.
+    /// Computes validity, needed ops, heads, live facts, indices and roles anew, O(n log n), and compares.
     /// Names the first thing that differs.
     pub fn check_invariants(&self) -> Result<(), String> {
         let (rights, judgements) = self.judge_all_anew();
@@ -42,11 +52,10 @@ impl Album {
 
     /// Judges all ops at once by docs/protocol.md §3, in its order: revocations, owner, curators, the others.
     fn judge_all_anew(&self) -> (Rights, BTreeMap<OpNumber, Judgement>) {
+        // A copy, since `put_in_force` may give a number to a user whom a fact names. The verdicts kept in it are not read.
         let mut graph = self.graph.clone();
         let mut rights = Rights::default();
-        if let Some(owner) = self.rights.owner {
-            rights.owner = Some(owner);
-        }
+        rights.owner = self.rights.owner;
         for op in graph.numbers() {
             let user = graph.user_of(op);
             for (_, fact) in graph.node(op).member_facts() {
@@ -56,6 +65,7 @@ impl Album {
             }
         }
         let mut judgements = BTreeMap::new();
+        // These are all standings. Only the owner's facts decide an op's standing, so each op is judged in one of the stages.
         for stage in [Standing::Owner, Standing::Curator, Standing::Member] {
             // The facts of one stage come into force together, after all ops of the stage are judged.
             let mut comes_into_force = Vec::new();
@@ -137,7 +147,7 @@ impl Album {
         check_equal("indices", &kept, &anew)
     }
 
-    /// Compares all that two replicas keep which received the same ops in one order. Waiting ops, counts of refusals
+    /// Compares this replica with one that has received the same ops in the same order. Waiting ops, counts of refusals
     /// and pending changes are not compared. Names the first thing that differs.
     pub fn check_same(&self, other: &Album) -> Result<(), String> {
         if let Some(difference) = self.graph.find_difference(&other.graph) {
@@ -147,6 +157,8 @@ impl Album {
             let present_roles = album.roles.iter().filter(|(_, role)| **role > Role::None);
             present_roles.map(|(user, role)| (*user, *role)).collect::<Vec<_>>()
         };
+        // Even the inner layout must be equal: the entries of the indices (slots), and the positions of facts and ops in each
+        // bucket of the digest (handles).
         let lists = |album: &Album| {
             let live = &album.live;
             let indices = [&live.names, &live.images, &live.previews];
@@ -160,7 +172,9 @@ impl Album {
         let heads =
             |album: &Album| buckets().map(|bucket| album.heads.handles(bucket).to_vec()).collect::<Vec<_>>();
         check_equal("genesis", &self.genesis, &other.genesis)?;
-        check_equal("rights", &self.rights.has_same_facts(&other.rights), &true)?;
+        if !self.rights.has_same_facts(&other.rights) {
+            return Err("rights: other facts are in force".to_owned());
+        }
         check_equal("grants", &self.grants_received, &other.grants_received)?;
         check_equal("removal counts", &self.removal_counts, &other.removal_counts)?;
         check_equal("lists", &lists(self), &lists(other))?;
@@ -200,6 +214,7 @@ impl Album {
     }
 }
 
-fn check_equal<T: PartialEq + std::fmt::Debug>(name: &str, kept: &T, anew: &T) -> Result<(), String> {
-    if kept == anew { Ok(()) } else { Err(format!("{name}: kept {kept:?}, computed anew {anew:?}")) }
+/// `found` is what this album keeps; `expected` was computed anew, or is another replica's.
+fn check_equal<T: PartialEq + std::fmt::Debug>(name: &str, found: &T, expected: &T) -> Result<(), String> {
+    if found == expected { Ok(()) } else { Err(format!("{name}: found {found:?}, expected {expected:?}")) }
 }

@@ -1,6 +1,11 @@
-//! The live facts of an album, sorted by what commands ask for: images by name and by file, ratings, chat, settings.
-//! An edit costs O(log n) in an album of n facts. The indices of images hold the facts' positions only; the keys by
-//! which they are sorted stand in the facts.
+//! The live facts of an album, sorted by what commands ask for: images by name and by file, ratings, chat, settings. A fact
+//! is *live* if its author had the right to write it and nobody has removed it.
+//!
+//! Facts with the same key stand in the *total order* ([`Graph::order`]). That is the same at every member, unlike the order in
+//! which ops were received.
+//!
+//! An edit of an image or a rating costs O(log n) in an album of n facts. A line of chat moves the later lines, which are few as a
+//! rule. The indices of images hold the facts' positions only; the keys by which they are sorted stand in the facts.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,6 +63,7 @@ impl Live {
     }
 
     /// As [`Live::set`] for the lists: a rating, a line of chat or a setting. One that cannot be read is in no list.
+    /// Only a checkpoint calls this by itself: it brings the tree and the indices ready made, and the facts of [`Live::listed`].
     pub(crate) fn set_listed(&mut self, graph: &Graph, fact: FactPosition, is_live: bool) {
         match graph.read_fact(fact) {
             Fact::Rating { image, .. } => {
@@ -75,7 +81,7 @@ impl Live {
 
     fn set_image(&mut self, graph: &Graph, image: FactPosition, is_live: bool) {
         let ImageKeys { name, hash, preview } = image_keys(graph, image);
-        // Images with the same key are sorted by the total order of facts.
+        // An index compares the first bytes of keys by itself, and calls these functions only where those are equal.
         let by_order = |other| graph.order(other).cmp(&graph.order(image));
         let by_name = |other| compare_name(graph, other, name).then_with(|| by_order(other));
         set_in_index(&mut self.names, key_prefix(name.as_bytes()), image, is_live, by_name);
@@ -126,7 +132,7 @@ impl Live {
         facts.chain(ratings).sum::<usize>() + lists + indices + self.tree.heap_bytes()
     }
 
-    /// Ratings, chat and settings, in the order in which their ops were received.
+    /// Ratings, chat and settings, in the order in which their ops were received, for a checkpoint.
     pub(crate) fn listed(&self) -> Vec<FactPosition> {
         let ratings = self.ratings.values().flat_map(BTreeMap::values).flatten();
         let mut facts: Vec<FactPosition> = ratings.chain(&self.chat).chain(&self.settings).copied().collect();

@@ -5,7 +5,7 @@
 //! how it is divided into jobs, and what a job does.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod accounts;
 mod equalize;

@@ -1,6 +1,6 @@
 //! The program `calotype`: how a person or a script reaches the node. `main.rs` starts it.
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod doors;

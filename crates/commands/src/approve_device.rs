@@ -112,7 +112,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
         user: account.name,
         code: code.to_string(),
         expires: rfc3339(clock_ms().saturating_add(ttl_ms)),
-        central: access.central,
+        central: access.chosen_central,
         network: access.network,
     }))
 }

@@ -196,7 +196,7 @@ async fn check_guests(handle: &Handle, own_node: &OwnNode) -> Result<Option<Gues
         own_codes::all(node).into_iter().find(OwnCode::is_open).map(|own_code| own_code.number)
     };
     let Some(code) = handle.with(find_open_code).await? else { return Ok(None) };
-    let open_ports = reach::open_ports(handle).await?;
+    let open_ports = reach::list_open_ports(handle).await?;
     let (closed_because, ports) = match open_ports {
         Some(Ok(ports)) => (None, ports),
         Some(Err(why)) => (Some(why), Vec::new()),

@@ -136,7 +136,7 @@ impl Command for Invite {
             album: album_name,
             role: role.to_string(),
             expires: rfc3339(own_code.until),
-            central: access.central,
+            central: access.chosen_central,
             network: access.network,
             uses: self.uses,
         }))

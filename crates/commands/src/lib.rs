@@ -4,7 +4,7 @@
 //!
 //! Commands come in through doors (`peer/src/doors`): the shell, the prompt, scripts and others.
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The list of all commands (at the end of this file), and three enums that a macro makes from it: [`CommonCommand`]
+//! The list of all commands (`commands!`, below its macro), and three enums that a macro makes from it: [`CommonCommand`]
 //! has what people can type, [`Request`] what the node can be asked, and [`Reply`] what it answers.
 
 use std::pin::Pin;
@@ -14,19 +14,29 @@ use crate::names::Spelling;
 use crate::ui::json;
 use crate::{Context, DoorTask, edits};
 
-/// Makes the enums of all commands. Each line of the list begins with the name of the command's file.
+/// Makes the enums of all commands. A line of the list reads like this:
 ///
-/// Then it says how people type the command:
+/// ```text
+/// why: in_album Why asks Why answers Why(Story);
+/// ```
+///
+/// The command stands in `why.rs`. People type `why`, with the fields of the struct `Why` as its arguments. That struct is also the
+/// request that the node is asked, and the node answers with a `Story`.
+///
+/// Behind the file's name stands how people type the command:
 /// - `typed Name(Arguments)`: clap reads the struct `Arguments`, and its method `into_task` says what the command leads to;
 /// - `plain Name`: clap reads the request itself;
 /// - `in_album Name`: the same, for the album that `--album` names;
-/// - `in_pages Name`: the same, and without a limit it shows as many lines as the prompt has room for.
+/// - `in_pages Name`: the same, and without a limit it shows as many lines as the prompt has room for;
+/// - nothing: the prompt or the gallery asks by itself, or only the shell has the command ([`crate::ShellCommand`]).
 ///
-/// Then come the requests to the node: `asks` marks an ordinary one, `changes` one that changes the album in its field
-/// `album`, and `says` one without fields, which is only its name on the socket, as in `"devices"`.
+/// Then come the requests to the node:
+/// - `changes Name` always changes the album in its field `album`;
+/// - `asks Name` is any other; if it changes an album in some cases, its method `changes` says in which;
+/// - `says Name` has no fields, and is only its name on the socket, as in `"devices"`.
 ///
-/// `answers Name(Type)` marks a reply: its name on the socket, and the struct with its content. `several answer` lists
-/// the replies that several commands give.
+/// `answers Name(Type)` marks a reply: its name on the socket, and the struct with its content. Any command may give it. The replies
+/// behind `several answer` belong to no command's file.
 macro_rules! commands {
     (several answer $($Shared:ident($SharedType:ident))*;
     $($file:ident:
@@ -278,7 +288,7 @@ impl Requests for Request {
     }
 
     fn is_work(&self) -> bool {
-        // The prompt asks for these by itself, before each line and while somebody types.
+        // Background work pauses for commands, but not for these: the prompt asks for them before each line and while somebody types.
         !matches!(self, Request::Prompt | Request::Names(_))
     }
 

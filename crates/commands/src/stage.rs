@@ -250,6 +250,7 @@ fn explain_refusal(why: Refusal) -> Failure {
         Refusal::Turn => (Code::Denied, "/stage ask asks for it; /stage shows who has it"),
         Refusal::Late => (Code::NotFound, "your vote was not counted; /stage shows what won"),
         Refusal::NotProposed => (Code::NotFound, "/stage lists what was proposed"),
+        Refusal::Proposed => (Code::Exists, "/stage lists what was proposed"),
         Refusal::NoResult => (Code::NotFound, "/stage propose RECIPE begins a vote"),
         Refusal::TooMany => (Code::TooLarge, "wait for the next round, or open the stage anew"),
         Refusal::Form => (

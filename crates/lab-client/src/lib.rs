@@ -5,7 +5,7 @@
 //! a pool of connections. A published HTTP client would bring the album program some twenty more crates.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
-#![allow(missing_docs, reason = "for the programs alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod api;
 mod login;

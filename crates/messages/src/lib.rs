@@ -1,7 +1,7 @@
 //! The messages between the node and the programs that ask it: failures, progress, news, and the lines of the control
 //! socket. They travel as JSON, and `--json` prints the same JSON.
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod failure;

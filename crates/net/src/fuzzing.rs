@@ -18,19 +18,20 @@ const READ_TIMEOUT: Duration = Duration::from_secs(3600);
 /// What one of the state machines in `zmtp` made of some bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Heard {
-    /// The rule that was broken, if one was.
+    /// Why the guard would cut the connection: the rule that was broken, if one was.
     pub cut: Option<String>,
     /// What is passed on.
     pub out: Vec<u8>,
-    /// Subscriptions (`true`) and their ends.
+    /// What the peer wishes to hear: each topic to which it subscribes (`true`) or from which it unsubscribes (`false`).
     pub wishes: Vec<(bool, [u8; 32])>,
-    /// Probes: topic number, payload, bytes of `out` before it.
+    /// Probes, which are messages that tell whether a subscription works. For each the number of its topic, the number in its
+    /// payload, and how many bytes of `out` came before it: those messages were published earlier than the probe.
     pub probes: Vec<(u64, Option<u64>, usize)>,
     /// Whether READY has passed.
     pub ready: bool,
 }
 
-/// Reads what a peer's SUB sends, cut into these pieces.
+/// Reads what a peer's SUB sends, in these pieces.
 pub fn upstream<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> Heard {
     let (mut heard, mut changes, mut machine) = (Heard::default(), Vec::new(), Upstream::new());
     let result = pieces.into_iter().try_for_each(|piece| machine.push(piece, &mut heard.out, &mut changes));
@@ -46,7 +47,7 @@ pub fn upstream<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> Heard {
     heard
 }
 
-/// Reads what the PUB of `from` sends, cut into these pieces. Messages pass if the first byte of their topic is odd.
+/// Reads what the PUB of `from` sends, in these pieces. Messages pass if the first byte of their topic is odd.
 pub fn downstream<'a>(from: [u8; 32], pieces: impl IntoIterator<Item = &'a [u8]>) -> Heard {
     let (mut heard, mut machine) = (Heard::default(), Downstream::new(from));
     let mut probes = Vec::new();
@@ -87,8 +88,11 @@ pub fn probe_topic(number: u64) -> [u8; 32] {
     zmtp::probe_topic(number)
 }
 
-/// Reads a frame of the control stream, the first or a later one. Returns the extra bytes of a hello in the right form, whose
-/// certificate may be invalid. Panics if the frame changes when it is written and read again.
+/// Reads a frame of the control stream, the first or a later one. If it is a hello in the right form, even one with an invalid
+/// certificate, returns the bytes that it brings for the node ([`crate::Config::hello`]).
+///
+/// # Panics
+/// If the frame changes when it is written and read again, or if the reason of a goodbye is not made safe to show.
 pub fn control(json: &[u8]) -> Option<Vec<u8>> {
     let message: FirstMessage = serde_json::from_slice(json).ok()?;
     let read_again: Option<FirstMessage> = serde_json::from_slice(&hello::encode(&message)).ok();
@@ -108,12 +112,12 @@ pub fn control(json: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// The hello of this device, as JSON.
+/// The hello of this device, as JSON. `extra` are the bytes for the peer's node; `run` is the number that a program chooses at its start.
 pub fn hello(cert: crdt::keys::Certificate, extra: &[u8], run: u32) -> Vec<u8> {
     hello::encode(&hello::Hello::new(cert, extra, run))
 }
 
-/// Reads frames until one is not valid. Returns their bytes, and whether the end mark came.
+/// Reads frames of at most `max` bytes each, until one is not valid. Returns their bytes, and whether the end mark came.
 pub fn frames(bytes: &[u8], max: usize) -> (Vec<Vec<u8>>, bool) {
     run_without_sockets(read_frames(&mut &bytes[..], max))
 }
@@ -140,7 +144,7 @@ pub struct Linked {
     pub frames: (usize, usize),
 }
 
-/// Runs a link until it has read all these bytes of the peer. Each stream is read as the program reads it.
+/// Runs a link until it has read all these bytes of the peer. Each stream goes to the parser that the program has for its kind.
 pub fn link(bytes: &[u8]) -> Linked {
     run_without_sockets(async move {
         let (link_end, peer_end) = duplex(limits::WINDOW_BYTES);
@@ -187,7 +191,7 @@ enum StreamContent {
     Other,
 }
 
-/// Reads one stream as the modules `link` and `request` do.
+/// Reads one stream with the parsers of the modules `link` and `request`; of the control stream only the first frame.
 async fn read_stream(mut stream: Stream) -> StreamContent {
     match stream.read_u8().await {
         Ok(STREAM_CONTROL) => {

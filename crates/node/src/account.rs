@@ -23,9 +23,12 @@ const FILE_NAME: &str = "account.json";
 const FORMAT_VERSION: u32 = 1;
 /// The name that stands for the central on this machine, which all homes of one system user share.
 pub const EMBEDDED: &str = "embedded";
-/// Memory of Argon2id in KiB (RFC 9106), and its passes and lanes.
+/// Memory of Argon2id (RFC 9106) in KiB. This and the next two are the defaults of the crate `argon2`. The file does
+/// not name them, so with other values no stored key would open any more.
 const ARGON2_KIB: u32 = 19 * 1024;
+/// How often Argon2id goes over its memory.
 const ARGON2_PASSES: u32 = 2;
+/// Parts of that memory that could be computed side by side.
 const ARGON2_LANES: u32 = 1;
 /// Length of a nonce of XChaCha20.
 const NONCE_BYTES: usize = 24;
@@ -93,7 +96,7 @@ impl Account {
 
     /// The account of a device that another device has approved: it sent the certificate and its sealed root key
     /// ([`Account::sealed_root`]). Fails with `auth` if the certificate is for another device, or the sealed root key is
-    /// malformed.
+    /// not the JSON of one. Whether it opens shows only when the password is typed.
     pub fn from_approval(
         name: &str,
         device: &KeyPair,
@@ -104,7 +107,8 @@ impl Account {
         if certificate.device != device.public() || !certificate.is_valid() {
             return Err(wrong("the other machine's certificate is not for this one"));
         }
-        let name = crdt::name::user_name(name).map_err(|_| wrong("the account's name is none"))?;
+        let name = crdt::name::user_name(name)
+            .map_err(|_| wrong("the other machine sent a name that no account can have"))?;
         let sealed_root = serde_json::from_slice(sealed_root);
         let sealed_root = sealed_root.map_err(|_| wrong("the other machine sent no sealed root key"))?;
         Ok(Self::new(name, device, certificate, sealed_root))
@@ -127,17 +131,23 @@ impl Account {
         let device = account.try_device().ok_or_else(|| damaged("no device key".into()))?;
         let certificate = &account.certificate;
         let is_certified = certificate.device == device.public() && certificate.is_valid();
-        if account.v != FORMAT_VERSION || !is_certified {
+        if account.v != FORMAT_VERSION {
+            return Err(damaged(format!(
+                "it names format {}, and this calotype knows {FORMAT_VERSION}",
+                account.v
+            )));
+        }
+        if !is_certified {
             return Err(damaged("its keys do not belong together".into()));
         }
         Ok(Some(account))
     }
 
     /// Reads the account of a home that another process may hold, if the central has confirmed it. For decisions that
-    /// are made before there is a node.
+    /// are made before there is a node. Format and certificate are left to [`Account::load`], which can say what is wrong.
     pub fn read_confirmed(home: &std::path::Path) -> Option<Self> {
         let account: Self = serde_json::from_slice(&std::fs::read(home.join(FILE_NAME)).ok()?).ok()?;
-        account.confirmed.then_some(account)
+        (account.confirmed && account.try_device().is_some()).then_some(account)
     }
 
     /// Writes the account durably, readable by its user only (0600).
@@ -179,7 +189,7 @@ impl Account {
         let root = self.sealed_root.open(password);
         root.filter(|root| root.public() == self.certificate.root).ok_or_else(|| {
             let message = "wrong password";
-            let hint = "it is the one that was set when the account came to this machine";
+            let hint = "type the password with which you log in on this machine";
             Failure::new(Code::Auth, message, hint)
         })
     }
@@ -215,7 +225,8 @@ fn unseal(nonce: &[u8], ciphertext: &[u8], key: &[u8; 32]) -> Option<KeyPair> {
 }
 
 /// The root key as the central keeps it for users who only have their password: encrypted with XChaCha20-Poly1305 under
-/// a key that OPAQUE gives to the user alone, with the nonce in front (docs/protocol.md §12).
+/// a key that only the user has, with the nonce in front (docs/protocol.md §12). That key comes from the `export_key` of a login by
+/// OPAQUE, a protocol in which the central never learns the password.
 pub mod escrow {
     use super::*;
 

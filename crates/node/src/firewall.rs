@@ -35,7 +35,8 @@ impl Firewall {
     pub fn command_to_open(self, ports: &[u16]) -> String {
         let commands = ports.iter().map(|port| match self {
             Self::Ufw => format!("sudo ufw allow {port}/tcp"),
-            Self::Firewalld => format!("sudo firewall-cmd --add-port={port}/tcp"),
+            // Without `--permanent` a rule ends with the next start; with it, it only begins then.
+            Self::Firewalld => format!("sudo firewall-cmd --add-port={port}/tcp && sudo firewall-cmd --permanent --add-port={port}/tcp"),
         });
         commands.collect::<Vec<_>>().join(" && ")
     }

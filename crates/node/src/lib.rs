@@ -4,7 +4,7 @@
 //! [`start`] starts a node. `run` is its loop, and `control` takes the requests of doors (the prompt, commands, the
 //! gallery). `central` and `gate` decide whom it connects with; `blobs` and `import` move the bytes of images.
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod account;
@@ -333,7 +333,7 @@ impl RunningNode {
     }
 
     /// The central where this home's account is, `HOST:PORT` or `embedded`, if the node was told to use another one.
-    pub fn accounts_central(&self) -> Option<&str> {
+    pub fn unused_central(&self) -> Option<&str> {
         self.accounts_central.as_deref()
     }
 
@@ -500,7 +500,7 @@ impl Node {
             return vec![address];
         }
         let lan_address = match self.config.central.is_on_this_machine() {
-            true => self.open_lan_address(),
+            true => self.lan_address_if_opened(),
             false => self.lan_address_if_allowed(),
         };
         let ip = lan_address.unwrap_or(Ipv4Addr::LOCALHOST.into());

@@ -3,6 +3,13 @@
 //! machines can connect to this node from the beginning. The setting `lan = false` forbids both.
 //!
 //! This node accepts connections at its *guard* (the crate `net`), the central at a port of its own. A guest needs both.
+//! What a guest types depends on the central:
+//!
+//! | central | the guest types |
+//! |---|---|
+//! | the built-in one, which announces itself (mDNS) | the code alone |
+//! | any other on this machine | the code and [`Network::central`] |
+//! | one on another machine | the code and [`GuestAccess::chosen_central`] |
 
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -36,18 +43,20 @@ pub struct Network {
     pub internet: bool,
 }
 
-/// The database key that exists once the user has invited somebody.
+/// The database key that exists once an invitation has opened this node to the local network.
 const HAS_INVITED_KEY: &[u8] = b"lan";
 
 impl Node {
-    /// The address on which this node may listen for the local network. `None` if the settings keep it on this machine.
+    /// The address on which this node may listen for the local network: `0.0.0.0`, but for tests. `None` if the settings keep it on this machine.
     pub fn lan_address_if_allowed(&self) -> Option<IpAddr> {
+        // `lan_address` comes from the start of the node, and is `None` with `lan = false`.
         let is_kept_here = self.config.listen.is_some_and(|address| address.ip().is_loopback());
         self.lan_address.filter(|_| !is_kept_here)
     }
 
-    /// The same, but `None` if the user has not invited anybody yet.
-    pub fn open_lan_address(&self) -> Option<IpAddr> {
+    /// [`Node::lan_address_if_allowed`], but `None` until an invitation has opened this node to the local network. If the
+    /// database cannot say, the node stays closed.
+    pub fn lan_address_if_opened(&self) -> Option<IpAddr> {
         let has_invited = self.db().get("node", HAS_INVITED_KEY).ok().flatten().is_some();
         self.lan_address_if_allowed().filter(|_| has_invited)
     }
@@ -67,9 +76,9 @@ impl Node {
 
 /// How a guest who was told a code reaches the central where it is open.
 pub struct GuestAccess {
-    /// The address of a central that the user has chosen, as this home knows it; `None` for the built-in one. If it leads to this
-    /// machine only, [`Network::central`] has the one that a guest types.
-    pub central: Option<String>,
+    /// The central that the user has chosen, as the settings name it; `None` for the built-in one. A guest types this address only
+    /// if that central is on another machine; otherwise [`Network::central`].
+    pub chosen_central: Option<String>,
     /// How the code can be used; `None` if the central is on another machine.
     pub network: Option<Network>,
 }
@@ -103,14 +112,15 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
         CentralChoice::Embedded { .. } => None,
     };
     if central.as_ref().is_some_and(|address| !is_loopback(address)) {
-        return Ok(GuestAccess { central, network: None });
+        return Ok(GuestAccess { chosen_central: central, network: None });
     }
     let closed_network = |why| Network { closed: Some(why), ..Network::default() };
     let network = open_to_lan(handle, &settings, code_lifetime).await.unwrap_or_else(closed_network);
-    Ok(GuestAccess { central, network: Some(network) })
+    Ok(GuestAccess { chosen_central: central, network: Some(network) })
 }
 
-/// Makes the central and this node listen for the local network, unless they do already. Fails with the reason.
+/// Makes the central and this node listen for the local network, unless they do already. Fails with the reason; a central
+/// that was opened before the failure stays open.
 async fn open_to_lan(
     handle: &Handle,
     settings: &ReachSettings,
@@ -152,7 +162,7 @@ async fn open_to_lan(
         ports: vec![central_address.port(), guard_address.port()],
         opened: !was_guard_open || !was_central_open,
         closed: None,
-        // The command `invite` sets this, once the code has its number.
+        // The command `invite` sets this later, once it has announced the code on the internet.
         internet: false,
     })
 }
@@ -162,6 +172,7 @@ async fn open_to_lan(
 pub(super) async fn listen_for_other_machines(handle: &Handle) -> Result<(), Failure> {
     let net_to_open = |node: &mut Node| {
         let net = node.net.clone().filter(|net| net.local_addr().ip().is_loopback())?;
+        // An address that the user chose with `--listen` is only added to for an invitation.
         let is_wanted = !node.config.central.is_on_this_machine() && node.config.listen.is_none();
         node.lan_address_if_allowed().filter(|_| is_wanted).map(|lan_address| (net, lan_address))
     };
@@ -179,7 +190,7 @@ pub(super) async fn listen_for_other_machines(handle: &Handle) -> Result<(), Fai
 
 /// The TCP ports to which the local network can connect, or the reason why it cannot. Returns `None` if the central is
 /// on another machine. Changes nothing.
-pub async fn open_ports(handle: &Handle) -> Result<Option<Result<Vec<u16>, String>>, Failure> {
+pub async fn list_open_ports(handle: &Handle) -> Result<Option<Result<Vec<u16>, String>>, Failure> {
     let settings = handle.with(read_settings).await?;
     let is_open = |address: &SocketAddr| {
         settings.lan_address.is_some_and(|lan_address| is_open_to_lan(*address, lan_address))
@@ -230,9 +241,15 @@ async fn find_outside_address(address: &str, key: Option<Fingerprint>) -> Result
     Err(why_closed())
 }
 
-/// Whether an address is a loopback one, by its text.
+/// Whether `HOST` or `HOST:PORT` leads to this machine only, by its text. No name is looked up.
 pub fn is_loopback(address: &str) -> bool {
-    ["127.", "localhost", "[::1]"].iter().any(|loopback| address.starts_with(loopback))
+    let host = match address.strip_prefix('[') {
+        Some(ipv6_and_port) => ipv6_and_port.split(']').next(),
+        None => address.split(':').next(),
+    };
+    host.is_some_and(|host| {
+        host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+    })
 }
 
 /// How a linked peer is reached: `lan` if the address is on this machine or in a local network, else `direct`.
@@ -287,6 +304,20 @@ mod tests {
     use super::super::disk_failure_tests::start;
     use super::super::run::Input;
     use super::*;
+
+    #[test]
+    fn a_name_that_only_begins_like_a_loopback_address_is_none() {
+        assert!(
+            ["127.0.0.1:7440", "127.8.0.1", "localhost:1", "LOCALHOST", "[::1]:7440"]
+                .into_iter()
+                .all(is_loopback)
+        );
+        assert!(
+            !["localhost.example.org:7440", "127.example.org", "[::11]:1", "10.0.0.1:1", ""]
+                .into_iter()
+                .any(is_loopback)
+        );
+    }
 
     #[tokio::test]
     async fn a_central_that_was_never_reached_is_not_called_closed() {

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crdt::id::PublicKey;
 use engine::{Kind, Traffic};
 
-/// The live messages that this node has sent.
+/// The live messages that this node has sent: those that bring an edit to all linked peers as soon as it is made.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Published {
     /// Edits that were to be sent: written here, or received as live messages and passed on. An edit is one op, which
@@ -51,8 +51,8 @@ pub struct CounterBaseline {
     pub since_ms: u64,
     /// All counters at that time.
     pub counters: CounterValues,
-    /// Bytes received and sent by the connections of earlier guards, since each login starts a new one. They are added to
-    /// those of the present guard.
+    /// Bytes received and sent by earlier guards. The *guard* has all connections with peers and counts their bytes; each login
+    /// starts a new one, at zero. With these added, that count never goes back either. So a reset leaves them as they are.
     ended_guards: (u64, u64),
 }
 
@@ -67,7 +67,7 @@ pub struct CounterValues {
     pub published: Published,
 }
 
-/// Counting begins now.
+/// For a node that starts: counting begins now.
 impl Default for CounterBaseline {
     fn default() -> Self {
         let (since_ms, counters) = (super::run::clock_ms(), CounterValues::default());

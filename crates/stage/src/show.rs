@@ -32,6 +32,9 @@ pub enum Refusal {
     /// Nobody proposed that.
     #[error("nobody proposed that recipe")]
     NotProposed,
+    /// All the recipes are in the vote already.
+    #[error("that is proposed already")]
+    Proposed,
     /// There is nothing to keep yet.
     #[error("no style has won yet")]
     NoResult,
@@ -66,13 +69,13 @@ pub struct Round {
     pub ballots: BTreeMap<UserId, String>,
     /// How long it is open, milliseconds.
     pub vote_ms: u64,
-    /// Whether ballots are still taken.
+    /// Whether the vote has not ended yet. Ballots are taken as long as the stage is open, too.
     pub is_open: bool,
     /// The recipe with most ballots; of equal ones, the one proposed first. `None` before the end, or if nobody voted.
     pub winner: Option<String>,
     /// How many ballots each member has cast.
     cast_counts: BTreeMap<UserId, u32>,
-    /// How often the result was kept.
+    /// How often the stage's result was kept since this vote began.
     keep_count: u32,
 }
 
@@ -114,7 +117,7 @@ pub struct Show {
     pub round: Option<Round>,
     /// The recipe that won last.
     pub style: Option<String>,
-    /// The version that was kept of it.
+    /// The version that was kept of it: its bytes, and its name in the album.
     pub kept: Option<(BlobHash, String)>,
     /// Whether it still goes on.
     pub is_open: bool,
@@ -148,11 +151,13 @@ impl Show {
 
     /// Whether this very act, or a later one of its device, counts already.
     pub(crate) fn has_counted(&self, act: &VerifiedAct) -> bool {
+        // The act that opens a stage cannot name it yet.
         let is_of_this_stage = act.stage == self.opened || matches!(act.act, MemberAct::Open { .. });
         is_of_this_stage && act.number <= self.last_number_of(&act.device)
     }
 
-    /// Applies a member's act. Nothing changes if it is refused.
+    /// Applies a member's act. Nothing changes if it is refused. Any member may close the stage, or say that they kept its result:
+    /// the album judges by itself whether they may add it.
     pub(crate) fn apply_act(&mut self, act: &VerifiedAct) -> Result<(), Refusal> {
         if !self.is_open || act.stage != self.opened {
             let is_second_opening = self.is_open && matches!(act.act, MemberAct::Open { .. });
@@ -190,7 +195,7 @@ impl Show {
         Ok(())
     }
 
-    /// Adds recipes to the open vote, or opens one with them.
+    /// Adds recipes to the open vote, which keeps its deadline; or opens one with them, for `vote_ms`. There is at least one recipe.
     fn propose(&mut self, user: UserId, recipes: &[String], vote_ms: u64) -> Result<(), Refusal> {
         if self.performer != Some(user) {
             return Err(Refusal::Turn);
@@ -202,8 +207,10 @@ impl Show {
                 proposed.push(recipe.clone());
             }
         }
-        // An act that adds nothing is refused too.
-        if proposed.len() > PROPOSALS_MAX || current.is_some_and(|round| round.proposed == proposed) {
+        if current.is_some_and(|round| round.proposed == proposed) {
+            return Err(Refusal::Proposed);
+        }
+        if proposed.len() > PROPOSALS_MAX {
             return Err(Refusal::TooMany);
         }
         match &mut self.round {
@@ -242,10 +249,13 @@ impl Show {
         Ok(())
     }
 
-    /// Gives the right to propose to `user`, or to nobody. `false` if another member asked first, or a vote goes on.
+    /// Gives the right to propose to `user`, or to nobody. Returns whether the rules allow that now.
     pub(crate) fn change_turn(&mut self, user: Option<UserId>) -> bool {
         let is_voting = self.round.as_ref().is_some_and(|round| round.is_open);
-        if !self.is_open || is_voting || user != self.queue.first().copied() || user == self.performer {
+        // The right goes to nobody only if nobody waits for it.
+        let is_next_in_queue = user == self.queue.first().copied();
+        let is_change = user != self.performer;
+        if !self.is_open || is_voting || !is_next_in_queue || !is_change {
             return false;
         }
         self.performer = user;

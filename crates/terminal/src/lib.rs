@@ -1,7 +1,7 @@
 //! Texts for people at a terminal: cleaned of control characters, in columns, coloured, folded to the screen's width,
 //! with numbers that people can read.
 
-#![allow(missing_docs, reason = "for the program alone: names say it, or a comment does")]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod clean;

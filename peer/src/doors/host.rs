@@ -17,12 +17,13 @@ const LOCK_TRY: Duration = Duration::from_millis(100);
 
 /// Warns if the settings name another central server than the one that has the home's account.
 pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
-    let Some(account_central) = running.accounts_central() else { return };
-    let configured_central = settings.central.value.as_deref().unwrap_or("embedded");
+    let Some(account_central) = running.unused_central() else { return };
+    let configured_central = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
     let line = format!(
         "this home's account is at the central {account_central}; {configured_central} is used ({})\n",
         settings.central.origin
     );
+    // It goes to standard error, for people; `--json` is about standard output.
     let as_json = false;
     Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(&line);
 }
@@ -70,11 +71,13 @@ impl Host {
         }
     }
 
-    /// If the node is our own, first waits until other members have heard of the change, then ends it. The wait may end early by
-    /// Ctrl-C or because nobody is online.
+    /// As [`Host::close`], after a command that may have changed an album. `sync` is the request that waits until other members
+    /// have that change; `None` if nothing was changed. It is asked only of our own node, as any other goes on by itself. The wait
+    /// ends early at Ctrl-C, or if nobody is online.
     pub async fn close_after(self, sync: Option<Request>, interrupt: &mut Interrupt) {
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             tokio::select! {
+                // The change is stored here whatever comes of this, and others get it the next time that they meet.
                 _ = self.control.ask_at_once(sync) => {}
                 () = interrupt.pressed() => {}
             }

@@ -33,7 +33,7 @@ fn write_pages(dir: &Path, pages: &[man::ManPage]) -> Result<Vec<String>> {
             std::io::ErrorKind::AlreadyExists => format!("{} is a file, not a folder", path.display()),
             _ => format!("cannot write {}: {e}", path.display()),
         };
-        Failure::new(Code::Denied, why, "name a folder that you may write")
+        Failure::new(Code::Denied, why, "name a folder that you may write to")
     };
     std::fs::create_dir_all(dir).map_err(|e| failure(dir, e))?;
     let mut paths = Vec::new();

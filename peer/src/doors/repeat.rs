@@ -16,13 +16,15 @@ use commands::api::{Failure, Request};
 use commands::control::Control;
 use commands::ui::{Screen, Ui};
 
+/// Comes as a key only where the terminal makes no signal of it. Otherwise the caller gets the signal, and drops the command.
 const CTRL_C: u8 = 3;
+/// The end of input, for a terminal.
 const CTRL_D: u8 = 4;
 /// A read without a key normally takes a tenth of a second. If it returns sooner than this, the terminal is closed.
 const CLOSED_READ_MAX: Duration = Duration::from_millis(20);
 
-/// Asks the node for `request` each time that `every` has passed, until the command is stopped. `line` is the command as it was
-/// typed. The future may be dropped at any time.
+/// Asks the node for `request` each time that `every` has passed, which must not be zero. `line` is the command as it was typed.
+/// It ends with a key, or when the caller drops the future, as at Ctrl-C; without a terminal only then.
 pub async fn run(
     every: Duration,
     line: &str,
@@ -32,10 +34,13 @@ pub async fn run(
 ) -> Result<(), CommandError> {
     let mut ticks = interval(every);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut next_reply = async || {
+        ticks.tick().await;
+        control.ask_at_once(request.clone()).await
+    };
     let Some(screen) = Screen::open(ui) else {
         loop {
-            ticks.tick().await;
-            ui.print_reply(&control.ask_at_once(request.clone()).await?)?;
+            ui.print_reply(&next_reply().await?)?;
         }
     };
     let mut keys = Keys::listen();
@@ -43,12 +48,10 @@ pub async fn run(
     let mut reply = None;
     loop {
         tokio::select! {
-            _ = ticks.tick() => reply = Some(control.ask_at_once(request.clone()).await?),
+            // A key is heard even while the node is slow to answer.
+            new_reply = next_reply() => reply = Some(new_reply?),
             _ = window_changes.recv() => {}
-            key = keys.next() => match key {
-                Some(b'q' | b'Q' | CTRL_C | CTRL_D) | None => return Ok(()),
-                Some(_) => continue,
-            },
+            () = keys.wait_for_quit() => return Ok(()),
         }
         if let Some(reply) = &reply {
             screen.show(line, every, reply)?;
@@ -88,12 +91,12 @@ impl Keys {
         Keys { keys, stop, thread, saved_modes }
     }
 
-    /// Waits for the next key. Returns `None` if the terminal was closed. Without a terminal this waits for ever.
-    async fn next(&mut self) -> Option<u8> {
+    /// Waits for a key that ends the command, or until the terminal is closed. Without a terminal this waits for ever.
+    async fn wait_for_quit(&mut self) {
         if self.thread.is_none() {
             return std::future::pending().await;
         }
-        self.keys.recv().await
+        while !matches!(self.keys.recv().await, Some(b'q' | b'Q' | CTRL_C | CTRL_D) | None) {}
     }
 }
 

@@ -54,6 +54,8 @@ fn a_vote_goes_on_when_its_coordinator_is_killed_and_the_result_is_verified() {
     together(&world, &USERS, "the proposals", |it| {
         it["round"]["proposed"].as_array().is_some_and(|all| all.len() == 2)
     });
+    let again = world.home(a).run(&["stage", "propose", "sepia"], "");
+    assert!(again.err.contains("that is proposed already"), "{}", again.err);
     let denied = world.home(b).run(&["stage", "propose", "blur:2"], "");
     assert_eq!((denied.code, denied.err.contains("do not have the right")), (5, true), "{denied:?}");
     world.home(a).ok(&["stage", "vote", "invert"]);

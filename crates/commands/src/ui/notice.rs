@@ -136,12 +136,14 @@ pub fn text(notice: &Notice) -> String {
         News::StageMade { recipe, percent: 100 } => {
             format!("{} is made in full: /stage keep adds it to {album}", short(recipe))
         }
-        News::StageMade { recipe, percent } => format!("{percent} % of {} are made", short(recipe)),
+        News::StageMade { recipe, percent } => format!("{} is {percent} % made", short(recipe)),
         News::StageKept { user, name: image } => {
             format!("{} kept the result as {}", short(user), short(image))
         }
         News::StageClosed { user: Some(user) } => format!("{} closed the stage of {album}", short(user)),
-        News::StageClosed { user: None } => format!("the stage of {album} was forgotten and is closed"),
+        News::StageClosed { user: None } => {
+            format!("the stage of {album} is closed: nobody used it for an hour")
+        }
         News::StageCoordinator { user, .. } => format!("{} coordinates the stage of {album}", short(user)),
         News::StageDropped { count } => {
             let things = human::count(*count, "thing", "things");

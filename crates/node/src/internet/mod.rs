@@ -112,7 +112,7 @@ impl Node {
     pub fn searches_internet(&self) -> bool {
         let was_allowed = || self.db().get("node", INTERNET_ALLOWED_KEY).ok().flatten().is_some();
         // There is such an address once somebody was invited, also if no DHT node answered at that time.
-        self.internet.is_on() && (self.open_lan_address().is_some() || was_allowed())
+        self.internet.is_on() && (self.lan_address_if_opened().is_some() || was_allowed())
     }
 
     /// Starts to look for members across the internet, and to answer guests who connect that way.

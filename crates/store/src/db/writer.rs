@@ -1,8 +1,18 @@
 //! The one thread that writes the database. It stores each group of batches in one transaction with one sync, and then
-//! tells the callers.
+//! tells the callers. A *batch* is one caller's writes. It waits in the queue as a *task*, with a callback for its outcome; a few
+//! tasks do upkeep instead ([`Work`]).
 //!
 //! SQLite appends changes to a *log* beside the database (`calotype.db-wal`). From time to time the log is copied into
-//! the database, so that it does not grow for ever.
+//! the database, so that it does not grow for ever. A third file, the *log's index* (`calotype.db-shm`), says where in the
+//! log each page is.
+//!
+//! | trouble | what the writer does |
+//! |---|---|
+//! | the disk is full, or another program has the lock | refuses the batch and all that wait behind it, and goes on |
+//! | any other failure | stops for good |
+//!
+//! After a refusal the queue takes no ops of the albums that lost some, as they would build on what is not stored. That ends
+//! when such an album is *readmitted*: read again from the database, or dropped.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -26,9 +36,9 @@ const BUSY_LOG_BYTES: usize = 16 * 1024 * 1024;
 /// How long no batch may come before the writer counts as idle.
 const IDLE_PAUSE: Duration = Duration::from_millis(20);
 /// How long a batch waits for another program's lock, after the batch before waited [`BUSY_WAIT`] in vain. It is
-/// short, so that a whole queue of batches soon gets its answer.
+/// short, so that callers who come one after the other do not each wait that long.
 const BUSY_WAIT_AGAIN: Duration = Duration::from_millis(100);
-/// Estimated pages that a write changes besides its own bytes: a leaf of the hash index.
+/// Estimated pages that a write changes besides its own bytes: a leaf of the index that finds ops by their hashes.
 const PAGES_PER_WRITE: usize = 1;
 /// Estimated pages that each transaction changes: leaves of the tables that grow at their end.
 const PAGES_PER_GROUP: usize = 4;
@@ -41,12 +51,13 @@ pub(super) struct Writer {
     pub db: Connection,
     pub path: PathBuf,
     pub queue: Arc<Queue>,
+    /// Disk space in reserve. An *urgent* task may use it, such as deleting an album, unless a task before it is refused.
     pub ballast: Ballast,
     /// The first failed write or sync. It is never cleared.
     pub stopped: Option<Arc<str>>,
     /// How long SQLite waits for another program's lock now.
     pub lock_wait: Duration,
-    /// Bytes of log since it was last copied. An estimate that is too high rather than too low.
+    /// Bytes of log since the last try to copy it. An estimate that is too high rather than too low.
     pub log_bytes: usize,
 }
 
@@ -96,9 +107,8 @@ impl Writer {
         }
     }
 
-    /// Refuses batches, and all that wait behind them, because those may build on them. Batches that are handed in
-    /// later are accepted, except for ops of the albums that lost some. The queue refuses such ops already before the
-    /// first failure is reported.
+    /// Refuses batches, and all that wait behind them, because those may build on them. The queue stops taking ops of
+    /// their albums before the first caller is told.
     fn refuse(&self, mut refused_tasks: Vec<Task>, trouble: Trouble) {
         refused_tasks.extend(self.queue.fail(&refused_tasks, trouble));
         for task in refused_tasks {
@@ -113,7 +123,7 @@ impl Writer {
             return Err(CommitError::Stopped { path: self.path.clone(), cause: Arc::clone(cause) });
         }
         let bytes = group.iter().map(|task| task.bytes).sum();
-        match self.run_transaction(group) {
+        match self.write_group(group) {
             Ok(write_count) => {
                 self.wait_for_locks(BUSY_WAIT);
                 self.log_bytes += bytes + (write_count * PAGES_PER_WRITE + PAGES_PER_GROUP) * PAGE_BYTES;
@@ -130,26 +140,32 @@ impl Writer {
         }
     }
 
-    /// Stores a group, or says why not. If the log's index cannot grow, the log is emptied into the database and the
+    /// Writes a group, or says why not. If the log's index cannot grow, the log is emptied into the database and the
     /// group is tried again: a log that starts anew needs no larger index.
-    fn run_transaction(&mut self, group: &[Task]) -> Result<usize, (Trouble, rusqlite::Error)> {
+    fn write_group(&mut self, group: &[Task]) -> Result<usize, (Trouble, rusqlite::Error)> {
         let mut outcome = run_transaction(&mut self.db, group);
         let lacks_room_for_index =
             |e: &rusqlite::Error| is_of_index(e) && Trouble::of(&self.db, e) == Trouble::NoRoom;
-        // If the copying fails, `Trouble::of` below sees its reason. So a failed sync stops the writer here too.
         if outcome.as_ref().is_err_and(lacks_room_for_index) && self.copy_log("PASSIVE").is_ok() {
             outcome = run_transaction(&mut self.db, group);
         }
         outcome.map_err(|e| {
+            // `e` only says that a file could not grow. Why is told by the system's last error on this connection, which is that of
+            // the copy if copying has failed. So a failed sync there is no lack of room, and stops the writer.
             let trouble = Trouble::of(&self.db, &e);
             if is_of_index(&e) {
-                // SQLite makes the index larger when the group is already in the log, whole and synced. If the
-                // process were killed now, the next start would find the group there, though it was refused. So a
-                // transaction that changes nothing is written over it. That one cannot be indexed either.
-                let _ = schema::write_nothing(&mut self.db);
+                self.overwrite_refused_group();
             }
             (trouble, e)
         })
+    }
+
+    /// Keeps a refused group from coming back at the next start. SQLite writes a group to the log and syncs it first, and makes the
+    /// log's index larger afterwards. If only that failed, the group is whole in the log, and a start after a crash would take it.
+    fn overwrite_refused_group(&mut self) {
+        // A transaction that changes nothing gets the same place in the log, which has its room already. It fails at the index
+        // too, but only after it has replaced the group.
+        let _ = schema::write_nothing(&mut self.db);
     }
 
     /// Sets how long SQLite waits for another program's lock.
@@ -194,7 +210,7 @@ impl Writer {
     }
 
     /// Copies the log into the database. The mode `PASSIVE` waits for nobody and may copy a part; `TRUNCATE` copies all
-    /// and empties the log file.
+    /// and empties the log file, unless another program is reading it.
     fn copy_log(&self, mode: &str) -> rusqlite::Result<()> {
         self.db.query_row(&format!("PRAGMA wal_checkpoint({mode})"), [], |_| Ok(()))
     }
@@ -217,7 +233,8 @@ impl Writer {
     }
 }
 
-/// Answers all callers when the writer ends. If the writer ever panics, which would be a bug, nobody is left waiting.
+/// Answers the callers in the queue when the writer ends, also by a panic, which would be a bug. The callbacks of a group that was
+/// being written then are dropped without a call.
 struct AnswerOnExit {
     queue: Arc<Queue>,
     path: PathBuf,

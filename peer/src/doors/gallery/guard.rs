@@ -101,7 +101,8 @@ impl Guard {
         &self.word
     }
 
-    /// Decides about a request. Requests to `/` are answered here, as they only open the link.
+    /// Decides about a request. Requests to `/` are answered here, as they only open the link. All others need the secret
+    /// path too, since the router knows no route outside it.
     pub fn check<B>(&self, request: &Request<B>) -> Verdict {
         let headers = request.headers();
         // Another website may point its own name to 127.0.0.1 (DNS rebinding). Such requests have that name in `Host`.

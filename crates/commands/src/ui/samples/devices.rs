@@ -1,4 +1,5 @@
-//! Sample replies about an account and its machines.
+//! Sample replies about an account and its machines. The golden tests print them; after a change, `INSTA_UPDATE=always cargo test`
+//! writes the new texts.
 
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
 use crate::api::*;
@@ -72,6 +73,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             announced,
         })
     };
+    let was_opened = true;
+    let opened_network = super::codes::network(&["192.168.1.5"], was_opened);
     vec![
         ("registered", session(true)),
         ("logged in", session(false)),
@@ -80,7 +83,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("approving", approving(None, None)),
         ("approving at a central", approving(Some("server:7440"), None)),
         ("approving, hostile", approving(Some(HOSTILE_TEXT), None)),
-        ("approving in the network", approving(None, Some(super::codes::network(&["192.168.1.5"], true)))),
+        ("approving in the network", approving(None, Some(opened_network))),
         ("approved", approved("laptop")),
         ("approved without a label", approved("")),
         ("approved, hostile", approved(HOSTILE_TEXT)),
