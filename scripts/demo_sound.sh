@@ -94,7 +94,11 @@ crashed+=("$worker")
 worker healthy
 healthy=$worker
 await "$second"
-for pid in "${crashed[@]}"; do ! kill -0 "$pid" 2>/dev/null || fail "a worker did not crash"; done
+# On a quick machine the song may be done before the second crash.
+for pid in "${crashed[@]}"; do
+  for ((tries = 0; tries < 50; tries++)); do kill -0 "$pid" 2>/dev/null && sleep 0.1 || continue 2; done
+  fail "a worker did not crash"
+done
 for part in vocals drums bass other mix; do
   cmp "$work/$first/$part.wav" "$work/$second/$part.wav" || fail "$part differs"
 done

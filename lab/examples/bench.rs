@@ -46,12 +46,14 @@ fn frame(width: u32, height: u32, seed: u32) -> Vec<u8> {
     codec::encode_as(Media::Png, &raster, &Metadata::default()).unwrap().bytes
 }
 
-/// Starts a service, and a worker for each element of `workers`, which is its number of jobs. Returns the processes and the address.
-fn serve(program: &str, folder: &Path, workers: &[&str]) -> (Vec<Ended>, String) {
+/// Starts a service, and a worker for each element of `workers`, which is its number of jobs. All of them run on these processors, as
+/// `taskset` lists them. Returns the processes and the address.
+fn serve(program: &str, folder: &Path, workers: &[&str], processors: &str) -> (Vec<Ended>, String) {
     std::fs::create_dir_all(folder).unwrap();
     let ready = folder.join("ready");
     let run = |words: &[&str]| {
-        let mut command = Command::new(program);
+        let mut command = Command::new("taskset");
+        command.args(["--cpu-list", processors, program]);
         // One thread for each worker, so that two workers can be twice as fast.
         command.args(words).env("RAYON_NUM_THREADS", "1").stdout(Stdio::null()).stderr(Stdio::null());
         Ended(command.spawn().unwrap())
@@ -114,7 +116,7 @@ fn wait_until(mut is_so: impl FnMut() -> bool) {
 
 /// Sends `signal` to a worker that has a job. Returns the milliseconds until another worker has begun the same job.
 async fn taken_over(program: &str, folder: &Path, signal: &str) -> u128 {
-    let (_service, address) = serve(program, folder, &[]);
+    let (_service, address) = serve(program, folder, &[], "0,1");
     let worker = || {
         let words = ["worker", "--controller", &address, "--jobs", "1"];
         let mut command = Command::new(program);
@@ -156,16 +158,19 @@ async fn main() {
         async |address: &str| Client::new(address).unwrap().login("ann", &Secret("a".into())).await.unwrap();
 
     // All measurements take turns, so that other load on the machine slows all of them alike.
-    let (one, at_one) = serve(lab, &folder.join("one"), &["1"]);
-    let (two, at_two) = serve(lab, &folder.join("two"), &["1", "1"]);
-    let (ann_one, ann_two) = (login(&at_one).await, login(&at_two).await);
+    let (one, at_one) = serve(lab, &folder.join("one"), &["1"], "0,1");
+    let (two, at_two) = serve(lab, &folder.join("two"), &["1", "1"], "0,1");
+    // Above, the service of a single worker has the second processor for itself, which that of two cannot have.
+    let (half, at_half) = serve(lab, &folder.join("half"), &["1"], "0");
+    let (ann_one, ann_two, ann_half) = (login(&at_one).await, login(&at_two).await, login(&at_half).await);
     let (mut with_one, mut with_two, mut alone) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut long_by_one, mut long_by_two) = (Vec::new(), Vec::new());
+    let (mut long_by_one, mut long_by_two, mut long_by_half) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         with_one.push(frames(&ann_one, &pictures, "grayscale").await);
         with_two.push(frames(&ann_two, &pictures, "grayscale").await);
         long_by_one.push(frames(&ann_one, &pictures, LONG).await);
         long_by_two.push(frames(&ann_two, &pictures, LONG).await);
+        long_by_half.push(frames(&ann_half, &pictures, LONG).await);
         let started = Instant::now();
         for picture in &pictures {
             let (from, to) = (folder.join("in.png"), folder.join("out.png"));
@@ -185,8 +190,12 @@ async fn main() {
         "  one worker of one job:  {with_one:.1} results a second, {:.2} × `apply` in a loop ({alone:.1})",
         with_one / alone
     );
-    let ratio = best(long_by_two) / best(long_by_one);
-    println!("  the same with {LONG}:   two workers {ratio:.2} × one");
+    let long_by_two = best(long_by_two);
+    println!("  the same with {LONG}: two workers {:.2} × one", long_by_two / best(long_by_one));
+    println!(
+        "  and {:.2} × one that shares a single processor with its service",
+        long_by_two / best(long_by_half)
+    );
 
     let large = frame(7680, 4320, 1);
     let started = Instant::now();
@@ -200,7 +209,7 @@ async fn main() {
         tokio::time::sleep(POLL_PAUSE).await;
     }
     println!("8K equalisation, there and back, two workers: {:.2} s", started.elapsed().as_secs_f64());
-    drop((one, two));
+    drop((one, two, half));
 
     for (signal, what) in [("-KILL", "killed"), ("-STOP", "frozen")] {
         let mut times = Vec::new();
