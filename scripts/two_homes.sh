@@ -2,8 +2,7 @@
 # Two friends, each behind a home router of their own, and nobody runs a server: Alice invites, Bob types the code, and the album
 # is open. The internet between them is a wire with a private DHT on it; nothing leaves this machine.
 #
-# The seconds printed are those that Bob waits, from Enter to an album of ten pictures. The goal is 15. A longer wait is named
-# but is no failure here: it happens often (docs/reliability.md, known gaps).
+# The seconds printed are those that Bob waits, from Enter to an album of ten pictures. More than 15 are a failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source scripts/lib/machines.sh
@@ -36,16 +35,16 @@ held "the code is $code"
 
 say "Bob types it on his"
 begun="$(millis)"
-on bob join "$code" --timeout 120s --user bob --password-file "$WORLD/password" >"$WORLD/joined.json" 2>"$WORLD/join.log" || fail "$(cat "$WORLD/joined.json")"
+on bob join "$code" --user bob --password-file "$WORLD/password" >"$WORLD/joined.json" 2>"$WORLD/join.log" || fail "$(cat "$WORLD/joined.json")"
 open="$(($(millis) - begun))"
 [ "$(pictures_of bob)" = 10 ] || fail "he does not see ten pictures"
 held "the album was open after $open ms"
-[ "$open" -le "$((LIMIT * 1000))" ] || say "GOAL MISSED: that is more than $LIMIT s"
+[ "$open" -le "$((LIMIT * 1000))" ] || fail "that is more than $LIMIT s"
 
 say "Bob's calotype ends and starts: nobody types a code again"
 begun="$(millis)"
 stays bob
-until_true 90 "they are linked" meets bob alice
+until_true 30 "they are linked" meets bob alice
 works bob sync --timeout 30s >/dev/null
 held "they were linked again and all ten pictures his after $(($(millis) - begun)) ms"
 on bob peers | grep -q '"way":"direct"' || fail "$(on bob peers)"

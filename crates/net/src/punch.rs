@@ -21,10 +21,13 @@ pub const PORT_MIN: u16 = 1024;
 const CONNECTIONS_MAX: usize = 4;
 /// Most connections that the system accepts before this program has taken them.
 const LISTEN_BACKLOG: u32 = 16;
-/// Duration of one attempt. The system sends its packet a second time after one second.
-const ATTEMPT_DURATION: Duration = Duration::from_millis(1_300);
-/// Pause between two attempts, in milliseconds. It is random, so that the two sides do not keep missing each other.
-const PAUSE_MS: std::ops::Range<u64> = 50..250;
+/// How long one attempt waits for an answer. The system repeats its packet meanwhile, at the latest after 1, 3 and 7 s.
+const ATTEMPT_DURATION: Duration = Duration::from_secs(10);
+/// Pause after an attempt that was refused, in milliseconds. It is random, so that the two sides do not keep missing each
+/// other.
+const REFUSAL_PAUSE_MS: std::ops::Range<u64> = 50..250;
+/// Pause after the system could not accept a connection, for example for lack of file descriptors.
+const ACCEPT_ERROR_PAUSE: Duration = Duration::from_secs(1);
 /// Pause after a successful connection, before the same address is tried again.
 const SUCCESS_PAUSE: Duration = Duration::from_secs(5);
 
@@ -126,7 +129,7 @@ async fn accept_connections(listener: TcpListener, connection_sender: mpsc::Send
                     return;
                 }
             }
-            Err(_) => sleep(ATTEMPT_DURATION).await,
+            Err(_) => sleep(ACCEPT_ERROR_PAUSE).await,
         }
     }
 }
@@ -150,8 +153,12 @@ async fn knock_at(
                 }
                 sleep(SUCCESS_PAUSE).await;
             }
-            _ => {
-                let pause = rand::thread_rng().gen_range(PAUSE_MS);
+            // No pause after silence. Our router still holds the way open for this attempt's sequence number. If the
+            // other side's packet came during a pause, our listener would answer it with another number. The router would
+            // not pass that answer, and the half-open connection would block our next attempts for a minute.
+            Err(_no_answer) => {}
+            Ok(_) => {
+                let pause = rand::thread_rng().gen_range(REFUSAL_PAUSE_MS);
                 sleep(Duration::from_millis(pause)).await;
             }
         }
