@@ -244,6 +244,7 @@ fn a_link_is_good_for_one_browser_and_no_other_page() {
     let again = gallery.ask(&format!("GET {link}"), &[]);
     assert_eq!(again.status, 410);
     assert!(again.text().contains("start it again") && again.head("set-cookie").is_empty());
+    assert!(!again.text().contains(&browser.place), "the used link tells the secret path");
 
     // Every address is behind the cookie, also one that does not exist.
     let paths = [
@@ -279,7 +280,8 @@ fn a_link_is_good_for_one_browser_and_no_other_page() {
         let answer = gallery.ask(&format!("{method} {place}api/images"), &[&browser.cookie]);
         assert_eq!((answer.status, answer.head("allow")), (405, "GET, HEAD, POST"), "{method}");
     }
-    assert_eq!(gallery.ask("POST /", &[]).status, 405);
+    let answer = gallery.ask("POST /", &[]);
+    assert_eq!((answer.status, answer.head("allow")), (405, "GET, HEAD"));
     let head = gallery.ask(&format!("HEAD {place}api/images"), &[&browser.cookie]);
     assert_eq!((head.status, head.body.len()), (200, 0));
 

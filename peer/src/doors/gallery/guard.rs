@@ -67,8 +67,8 @@ impl Guard {
     pub fn new(address: SocketAddr, uses_tls: bool) -> Self {
         let (scheme, default_port) = if uses_tls { ("https", 443) } else { ("http", 80) };
         // Browsers leave out the default port.
-        let host =
-            if address.port() == default_port { address.ip().to_string() } else { address.to_string() };
+        let with_port = address.to_string();
+        let host = with_port.strip_suffix(&format!(":{default_port}")).unwrap_or(&with_port).to_owned();
         Guard {
             scheme,
             host,
@@ -113,17 +113,19 @@ impl Guard {
             let why = format!("This page is at {}/ and answers to no other name.\n", self.origin());
             return refuse(StatusCode::MISDIRECTED_REQUEST, why);
         }
-        let is_change = *request.method() == Method::POST && request.uri().path() != "/";
+        let is_link = request.uri().path() == "/";
+        let is_change = *request.method() == Method::POST && !is_link;
         if !is_change && !matches!(*request.method(), Method::GET | Method::HEAD) {
-            let mut answer =
-                text_response(StatusCode::METHOD_NOT_ALLOWED, "This page is not asked so.\n".to_owned());
-            answer.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD, POST"));
+            let allowed = if is_link { "GET, HEAD" } else { "GET, HEAD, POST" };
+            let why = format!("This address takes only these methods: {allowed}.\n");
+            let mut answer = text_response(StatusCode::METHOD_NOT_ALLOWED, why);
+            answer.headers_mut().insert(header::ALLOW, HeaderValue::from_static(allowed));
             return Verdict::Answer(answer);
         }
         if headers.get_all(header::ORIGIN).iter().any(|it| it.as_bytes() != self.origin().as_bytes()) {
             return refuse(StatusCode::FORBIDDEN, "This is not for other pages.\n".to_owned());
         }
-        if request.uri().path() == "/" {
+        if is_link {
             return Verdict::Answer(self.open_link(request));
         }
         if !self.has_cookie(headers) {
@@ -177,15 +179,15 @@ impl Guard {
             // A program that only checks where the link leads must not use it up.
             return text_response(StatusCode::OK, String::new());
         }
-        let path_prefix = self.path_prefix();
         if self.link_used.swap(true, Ordering::AcqRel) {
+            // The answer does not name the page's path: others may have seen the link, and the path protects the cookie.
             let why = format!(
-                "This link was used already; the browser that used it has the page at {}{path_prefix}\n{NEW_LINK}",
-                self.origin()
+                "This link was used already. The browser that used it has the page in its history.\n{NEW_LINK}"
             );
             return text_response(StatusCode::GONE, why);
         }
         self.link_opened.notify_one();
+        let path_prefix = self.path_prefix();
         // The page forwards by `refresh`, not by a redirect: if the link stood on another website, the browser would leave out
         // a `SameSite=Strict` cookie after a redirect.
         let page = format!(
@@ -239,4 +241,18 @@ pub fn add_headers(answer: &mut Response<Body>) {
         headers.insert(name, HeaderValue::from_static(value));
     }
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_address_is_written_as_browsers_write_it() {
+        let origin = |address: &str, uses_tls| Guard::new(address.parse().unwrap(), uses_tls).origin();
+        assert_eq!(origin("127.0.0.1:80", false), "http://127.0.0.1");
+        assert_eq!(origin("127.0.0.1:8080", false), "http://127.0.0.1:8080");
+        assert_eq!(origin("[2001:db8::1]:443", true), "https://[2001:db8::1]");
+        assert_eq!(origin("[2001:db8::1]:80", true), "https://[2001:db8::1]:80");
+    }
 }
