@@ -66,5 +66,21 @@ pub(super) fn write_failure(to: &Path, error: &std::io::Error) -> Failure {
         std::io::ErrorKind::StorageFull => (Code::DiskFull, "free some space and try again"),
         _ => (Code::Denied, "choose a file that you may write"),
     };
-    Failure::new(code, format!("cannot write {}: {error}", to.display()), hint)
+    // `tempfile` adds the temporary name to its errors. That name means nothing to the user.
+    let text = error.to_string();
+    let cause = text.split_once(" at path ").map_or(text.as_str(), |(cause, _)| cause);
+    Failure::new(code, format!("cannot write {}: {cause}", to.display()), hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_names_the_wanted_file_and_not_the_temporary_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let failure = NewFile::beside(&folder.path().join("missing/a.jpg")).err().unwrap();
+        assert_eq!(failure.code, Code::NotFound);
+        assert!(failure.message.contains("missing/a.jpg") && !failure.message.contains(".calotype-"));
+    }
 }
