@@ -1,17 +1,23 @@
-//! `add-image`: adds files and folders to an album. Its other form, `/addImage NAME HASH SIZE`, is called classic here:
-//! it adds an entry without a file, whose bytes another member may bring later.
+//! `add-image`: adds files and folders to an album.
+//!
+//! The node finds the files, imports them (reads, checks and stores their bytes), and then adds all new images to the album in
+//! one edit. `add_image/report.rs` has the reply. `add_image/classic.rs` has the command's other form,
+//! `/addImage NAME HASH SIZE`, which adds an entry without a file.
+
+mod classic;
+mod report;
 
 use std::ffi::OsString;
 
 use crdt::fact::Image;
-use node::import::{self, CheckedFile, FailedFile, FoundPath, Import, ImportedFile, KnownFile};
+use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
 
+use self::classic::parse_classic;
+pub use self::classic::{AddClassic, AddClassics};
+pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use crate::prelude::*;
-use crate::shared::adding::{
-    IfKnown, KnownEntry, add_images, check_image_name, entries_of, require_right_to_add, start_adding_images,
-};
+use crate::shared::adding::{IfKnown, add_images, check_image_name, entries_of, require_right_to_add};
 use crate::shared::importing::import_all;
-use crate::ui::{failure, unremoved_place_note};
 
 /// Add photos and videos to the album: files, folders, patterns
 ///
@@ -63,24 +69,6 @@ impl Arguments {
     }
 }
 
-/// Reads the classic form: exactly three words, the second 64 hex digits, the third a number.
-fn parse_classic(words: &[OsString]) -> Option<AddClassic> {
-    let [name, hash, size] = words else { return None };
-    let (name, hash, size) = (name.to_str()?, hash.to_str()?, size.to_str()?);
-    if hash.len() != 64
-        || !hash.bytes().all(|b| b.is_ascii_hexdigit())
-        || !size.bytes().all(|b| b.is_ascii_digit())
-    {
-        return None;
-    }
-    Some(AddClassic {
-        album: None,
-        name: name.to_owned(),
-        hash: hash.to_ascii_lowercase(),
-        size: size.parse().ok()?,
-    })
-}
-
 /// Files and folders, already expanded from `~` and patterns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddImage {
@@ -89,82 +77,6 @@ pub struct AddImage {
     pub name: Option<String>,
     #[serde(default)]
     pub strip_gps: bool,
-}
-
-/// An entry without a file, as `/addImage NAME HASH SIZE` adds it. Another member may bring the bytes later.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct AddClassic {
-    pub album: Option<String>,
-    pub name: String,
-    pub hash: String,
-    pub size: u64,
-}
-
-/// Several `AddClassic` lines of a script, sent as one request so that the disk syncs once for all. They are carried out
-/// up to the first that fails. The reply, which a failure carries too, has the results in order;
-/// [`AddClassics::split_reply`] separates them.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct AddClassics {
-    /// The album for all entries; what an entry itself says is not read.
-    pub album: Option<String>,
-    pub entries: Vec<AddClassic>,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct AddedImages {
-    pub album: String,
-    pub added: Vec<ImageEntry>,
-    /// Files whose bytes the album had already.
-    pub already: Vec<KnownImage>,
-    pub failed: Vec<FailedFile>,
-    /// Files from which the place was removed, as asked. The stored bytes differ from the file.
-    #[serde(default)]
-    pub stripped: Vec<String>,
-    /// Files that may still tell where they were taken, in a part that could not be checked.
-    #[serde(default)]
-    pub location_unsure: Vec<UnsureFile>,
-    /// Photos and videos in folders, of kinds that are not supported.
-    #[serde(default)]
-    pub left_out: Vec<UnsupportedFiles>,
-    /// Number of files in folders that are neither photos nor videos.
-    pub skipped: u64,
-    /// Files not looked at because the import was stopped.
-    pub left: u64,
-}
-
-/// Files in folders, all of one kind that is not supported.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnsupportedFiles {
-    /// `video (AVI)`
-    pub kind: String,
-    pub paths: Vec<String>,
-}
-
-/// A file that may still tell where it was taken, although the place was to be removed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnsureFile {
-    pub path: String,
-    pub parts: Vec<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct KnownImage {
-    /// The path of the file; for an entry without a file, its name.
-    pub path: String,
-    pub name: String,
-    pub hash: String,
-}
-
-impl From<KnownEntry> for KnownImage {
-    fn from(KnownEntry { source, name, hash }: KnownEntry) -> Self {
-        KnownImage { path: source, name, hash }
-    }
-}
-
-impl From<KnownFile> for KnownImage {
-    fn from(KnownFile { path, hash, name }: KnownFile) -> Self {
-        Self { path: path.display().to_string(), name, hash: hash.hex() }
-    }
 }
 
 impl Command for AddImage {
@@ -185,7 +97,7 @@ impl Command for AddImage {
         let mut images = Vec::new();
         for outcome in outcomes {
             match outcome {
-                Ok(ImportedFile::New(looked)) => images.push(report.note_file(*looked)),
+                Ok(ImportedFile::New(file)) => images.push(report.note_file(*file)),
                 Ok(ImportedFile::Known(known)) => report.already.push(known.into()),
                 Err(failure) => report.failed.push(failure),
             }
@@ -223,6 +135,8 @@ struct NewImage {
 
 /// Puts photos of the same second in the order in which they were taken; all others stay where they are. The album keeps
 /// the order in which images are added, so the photos of a burst stay in order.
+///
+/// With the times taken, in seconds: `a 5.9, b unknown, c 6.0, d 5.1` becomes `d, b, c, a`. Only `a` and `d` share a second.
 fn sort_bursts(images: Vec<NewImage>) -> Vec<NewImage> {
     let mut positions_by_second = BTreeMap::<&str, Vec<usize>>::new();
     for (position, new_image) in images.iter().enumerate() {
@@ -244,7 +158,7 @@ fn sort_bursts(images: Vec<NewImage>) -> Vec<NewImage> {
 }
 
 impl AddedImages {
-    /// Notes whether the place was removed from a checked file, and returns its image.
+    /// Notes whether the GPS position was removed from a checked file, and returns its image.
     fn note_file(&mut self, file: CheckedFile) -> NewImage {
         let path = file.path.display().to_string();
         if file.stripped {
@@ -274,217 +188,6 @@ impl AddedImages {
         };
         node.with(read_entries).await??.into_result()
     }
-
-    /// The command's result. If some files could not be added, it is a failure that also carries what was added.
-    fn into_result(self) -> Result<Reply> {
-        let (failed_count, done_count) = (self.failed.len(), self.added.len() + self.already.len());
-        let mut failure = match self.failed.first() {
-            None if self.left_out.is_empty() => return Ok(Reply::Added(self)),
-            None => {
-                let unsupported_count = self.left_out.iter().map(|files| files.paths.len() as u64).sum();
-                let what = human::count(unsupported_count, "photo or video", "photos and videos");
-                let message = format!("{what} of a kind that is not supported yet: not added");
-                Failure::new(Code::Partial, message, "save them as JPEG, PNG or MP4 and add those")
-            }
-            Some(first) if done_count == 0 => {
-                let message = format!("{}: {}", first.path, first.message);
-                Failure::new(first.code, message, first.hint.clone())
-            }
-            Some(_) => {
-                let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
-                Failure::new(Code::Partial, message, "the others are in the album; see each message")
-            }
-        };
-        failure.reply = Reply::Added(self).for_failure();
-        Err(failure)
-    }
-}
-
-impl AddClassic {
-    /// Checks the entry, and makes an image of it. Returns it with its name, which stands here for the path of a file.
-    fn checked_image(&self) -> Result<(String, Image)> {
-        let name = check_image_name(&self.name)?;
-        let Some(hash) = BlobHash::from_hex(&self.hash) else {
-            let message = format!("{:?} is not a BLAKE3 hash", self.hash);
-            let hint = "it has 64 hex digits: /addImage NAME HASH SIZE";
-            return Err(Failure::new(Code::Usage, message, hint));
-        };
-        let (size, size_max) = (self.size, store::BLOB_BYTES_MAX);
-        if size > size_max {
-            let message = format!("{size} bytes are more than the limit of {size_max}");
-            return Err(Failure::new(Code::TooLarge, message, "add a smaller file"));
-        }
-        let image = Image {
-            name: name.clone(),
-            hash,
-            size,
-            at: clock_ms(),
-            shape: None,
-            taken: None,
-            damaged: false,
-            preview: None,
-            version: None,
-        };
-        Ok((name, image))
-    }
-}
-
-impl Command for AddClassic {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let image = self.checked_image()?;
-        let id = require_right_to_add(node, self.album).await?;
-        AddedImages::default().add(node, id, vec![image], IfKnown::LeaveOut).await
-    }
-}
-
-impl Command for AddClassics {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let id = require_right_to_add(node, self.album).await?;
-        // All entries are written in one step, up to the first that is wrong, so that the disk syncs once for them.
-        let begin_edits = move |node: &mut Node| {
-            let mut edits = Vec::with_capacity(self.entries.len());
-            for entry in &self.entries {
-                let image = entry.checked_image();
-                let edit =
-                    image.and_then(|image| start_adding_images(node, id, vec![image], IfKnown::LeaveOut));
-                let has_failed = edit.is_err();
-                edits.push(edit);
-                if has_failed {
-                    break;
-                }
-            }
-            edits
-        };
-        let (mut added_hashes, mut already, mut first_failure) = (Vec::new(), Vec::new(), None);
-        for edit in node.with(begin_edits).await? {
-            let written = match edit {
-                Ok((outcome, durable)) => wait_until_stored(durable).await.map(|()| outcome),
-                Err(failure) => Err(failure),
-            };
-            match written {
-                Ok(outcome) => {
-                    added_hashes.extend(outcome.added);
-                    already.extend(outcome.known.into_iter().map(KnownImage::from));
-                }
-                Err(failure) => {
-                    first_failure = Some(failure);
-                    break;
-                }
-            }
-        }
-        let read_entries = move |node: &mut Node| {
-            let album = album_here(node, id)?;
-            let added = entries_of(node, album, &added_hashes);
-            let album = album.name().to_owned();
-            Ok::<_, Failure>(AddedImages { album, added, already, ..AddedImages::default() })
-        };
-        let reply = Reply::Added(node.with(read_entries).await??);
-        match first_failure {
-            None => Ok(reply),
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
-        }
-    }
-}
-
-impl AddClassics {
-    /// Splits the reply into one for each entry, as its own command would have returned it, up to the first that failed.
-    pub fn split_reply(entries: &[AddClassic], reply: AddedImages) -> Vec<AddedImages> {
-        let AddedImages { album, added, already, .. } = reply;
-        let (mut added, mut already) = (added.into_iter().peekable(), already.into_iter());
-        let replies = entries.iter().map_while(|entry| {
-            // Each hash is added at most once. So if the next added image has the entry's hash, it belongs to the entry.
-            let new = added.next_if(|image| image.hash == entry.hash);
-            let known = if new.is_none() { Some(already.next()?) } else { None };
-            let (added, already) = (new.into_iter().collect(), known.into_iter().collect());
-            Some(AddedImages { album: album.clone(), added, already, ..AddedImages::default() })
-        });
-        replies.collect()
-    }
-}
-
-impl AddedImages {
-    /// `added 3 images, 1 already here, 2 failed`
-    fn summary(&self) -> String {
-        let mut parts = vec![format!("added {}", human::count(self.added.len() as u64, "image", "images"))];
-        if !self.already.is_empty() {
-            parts.push(format!("{} already here", self.already.len()));
-        }
-        if !self.failed.is_empty() {
-            parts.push(format!("{} failed", self.failed.len()));
-        }
-        if self.skipped > 0 {
-            parts.push(format!("{} skipped", human::count(self.skipped, "other file", "other files")));
-        }
-        if self.left > 0 {
-            parts.push(format!("stopped with {} not looked at", self.left));
-        }
-        parts.join(", ")
-    }
-
-    fn unsupported_files_text(&self) -> String {
-        let line = |files: &UnsupportedFiles| {
-            let names: Vec<String> = files.paths.iter().map(|path| file_name(path).to_owned()).collect();
-            format!("  not added, {}: {}\n", shorten(&files.kind, 40), human::list_names(&names, 5))
-        };
-        self.left_out.iter().map(line).collect()
-    }
-
-    /// One remark for all files with the same unreadable parts, as the photos of one camera have.
-    fn unsure_files_text(&self) -> String {
-        let mut paths_by_parts = BTreeMap::<&[String], Vec<String>>::new();
-        for file in &self.location_unsure {
-            paths_by_parts.entry(&file.parts).or_default().push(file.path.clone());
-        }
-        paths_by_parts.iter().map(|(parts, paths)| unremoved_place_note(paths, parts)).collect()
-    }
-}
-
-impl Show for AddedImages {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let all_failed = self.added.is_empty() && self.already.is_empty() && !self.failed.is_empty();
-        let mut out = if all_failed { String::new() } else { format!("{}\n", self.summary()) };
-        let row = |image: &ImageEntry| {
-            let pixels = match (image.width, image.height) {
-                (Some(width), Some(height)) => format!("{width}×{height}"),
-                _ => "the file may come later".to_owned(),
-            };
-            let name = shorten(&image.name, IMAGE_NAME_COLUMNS);
-            vec![left(name), right(human::bytes(image.size)), left(pixels)]
-        };
-        let rows: Vec<_> = self.added.iter().map(row).collect();
-        out.push_str(&lay_out_rows("  ", &rows));
-        for known in &self.already {
-            let (path, name) = (clean(&known.path), shorten(&known.name, IMAGE_NAME_COLUMNS));
-            out.push_str(&format!("  {} is here as {name}\n", paint.dim(&path)));
-        }
-        let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
-        let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
-        if !stripped.is_empty() {
-            out.push_str(&format!(
-                "  place removed from {}: the file in the album differs from yours\n",
-                human::list_names(&stripped, 3)
-            ));
-        }
-        let mut notes = self.unsupported_files_text() + &self.unsure_files_text();
-        // If a single file failed, the command's own failure says why.
-        if !(all_failed && self.failed.len() == 1) {
-            notes.extend(
-                self.failed.iter().map(|file| failure::item_line(&file.path, &file.message, &file.hint)),
-            );
-        }
-        let next = self.added.first().map(|image| {
-            let name = as_argument(&image.name);
-            // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
-            let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
-            format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")
-        });
-        Page { out, notes, next }
-    }
-}
-
-/// The last part of a path.
-fn file_name(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
 }
 
 #[cfg(test)]
@@ -518,29 +221,5 @@ mod tests {
         ];
         let names: Vec<String> = sort_bursts(images).into_iter().map(|image| image.path).collect();
         assert_eq!(names, ["d", "b", "c", "f", "e", "a"]);
-    }
-
-    #[test]
-    fn only_three_fitting_words_are_the_classic_form() {
-        let hash = "0123456789abcdefABCDEF0123456789abcdef0123456789abcdef0123456789";
-        assert_eq!(hash.len(), 64);
-        let check = |words: &[&str], expect: bool| {
-            let words: Vec<OsString> = words.iter().map(OsString::from).collect();
-            assert_eq!(parse_classic(&words).is_some(), expect, "{words:?}");
-        };
-        check(&["a.jpg", hash, "100"], true);
-        check(&["a.jpg", hash, "0"], true);
-        check(&["a.jpg", hash], false);
-        check(&["a.jpg", hash, "100", "b.jpg"], false);
-        check(&["a.jpg", &hash[1..], "100"], false);
-        check(&["a.jpg", &hash.replace('0', "g"), "100"], false);
-        check(&["a.jpg", hash, "-1"], false);
-        check(&["a.jpg", hash, "1e3"], false);
-        check(&["a.jpg", hash, "+1"], false);
-        check(&["a.jpg", hash, ""], false);
-        check(&["a.jpg", hash, "99999999999999999999999"], false);
-        let words: Vec<OsString> = ["a.jpg", hash, "7"].iter().map(OsString::from).collect();
-        let found = parse_classic(&words).unwrap();
-        assert_eq!((found.hash, found.size), (hash.to_lowercase(), 7));
     }
 }

@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use crate::shared::membership::{GivenRole, RoleChange};
 
-/// How long to wait for the central to say which account has a name.
+/// How long to wait for the central, the server that keeps the accounts, to say which account has a name.
 const LOOKUP_WAIT: Duration = Duration::from_secs(5);
 
 /// Let somebody who has an account into the album
@@ -47,7 +47,7 @@ impl Command for AddUser {
         let write_grant = move |node: &mut Node| {
             let (name, album) = (self.user, node.album(self.album.as_deref())?);
             let (id, old_role) = (album.id(), album.role_of(&user));
-            // Refuses a name that this home knows with another key.
+            // Refuses a name that this machine knows with another key.
             node.claim_name(&name, user)?;
             if old_role == Role::None {
                 return RoleChange::write(node, id, user, name, new_role);

@@ -1,5 +1,6 @@
-//! What passes between a door (prompt, shell, script) and the node: requests, replies, failures, notices. All of it
-//! crosses the control socket as JSON Lines, and the replies are what `--json` prints.
+//! All that passes between a door (prompt, shell, script) and the node, which keeps the albums: requests, replies, failures,
+//! notices. It crosses the node's control socket as JSON Lines, and the replies are what `--json` prints. The types are
+//! defined elsewhere; this module gathers them, so that the doors import them from one place.
 
 // `Failure` and `Code`, `Notice` and `News`, `Progress`, and what carries a request and its reply: `RequestLine` and `Answer`.
 pub use messages::*;

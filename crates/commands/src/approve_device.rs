@@ -1,7 +1,11 @@
 //! `approve-device`: makes a code that adds another machine to this account (docs/protocol.md §11, §12).
 //!
-//! The code's number is that of a mailbox at the central, through which the two machines exchange messages. The door
-//! sends two requests: [`ApproveDevice`] makes the code, and [`Approval`] waits until it has ended.
+//! The code's number is that of a mailbox at the central, the server that keeps the accounts. The two machines exchange
+//! messages through it. While the code is open, this node holds the account's root key in memory, with which it certifies the
+//! new device.
+//!
+//! The shell or the prompt sends two requests: [`ApproveDevice`] makes the code, and [`Approval`] waits until it has ended.
+//! The node answers the other machine in between (`node::code::device`).
 
 use ::central::proto::{Bytes, MailboxKind, SealedBox};
 use crdt::id::Digest;

@@ -1,5 +1,9 @@
-//! `central`: runs the central server, as the program `calotype-central` does, and manages which of its keys this home
-//! trusts.
+//! `central`: runs the central, the server that keeps the accounts and helps members find each other. The program
+//! `calotype-central` is the same server; this file has only the arguments for it.
+//!
+//! The rest is about the server's key. A node remembers (pins) that key, and refuses a server with another one. If the server
+//! has a new key for a good reason, `central words` shows it there as six words, and `central trust WORDS` pins it here
+//! ([`TrustCentral`]).
 
 use ::central::{Client, Pin, words};
 use clap::Subcommand;
@@ -132,6 +136,7 @@ impl Command for TrustCentral {
                 return Err(Failure::new(Code::Usage, message, hint));
             }
         };
+        // Connects without a pinned key, only to learn which key the server has now.
         let (client, central_key) =
             Client::connect(&address, Pin::FirstUse).await.map_err(central::client_failure)?;
         drop(client);

@@ -10,7 +10,7 @@ pub(super) fn user_name(text: &str) -> Result<String> {
         .map_err(|error| failure("user", text, &error, "letters, digits, - and _ are always fine"))
 }
 
-/// Checks the name of a new account by the central's rule; returns it in normal form.
+/// Checks the name of a new account by the rule of the central server, which keeps the accounts; returns it in normal form.
 pub(super) fn new_user_name(text: &str) -> Result<String> {
     let name = user_name(text)?;
     names::new_name(&name).map_err(|error| {

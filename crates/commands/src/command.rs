@@ -1,5 +1,6 @@
-//! The two traits that each command's file implements: [`Command`] is what the node does for the command, and [`Show`]
-//! how people read the reply.
+//! The two traits that each command's file implements: [`Command`] is what the node does for the command, and [`Show`] how
+//! people read the reply. The node is the part of calotype that keeps the albums and talks to other members. The shell or the
+//! prompt sends it the request over a local socket, and prints the reply.
 
 use std::future::Future;
 
@@ -16,7 +17,7 @@ use crate::ui::Page;
 /// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.
 pub trait Command: Into<Request> + Send + Sized {
     /// Whether the command never changes anything, so that `watch` may repeat it. Some commands neither only look nor
-    /// change an album: `logout`, for example, changes something in this home.
+    /// change an album: `logout`, for example, changes something on this machine.
     const ONLY_LOOKS: bool = false;
 
     /// As `ONLY_LOOKS`, for commands where that depends on their arguments.
@@ -25,7 +26,7 @@ pub trait Command: Into<Request> + Send + Sized {
     }
 
     /// Whether the command changes an album, or enters one. A process that runs a node for this command alone then waits
-    /// a moment before it ends the node, so that members who are online and this home have the same album and images. A
+    /// a moment before it ends the node, so that members who are online and this machine have the same album and images. A
     /// command that the list in `registry.rs` marks with `changes` does not write this method.
     fn changes(&self) -> bool {
         false
@@ -56,8 +57,8 @@ pub trait Command: Into<Request> + Send + Sized {
 
 /// How a reply is shown to people. As JSON it is what serde makes of it, and there all replies use the same forms: ids,
 /// keys and hashes (BLAKE3) in hex; sizes in bytes; times as RFC 3339 in UTC, by the clock of whoever did it; roles as
-/// `viewer`, `contributor`, `curator`, `owner` or `none`; the dot of a fact as (actor, seq), which are the device that
-/// wrote the fact and the fact's number there.
+/// `viewer`, `contributor`, `curator`, `owner` or `none`; an element of an album as its dot (actor, seq), which are the
+/// device that wrote it and its number there.
 pub trait Show {
     /// The reply as text, for a screen with this many columns; `None`: lines may have any width.
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page;

@@ -1,5 +1,15 @@
-//! The client of a node's control socket: how the doors send requests to the node and read its replies. Each request
-//! has a connection of its own, with one JSON object on each line. Hanging up cancels the request.
+//! The client of a node's control socket: how the doors (the shell, the prompt, scripts) send requests to the node, which
+//! keeps the albums. One node runs for each home, which is calotype's data folder; it may be in this process or in another
+//! one.
+//!
+//! Each request has a connection of its own, with one JSON object on each line:
+//!
+//! ```text
+//! door → node   the request; later perhaps an empty line, which asks the node to finish early
+//! node → door   `Accepted`, any number of `Progress`, then a `Reply` or a `Failure`; for `watch`, a `Notice` for each piece of news
+//! ```
+//!
+//! Hanging up cancels the request.
 
 use std::path::{Path, PathBuf};
 
@@ -195,7 +205,7 @@ impl NewsStream {
     }
 }
 
-/// A form in which a door takes the node's reply.
+/// A form in which a door takes the node's reply: parsed into a [`Reply`], or left as JSON text for `--json`.
 pub trait ReadReply: Sized {
     /// Reads a whole line of the node.
     fn read_answer(line: Vec<u8>) -> serde_json::Result<Answer<Self>>;

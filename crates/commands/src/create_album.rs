@@ -45,6 +45,7 @@ impl Command for CreateAlbum {
         };
         let (album, durable) = node.with(create).await??;
         wait_until_stored(durable).await?;
+        // Tells the central server, which keeps a list of each album's members.
         central::announce_members(node, album).await;
         let entered = node.with(move |node| EnteredAlbum::read(node, album)).await??;
         Ok(Reply::Entered(EnteredAlbum { created: true, ..entered }))

@@ -1,4 +1,6 @@
-//! `devices`: lists the machines of this account.
+//! `devices`: lists the machines of this account. The list joins what this node knows with what the central says, the server
+//! that keeps the accounts. A revoked device was shut out of the account by `revoke-device`; each album has to learn of that
+//! separately.
 
 use crdt::keys::Certificate;
 
@@ -20,7 +22,7 @@ pub struct DeviceList {
     pub user: String,
     /// This one first, then by label; revoked ones last.
     pub devices: Vec<Device>,
-    /// Whether the central answered. If not, the list has only what this home knows.
+    /// Whether the central answered. If not, the list has only what this node knows.
     pub complete: bool,
 }
 
@@ -99,7 +101,7 @@ fn list_devices(node: &Node, certificate: &Certificate, online: &[PublicKey]) ->
     std::iter::once(this_device).chain(other_devices).collect()
 }
 
-/// Whether a device of this account was revoked, according to this home or to an album here.
+/// Whether a device of this account was revoked, according to this node or to an album here.
 fn is_revoked(node: &Node, device: &PublicKey) -> bool {
     let Some(user) = node.user() else { return false };
     node.revocations.contains_key(device)

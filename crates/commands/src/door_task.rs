@@ -1,5 +1,9 @@
-//! What a typed command leads to: a request to the node, or work that a door does itself. The doors are the ways in
-//! which commands reach the program: the shell, the prompt, scripts and others (`peer/src/doors`).
+//! What a typed command leads to. Each command's method `into_task` gets a [`Context`], which says where the command was
+//! typed, and returns a [`DoorTask`]. The door then carries that out.
+//!
+//! The doors are the ways in which commands reach the program: the shell, the prompt, scripts and others (`peer/src/doors`).
+//! Most tasks are a request to the node, which keeps the albums. The others need the terminal: to ask for a password, to
+//! draw, to repeat a command.
 
 use std::path::{Path, PathBuf};
 
@@ -72,11 +76,11 @@ pub struct Newcomer {
 pub enum PasswordCommand {
     Register(String),
     Login(String),
-    /// Brings the account of this name into a new home by its recovery words, with a new password.
+    /// Brings the account of this name onto a new machine by its recovery words, with a new password.
     Recover {
         user: String,
         words: RecoveryWordsSource,
-        /// Whether to make the account again if the central has lost it.
+        /// Whether to make the account again if the central server has lost it.
         anew: bool,
     },
     /// Makes an account, and enters an album with a code.
@@ -88,7 +92,7 @@ pub enum PasswordCommand {
         timeout_ms: u64,
     },
     RecoveryWords,
-    /// From now on the central keeps the account's root key, sealed under the password.
+    /// From now on the central server keeps the account's main key, encrypted with the password.
     EscrowOn,
     ApproveDevice,
     RevokeDevice {
@@ -109,8 +113,8 @@ pub enum RecoveryWordsSource {
 }
 
 impl PasswordCommand {
-    /// The account whose password is needed, for the text of the question. `None`: this home's account, or a name that
-    /// is asked for first.
+    /// The account whose password is needed, for the text of the question. `None`: the account on this machine, or a name
+    /// that is asked for first.
     pub fn user(&self) -> Option<&str> {
         match self {
             Self::Register(user) | Self::Login(user) | Self::Recover { user, .. } => Some(user),
@@ -193,7 +197,7 @@ impl Context<'_> {
         })
     }
 
-    /// As `password_source`, for the account of this home. `line` is the whole command.
+    /// As `password_source`, for the account on this machine. `line` is the whole command.
     pub fn own_password_source(&self, line: &str) -> Result<PasswordSource> {
         self.find_password_source().ok_or_else(|| {
             Failure::new(

@@ -1,4 +1,8 @@
-//! Writes facts into an album, waits until they are on disk, and explains why an edit was refused.
+//! How commands change an album. An album is a set of facts: images, ratings, chat lines, roles. An edit adds some and
+//! removes others.
+//!
+//! It takes two steps. [`edit`] changes the album in memory, and returns a `Durable`: a future that ends when the edit is on
+//! disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
 
 use crate::prelude::*;
 

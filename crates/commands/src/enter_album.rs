@@ -1,4 +1,6 @@
-//! `enter-album`: makes an album the current one.
+//! `enter-album`: makes an album the current one, on which commands act. It looks for the name among the albums on this
+//! machine, and among those that the central server lists for this user. An album that is not here yet is fetched from a
+//! member who is online.
 
 use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
@@ -70,6 +72,7 @@ impl Command for EnterAlbum {
 fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
     // If the central lists the album, the user was let in again, and a member has yet to bring the news.
     let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == id);
+    // The genesis is the first edit of an album. Without it nothing is known about the album.
     let album = node.engine.album(&id).filter(|album| album.has_genesis() && !is_listed)?;
     rights::removal_in_album(node, album)
 }

@@ -1,5 +1,7 @@
-//! `escrow`: chooses whether name and password alone bring the account to a new machine. If they do, the central keeps the
-//! account's root key in escrow: sealed, so that only the password opens it.
+//! `escrow`: chooses whether name and password alone bring the account to a new machine.
+//!
+//! A new machine needs the account's root key, which certifies its devices. With escrow on, the central server keeps a copy
+//! of that key: sealed (encrypted), so that only the password opens it.
 
 use clap::ValueEnum;
 use node::account::escrow;

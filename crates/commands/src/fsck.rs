@@ -1,5 +1,5 @@
-//! `fsck`: checks all stored bytes of a home. The door does the work (`peer/src/doors/fsck.rs`), as no node may run
-//! meanwhile.
+//! `fsck`: checks all stored bytes in calotype's data folder (the home). This file has the help and shows the report.
+//! `peer/src/doors/fsck.rs` does the work, as no node may run meanwhile.
 
 use node::fsck::HomeReport;
 

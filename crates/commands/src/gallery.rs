@@ -1,5 +1,6 @@
-//! `gallery`: shows an album in a browser. The door serves the page (`peer/src/doors/gallery`); here are also the requests
-//! by which the page reads one image. Those that change something are in `gallery_acts.rs`.
+//! `gallery`: shows an album in a browser. `peer/src/doors/gallery` serves the page. This file has the command's arguments,
+//! its reply with the link, and two requests by which the page reads one image: [`Details`] and [`PictureOf`]. The requests
+//! that change something are in `gallery_acts.rs`. A version is an image that a recipe of filters made of another one.
 
 use crdt::ImageView;
 
@@ -136,6 +137,7 @@ impl Command for Details {
             let source = source_of(&view).and_then(|source| album.images_of_blob(&source).into_iter().next());
             let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
             let mut versions: Vec<ImageView> = album.images().filter(is_version_of_this).collect();
+            // The oldest first: by Lamport time, and then by id, so that every device has the same order.
             versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
             versions.truncate(VERSIONS_MAX);
             let votes = album.ratings(&view.image.hash);

@@ -1,9 +1,22 @@
-//! The changes that the gallery's page can make in an album, and what the page has to know for that. The page names images
-//! by the hash of their bytes, and can only ask for what [`GalleryChange`] has.
+//! The changes that the gallery, an album's page in a browser, can make: rate, remove, restore, filter, add and undo. The
+//! page can ask for nothing but a [`GalleryChange`], and names images by the hash of their bytes.
+//!
+//! [`GalleryAct`] carries out a change in three steps:
+//! 1. It finds the album's entries for the images that the page names.
+//! 2. It runs the request that the typed command would send, such as `RateImages`.
+//! 3. It finds what that request wrote in the album's history, where it is called a command. With that command's id the page can
+//!    undo just this change.
+//!
+//! Two more requests of the page are in `gallery_acts/`: the files for a download, and what the user may do.
+
+mod originals;
+mod standing;
 
 use crdt::ImageView;
 use crdt::history::Deed;
 
+pub use self::originals::{OriginalFile, OriginalFiles, Originals};
+pub use self::standing::{MyStanding, Standing};
 use crate::add_image::AddImage;
 use crate::filter::FilterMany;
 use crate::image_choice::{ImageChoice, view_of_removed};
@@ -14,7 +27,6 @@ use crate::restore::RestoreImages;
 use crate::select::SelectFlags;
 use crate::shared::effects::{Effect, effects_text};
 use crate::shared::history_reader::HistoryReader;
-use crate::shared::writing::images_to_write;
 use crate::undo::Undo;
 
 /// An image as the page shows it. The name is needed only to tell entries with the same bytes apart.
@@ -81,53 +93,10 @@ pub struct FailedImage {
     pub hint: String,
 }
 
-/// Asks for the original files of some images.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Originals {
-    pub album: Option<String>,
-    pub images: Vec<PageImage>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct OriginalFiles {
-    pub album: String,
-    /// Each file once, even if two of the images have the same bytes and name.
-    pub files: Vec<OriginalFile>,
-    /// Names of images that are not downloaded yet.
-    pub missing: Vec<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct OriginalFile {
-    /// The file's name, as `export` would call it.
-    pub name: String,
-    pub hash: String,
-    pub size: u64,
-    /// When the photo was taken, or if that is not known when it was added. Begins like `2026-11-21T08:30:00`.
-    pub time: String,
-}
-
-/// Asks what the user of this home may do in an album.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Standing {
-    pub album: Option<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct MyStanding {
-    pub album: String,
-    pub user: Option<String>,
-    /// The role that counts now; `none` if the user was removed or this device revoked.
-    pub role: String,
-    /// What the role allows, as in `may see, rate and chat`.
-    pub may: String,
-    /// Why the role is `none`.
-    pub why: Option<String>,
-}
-
 impl Command for GalleryAct {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.album;
+        // The history is ordered by Lamport time, a counter. What this request writes will come after the newest time so far.
         let read_album = move |node: &mut Node| {
             let album = node.album(label.as_deref())?;
             Ok::<_, Failure>((album.id(), album.history().next().map_or(0, |newest| newest.lamport)))
@@ -279,7 +248,7 @@ impl ChangeReport {
         self.commands = vec![command.id.hex()];
     }
 
-    /// Takes back these commands, the last one first. If one of them cannot be undone, the ones before it stay.
+    /// Takes back these commands, the last one first. It stops at the first that cannot be undone.
     async fn undo(
         mut self,
         node: &Handle,
@@ -339,80 +308,11 @@ fn entries_with_hashes(
     (found, missing)
 }
 
-impl Command for Originals {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let list_files = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
-            let (views, mut missing) = entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
-            let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
-                views.into_iter().partition(|view| node.engine.is_here(&view.image.hash));
-            missing.extend(missing_bytes.into_iter().map(|view| view.name));
-            let sizes: BTreeMap<BlobHash, u64> =
-                downloaded.iter().map(|view| (view.image.hash, view.image.size)).collect();
-            let mut names = BTreeSet::new();
-            let files = images_to_write(album, downloaded).into_iter();
-            let files = files.filter(|image| names.insert(image.file.name.clone()));
-            let files = files.map(|image| OriginalFile {
-                name: image.file.name,
-                hash: image.hash.hex(),
-                size: sizes.get(&image.hash).copied().unwrap_or_default(),
-                time: image.time,
-            });
-            let files = files.collect();
-            Ok(Reply::OriginalFiles(OriginalFiles { album: album.name().to_owned(), files, missing }))
-        };
-        node.with(list_files).await?
-    }
-}
-
-impl Command for Standing {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let find_role = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
-            let highest_first = [Role::Owner, Role::Curator, Role::Contributor, Role::Viewer];
-            let role =
-                highest_first.into_iter().find(|role| rights::require_role(node, album, *role).is_ok());
-            let revoked = || edit_failure(EditError::Author(crdt::AuthorError::Revoked)).message;
-            let (role, why) = match role {
-                Some(_) if node.is_revoked() => (Role::None, Some(revoked())),
-                Some(role) => (role, None),
-                None => (
-                    Role::None,
-                    rights::require_role(node, album, Role::Viewer).err().map(|failure| failure.message),
-                ),
-            };
-            let role = role.to_string();
-            Ok(Reply::MyStanding(MyStanding {
-                album: album.name().to_owned(),
-                user: node.user().map(|user| node.name_of(&user)),
-                may: rights::describe_role(&role).to_owned(),
-                role,
-                why,
-            }))
-        };
-        node.with(find_role).await?
-    }
-}
-
 impl Show for ChangeReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let note =
             |image: &FailedImage| crate::ui::failure::item_line(&image.name, &image.message, &image.hint);
         let notes = self.failed.iter().map(note).collect();
         Page { out: format!("{}\n", clean(&self.did)), notes, next: None }
-    }
-}
-
-impl Show for OriginalFiles {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let line = |file: &OriginalFile| format!("{}\n", clean(&file.name));
-        self.files.iter().map(line).collect::<String>().into()
-    }
-}
-
-impl Show for MyStanding {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let user = self.user.as_deref().unwrap_or("nobody");
-        format!("{} {} in {}\n", clean(user), clean(&self.may), clean(&self.album)).into()
     }
 }

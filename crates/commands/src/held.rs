@@ -1,5 +1,10 @@
-//! `held`: lists what is on hold in an album, which means kept but without effect, as its author had no right to it.
-//! Accepting writes a fact that all replicas judge; dropping only writes a note in this home.
+//! `held`: lists, accepts or drops what is on hold in an album. A change is on hold if its author had no right to make it: every
+//! member keeps it, but it has no effect. The list has one entry for each command of such an author, such as one `/addImage`.
+//!
+//! Accepting is an edit of the album, which reaches all members. Dropping only writes a note into this machine's database, which
+//! hides the entry from the list. `held/page.rs` shows the reply as text.
+
+mod page;
 
 use clap::Subcommand;
 use crdt::HeldCommand;
@@ -9,7 +14,7 @@ use store::Write;
 use crate::prelude::*;
 use crate::shared::history_reader::HistoryReader;
 
-/// The part of the home's database that notes what was dropped. A key is the album's id and the command's.
+/// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
 const DROPPED_SPACE: &str = "held-dropped";
 
 /// List changes that are on hold, as their authors had no right to make them
@@ -92,12 +97,13 @@ pub struct HeldEntry {
     pub user: String,
     pub user_id: String,
     pub device: String,
-    /// When it was done, RFC 3339 UTC, by the author's clock; `null` if the command has no fact with a time.
+    /// When it was done, RFC 3339 UTC, by the author's clock; `null` if the command states no time.
     pub at: Option<String>,
+    /// Why it is on hold, in words.
     pub why: String,
     /// The role that is needed to accept it; `null` if it cannot be accepted.
     pub accept: Option<String>,
-    /// `held`, `dropped` (in this home) or `accepted`.
+    /// `held`, `dropped` (on this machine) or `accepted`.
     pub state: String,
     /// How many images and versions it adds.
     pub images: u64,
@@ -159,23 +165,17 @@ impl Held {
         rights::require_role(node, album, Role::Curator)?;
         let (id, own_role) = (album.id(), node.my_role(album));
         let chosen = self.find_commands(node, album)?;
+        // `command.accept` is the role that it takes to accept the command.
         let may_accept =
             |command: &&HeldCommand| command.accept.is_some_and(|needed_role| needed_role <= own_role);
         let acceptable: Vec<&HeldCommand> = chosen.iter().filter(may_accept).collect();
         if acceptable.is_empty() {
-            if let Some(needed_role) = chosen.iter().find_map(|command| command.accept) {
-                return Err(rights::missing_role_failure(needed_role, own_role));
-            }
-            let reader = HistoryReader::new(node, album);
-            let why = chosen.first().map(|command| reader.reason(&command.user, command.reason));
-            let message = format!("this cannot be accepted: {}", why.unwrap_or_default());
-            let hint = "give them the role with /addUser or /setRole; then they can do it again";
-            return Err(Failure::new(Code::Denied, message, hint));
+            return Err(why_not_acceptable(node, album, &chosen, own_role));
         }
         let (facts, no_removes) = (album.accepts(acceptable, clock_ms()), Vec::new());
         let durable = edit(node, id, facts, no_removes)?;
         let album = album_here(node, id)?;
-        // Some may still be on hold.
+        // The commands that have an effect now. The others are still on hold.
         let freed: BTreeSet<HeaderHash> = album.freed(&chosen).into_iter().collect();
         let mut held = self.build_reply(node, album, &chosen, &read_dropped(node, &id));
         // `find_commands` has grouped them by member too, so both lists have the same order.
@@ -266,6 +266,19 @@ impl Held {
     }
 }
 
+/// The failure if the user can accept none of the chosen commands: their role is too low, or nobody can accept them.
+fn why_not_acceptable(node: &Node, album: &Album, chosen: &[HeldCommand], own_role: Role) -> Failure {
+    if let Some(needed_role) = chosen.iter().find_map(|command| command.accept) {
+        return rights::missing_role_failure(needed_role, own_role);
+    }
+    let reader = HistoryReader::new(node, album);
+    let why = chosen.first().map(|command| reader.reason(&command.user, command.reason));
+    let message = format!("this cannot be accepted: {}", why.unwrap_or_default());
+    let hint = "give them the role with /addUser or /setRole; then they can do it again";
+    Failure::new(Code::Denied, message, hint)
+}
+
+/// 32 bytes of the album's id, then 32 of the command's.
 fn dropped_key(album: &AlbumId, command: &HeaderHash) -> Vec<u8> {
     [album.0, command.0].concat()
 }
@@ -274,85 +287,4 @@ fn read_dropped(node: &Node, album: &AlbumId) -> BTreeSet<HeaderHash> {
     let notes = node.db().scan(DROPPED_SPACE, &album.0).unwrap_or_default();
     let command = |key: Vec<u8>| Some(HeaderHash(key.get(32..)?.try_into().ok()?));
     notes.into_iter().filter_map(|(key, _)| command(key)).collect()
-}
-
-impl Show for HeldList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let album = clean(&self.album);
-        let mut out = String::new();
-        for group in self.held.chunk_by(|a, b| a.user_id == b.user_id) {
-            let user = paint.bold(&shorten(&group[0].user, 60));
-            out.push_str(&format!("{user}: {}\n", describe_content(group)));
-            out.extend(group.iter().map(|entry| entry_lines(entry, paint)));
-        }
-        let commands = |count| human::count(count, "command", "commands");
-        let commands_text = commands(self.held.len() as u64);
-        let (notes, next) = match self.act {
-            HeldAct::List => {
-                let mut notes = String::new();
-                if self.held.is_empty() {
-                    notes = format!("nothing is on hold in {album}\n");
-                }
-                if self.dropped > 0 {
-                    let dropped = commands(self.dropped);
-                    notes.push_str(&format!(
-                        "{dropped} dropped on this machine; /held --all lists them too\n"
-                    ));
-                }
-                let next = self.held.iter().find(|entry| entry.accept.is_some()).map(|entry| {
-                    let who = terminal::quote_if_needed(&entry.user);
-                    format!("/held accept {who}, /held drop {who}")
-                });
-                (notes, next)
-            }
-            HeldAct::Accept => {
-                let count_left = self.held.iter().filter(|entry| entry.state != "accepted").count() as u64;
-                let notes = match count_left {
-                    0 => format!("accepted {commands_text} of {album}, for everybody\n"),
-                    count => format!("{} still on hold, for the reasons above\n", commands(count)),
-                };
-                (notes, None)
-            }
-            HeldAct::Drop => (
-                format!(
-                    "{commands_text} dropped on this machine; others still have them, and /held accept brings them back\n"
-                ),
-                Some("/held --all".to_owned()),
-            ),
-        };
-        Page { out, notes, next }
-    }
-}
-
-/// `2 images, 1 rating`
-fn describe_content(entries: &[HeldEntry]) -> String {
-    let sum = |count_of: fn(&HeldEntry) -> u64| entries.iter().map(count_of).fold(0, u64::saturating_add);
-    let kinds = [
-        (sum(|entry| entry.images), "image", "images"),
-        (sum(|entry| entry.ratings), "rating", "ratings"),
-        (sum(|entry| entry.chat), "chat line", "chat lines"),
-        (sum(|entry| entry.removals), "removal", "removals"),
-        (sum(|entry| entry.members), "change of members", "changes of members"),
-        (sum(|entry| entry.other), "other thing", "other things"),
-    ];
-    let present = kinds.into_iter().filter(|(count, ..)| *count > 0);
-    let parts: Vec<String> = present.map(|(count, one, many)| human::count(count, one, many)).collect();
-    parts.join(", ")
-}
-
-fn entry_lines(entry: &HeldEntry, paint: Paint) -> String {
-    let time = entry.at.as_deref().map(terminal::time::date_and_time).unwrap_or_default();
-    let names = match entry.names.len() {
-        0 => String::new(),
-        _ => format!(": {}", human::list_names(&entry.names, 3)),
-    };
-    let mark = match entry.state.as_str() {
-        "accepted" => " (accepted)",
-        "dropped" => " (dropped on this machine)",
-        _ => "",
-    };
-    let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));
-    let why = format!("{:12}{}\n", "", shorten(&entry.why, REASON_COLUMNS));
-    let line = format!("  {id}  {:<16}  {what}{names}{mark}\n", clean(&time));
-    line + &paint.dim(&why)
 }

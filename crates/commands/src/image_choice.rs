@@ -1,4 +1,6 @@
-//! The images that a command acts on, chosen by names, patterns and flags.
+//! The images that a command such as `rate-image` or `save` acts on. People choose them by names, by patterns such as `IMG*`,
+//! and by flags such as `--by bob`. The request carries that as an [`ImageChoice`], and the node looks it up in the album:
+//! first the names and patterns, then the flags. An `ImageView` is an entry of the album, a `GoneView` one that was removed.
 
 use std::cell::OnceCell;
 

@@ -1,7 +1,9 @@
-//! `invite`: makes a code that lets somebody in, or ends one (docs/protocol.md §11).
+//! `invite`: makes a code that lets somebody into an album, or ends one (docs/protocol.md §11).
 //!
-//! The code's number is that of a mailbox at the central. The mailbox holds the signed invite in boxes: one for each device
-//! that may answer the guest, and which only that device can open.
+//! A code is a number and three random words. The number is that of a mailbox at the central, the server through which
+//! members find each other. [`Invite`] signs an invitation with the words in it, and seals (encrypts) it into one box for
+//! each device that may let the guest in. It leaves the boxes in the mailbox. So another member's device can answer the guest
+//! while this one is offline.
 
 use ::central::client::Client;
 use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
@@ -92,7 +94,7 @@ pub struct InviteCode {
     pub role: String,
     /// The time until which the code works, RFC 3339 UTC, by this node's clock.
     pub expires: String,
-    /// The central's address as this home knows it, if the central is not on this machine. The guest types
+    /// The central's address as this node knows it, if the central is not on this machine. The guest types
     /// `CODE@ADDRESS`.
     pub central: Option<String>,
     /// Where the code works; `null` if the central is on another machine.
@@ -111,6 +113,7 @@ impl Command for Invite {
         // From here on the album has its id: another one may become the current album while this command waits.
         let album = node.with(move |node| may_invite(node, label.as_deref(), role)).await??;
         let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+        // If the central runs on this machine, guests have to be able to connect to it.
         let mut access = reach::open_to_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
         // The code works across the internet only if it has this number.
         let internet_number = hosting::find_free_number(node).await;
@@ -119,16 +122,16 @@ impl Command for Invite {
         central::announce_members(node, album).await;
         let devices = client.album_peers(&album).await.unwrap_or_default();
         let devices = devices.into_iter().map(|peer| peer.cert).collect();
-        let seal = move |node: &mut Node| seal_invite(node, album, (role, self.uses), devices);
+        let seal = move |node: &mut Node| seal_invite(node, album, role, self.uses, devices);
         let SealedInvite { boxes, mut own_code, album_name } = node.with(seal).await??;
         own_code.number = match self.uses {
             1 => open_code(&client, internet_number, album, boxes).await?,
-            uses => open_code_for_several(&client, (internet_number, uses), album, boxes).await?,
+            uses => open_code_for_several(&client, internet_number, uses, album, boxes).await?,
         };
         if let Some(network) = &mut access.network {
             network.internet = internet_number == Some(own_code.number);
         }
-        // Kept before it is shown, so that this home can later report what became of the code.
+        // Kept before it is shown, so that this node can later report what became of the code.
         own_codes::store(node, &own_code).await?;
         Ok(Reply::Invite(InviteCode {
             code: own_code.code().to_string(),
@@ -157,7 +160,8 @@ async fn open_code(
 /// As [`open_code`], for several people.
 async fn open_code_for_several(
     client: &Client,
-    (number, uses): (Option<u32>, u32),
+    number: Option<u32>,
+    uses: u32,
     album: AlbumId,
     boxes: Vec<SealedBox>,
 ) -> Result<u32> {
@@ -192,7 +196,7 @@ fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Result<AlbumI
 /// An invite that is ready for the central.
 struct SealedInvite {
     boxes: Vec<SealedBox>,
-    /// What this home stores about the code. Its number is still missing.
+    /// What this node stores about the code. Its number is still missing.
     own_code: OwnCode,
     album_name: String,
 }
@@ -201,7 +205,8 @@ struct SealedInvite {
 fn seal_invite(
     node: &mut Node,
     album_id: AlbumId,
-    (role, uses): (Role, u32),
+    role: Role,
+    uses: u32,
     listed_devices: Vec<Certificate>,
 ) -> Result<SealedInvite> {
     let identity = node.identity().ok_or_else(|| edit_failure(EditError::NoUser))?;

@@ -1,4 +1,5 @@
-//! `invites`: lists the codes that this home has made, and what became of them.
+//! `invites`: lists the invitation codes that were made on this machine, and what became of them. The central server, at
+//! which the codes are open, knows their state; the album knows who joined with them.
 
 use ::central::proto::MailboxState;
 use node::code::{own_codes, seats};

@@ -1,5 +1,13 @@
 //! `link`: adds this machine to an account, with a code that `approve-device` made on another machine of the account
-//! (docs/protocol.md §11, §12). The two exchange four messages (`code::exchange`) through the central.
+//! (docs/protocol.md §11, §12). The two exchange four messages through the central, the server that keeps the accounts:
+//!
+//! ```text
+//! this machine (the joiner)           the machine with the account
+//!   knock   ───────────────────────►  made from the code's words, sent to the code's number
+//!           ◄───────────────  offer   says whose account it is; opens only with the right words
+//!   claim   ───────────────────────►  this machine's name, and its new device key
+//!           ◄──────────────  answer   a certificate for that key, and the account's root key, locked with the password
+//! ```
 
 use ::central::proto::{End, ExchangeId, MailboxKind};
 use crdt::id::Digest;
@@ -57,12 +65,16 @@ impl Command for Link {
         refuse_if_has_account(node).await?;
         locate::find_central(node, code.number, self.host, MailboxKind::Device, CENTRAL_WAIT).await?;
         let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+
+        // Knock.
         let joiner = Joiner::new(code.clone(), *random_seed());
         let mut mail = node.with(|node| node.codes.mail.subscribe()).await?;
         let opening =
             client.knock(code.number, joiner.first_message()).await.map_err(central::client_failure)?;
+
+        // Read and check the offer.
         let (body, end) = next_answer(&mut mail, opening.exchange).await?;
-        // Tells the other machine, unless its message has ended the exchange already.
+        // Fails, and tells the other machine so, unless its message has ended the exchange already.
         let reject_message = async |fault| {
             if end.is_none() {
                 codes::send_mismatch(&client, opening.exchange).await;
@@ -84,12 +96,16 @@ impl Command for Link {
         let Some(central_key) = central_key else {
             return reject_message(MessageError::BadSignature).await;
         };
+
+        // Claim.
         let device = KeyPair::from_seed(&random_seed());
         // Somebody may have registered an account here meanwhile.
         refuse_if_has_account(node).await?;
         let (no_certificate, no_end) = (None, None);
         let claim = opened_offer.make_claim(central_key, &device_name, &device, no_certificate);
         client.mail(opening.exchange, claim, no_end).await.map_err(central::client_failure)?;
+
+        // Read the answer, and log in with what it gave.
         let (body, _) = next_answer(&mut mail, opening.exchange).await?;
         let answer = opened_offer.read_answer(&body).map_err(fault_failure)?;
         if let Some(refused) = answer.refused {
@@ -112,7 +128,7 @@ impl Command for Link {
     }
 }
 
-/// Refuses a home that has an account, so that nothing is overwritten.
+/// Refuses if the home (calotype's data folder) has an account, so that nothing is overwritten.
 async fn refuse_if_has_account(node: &Handle) -> Result<()> {
     let account = node.with(|node| node.account.clone()).await?;
     let Some(account) = account.filter(|account| account.confirmed) else { return Ok(()) };
@@ -126,6 +142,7 @@ fn random_seed() -> Zeroizing<[u8; 32]> {
     seed
 }
 
+/// The next message of the other machine, and whether the exchange ends with it.
 async fn next_answer(mail: &mut Receiver<Mail>, exchange: ExchangeId) -> Result<(Vec<u8>, Option<End>)> {
     let answer = codes::next_message(mail, exchange, Instant::now() + ANSWER_WAIT).await;
     answer.ok_or_else(|| {

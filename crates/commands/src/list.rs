@@ -1,4 +1,5 @@
-//! `list`: lists the albums that this user may enter.
+//! `list`: lists the albums that this user may enter: those on this machine, and those in which the central server lists them
+//! as a member.
 
 use crate::prelude::*;
 use crate::shared::entering::refresh_album_list;
@@ -58,6 +59,7 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
         (listed.album, entry)
     });
     let mut albums: BTreeMap<AlbumId, AlbumEntry> = listed.collect();
+    // The genesis is the first edit of an album. Without it nothing is known about the album.
     let is_entered = |album: &&crdt::Album| album.has_genesis() && node.entered_albums.contains(&album.id());
     // If an album is here, its own data counts, not the central's.
     albums.extend(node.engine.albums().filter(is_entered).map(|album| {

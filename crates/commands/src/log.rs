@@ -1,11 +1,14 @@
-//! `log`: shows what happened in an album.
+//! `log`: shows what happened in an album. Its history is a list of commands, each what one member did at one go. This file
+//! selects a page of them; `HistoryReader` describes each. An entry that is on hold (`held`) has no effect, as its author had
+//! no right to it.
 
 use crdt::history;
 
 use crate::prelude::*;
 use crate::select::{parse_count, users_named};
+use crate::shared::arrivals::{fill_arrival_times, time_text};
 use crate::shared::effects::{LogEntry, effects_text};
-use crate::shared::history_reader::{HistoryReader, fill_arrival_times, find_past_image, time_text};
+use crate::shared::history_reader::{HistoryReader, find_past_image};
 
 /// Show what happened, the newest first
 ///

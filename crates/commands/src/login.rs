@@ -1,5 +1,8 @@
-//! `login`: opens a session at the central. On a new machine it works only if the account's root key is in escrow
-//! (`escrow.rs`).
+//! `login`: opens a session at the central, the server that keeps the accounts. There are three cases:
+//! - The home (calotype's data folder) has this account. The central checks the password. If it cannot be reached, the
+//!   password is tried on the account's root key, which is stored here encrypted with it.
+//! - The home has no account. Login works only if the central keeps a copy of the root key (`escrow.rs`).
+//! - Otherwise it fails, and says how to bring the account here.
 
 use ::central::Client;
 use node::account::{Account, escrow};

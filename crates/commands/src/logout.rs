@@ -1,4 +1,5 @@
-//! `logout`: ends the sessions at the central servers.
+//! `logout`: goes offline, and ends the sessions at the centrals: the servers through which members find each other. A node
+//! has one that keeps its account, and may use more.
 
 use ::central::Client;
 use tokio::task::JoinSet;

@@ -49,7 +49,7 @@ pub fn prompt_command_names() -> &'static [String] {
 }
 
 /// Messages are written with the prompt's spelling of commands (`/addImage`). This function puts them into the spelling
-/// of the door that shows the message.
+/// of the place that shows the message: in the shell, `/addImage` becomes `calotype add-image`.
 pub fn respell(text: &str, spelling: Spelling) -> String {
     if spelling == Spelling::Slash || !text.contains('/') {
         return text.to_owned();

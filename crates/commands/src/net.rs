@@ -1,12 +1,15 @@
-//! `net`: shows how many bytes and messages were sent and received.
+//! `net`: shows how many bytes and messages this node has sent and received, by kind of message and by peer (another device).
+//!
+//! The node's counters only grow. `--reset` notes their values as a baseline, and the reply has the difference from that
+//! baseline. `net/page.rs` shows the reply as text.
+
+mod page;
 
 use engine::Kind;
 use node::strategy_name;
 use node::traffic_counters::{CounterValues, Published};
-use terminal::table::Cell;
 
 use crate::prelude::*;
-use crate::shared::layout::{Layout, WRITER_NAME_COLUMNS};
 
 /// Show what was sent and received, by kind and by peer
 ///
@@ -27,8 +30,10 @@ pub struct Net {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Traffic {
+    /// The strategy by which changes are sent: `op`, `delta` or `state`.
     pub replication: String,
     pub since: String,
+    /// Signed edits that were made on this device.
     pub ops_written: u64,
     /// The edits that were sent in the strategy's form. Each counts once, however many members got a copy.
     pub published: Published,
@@ -59,6 +64,7 @@ pub struct PeerFlows {
     /// User name; empty if it is not known. An entry without a device sums up all peers that have none of their own.
     pub user: String,
     pub device: String,
+    /// Whether it is connected now.
     pub linked: bool,
     pub bytes_in: u64,
     pub bytes_out: u64,
@@ -110,7 +116,7 @@ fn traffic_since_reset(node: &Node, current: &CounterValues) -> Traffic {
     let at_reset = &node.counter_baseline.counters;
     // Every kind has a line, also one without messages.
     let mut all_flows: FlowByKind = Kind::ALL.map(|kind| (kind, engine::Flow::default())).into();
-    // Traffic without a peer is that of all peers that share one entry, as there are too many to count each.
+    // If there are too many peers to count each, the rest share the key `None`.
     let mut flows_by_peer: BTreeMap<Option<PublicKey>, FlowByKind> = BTreeMap::new();
     for (peer, kind, flow) in current.traffic.since(&at_reset.traffic).flows() {
         *all_flows.entry(kind).or_default() += flow;
@@ -118,6 +124,29 @@ fn traffic_since_reset(node: &Node, current: &CounterValues) -> Traffic {
             *flows_by_peer.entry(peer).or_default().entry(kind).or_default() += flow;
         }
     }
+    let kinds = list_flows(&all_flows);
+    let (bytes_in, bytes_out) = sum_bytes(&kinds);
+    Traffic {
+        replication: strategy_name(node.config.replication).into(),
+        since: rfc3339(node.counter_baseline.since_ms),
+        ops_written: current.written_ops - at_reset.written_ops,
+        published: Published {
+            edits: current.published.edits - at_reset.published.edits,
+            ops: current.published.ops - at_reset.published.ops,
+            messages: current.published.messages - at_reset.published.messages,
+            bytes: current.published.bytes - at_reset.published.bytes,
+        },
+        kinds,
+        peers: list_peers(node, &flows_by_peer),
+        bytes_in,
+        bytes_out,
+        link_bytes_in: current.connection_bytes.0.saturating_sub(at_reset.connection_bytes.0),
+        link_bytes_out: current.connection_bytes.1.saturating_sub(at_reset.connection_bytes.1),
+        counters: named_counters(node),
+    }
+}
+
+fn list_peers(node: &Node, flows_by_peer: &BTreeMap<Option<PublicKey>, FlowByKind>) -> Vec<PeerFlows> {
     let linked: BTreeSet<PublicKey> = node.engine.linked().map(|(peer, _)| peer).collect();
     let peers = flows_by_peer.iter().map(|(peer, flow_by_kind)| {
         let kinds = list_flows(flow_by_kind);
@@ -138,31 +167,17 @@ fn traffic_since_reset(node: &Node, current: &CounterValues) -> Traffic {
     peers.sort_by(|a, b| {
         (a.device.is_empty(), &a.user, &a.device).cmp(&(b.device.is_empty(), &b.user, &b.device))
     });
-    let kinds = list_flows(&all_flows);
-    let (bytes_in, bytes_out) = sum_bytes(&kinds);
+    peers
+}
+
+/// The counters of the engine, and those of ordinary events on connections that are not 0. A reset does not change them.
+fn named_counters(node: &Node) -> BTreeMap<String, u64> {
     let engine_counters = node.engine.counters().iter().map(|(name, count)| (*name, *count));
     let net_counters = node.net.as_ref().map(net::Net::counters).unwrap_or_default();
     let ordinary_counters =
         net::ORDINARY_KINDS.map(|kind| (kind, net_counters.get(kind).copied().unwrap_or(0)));
     let counters = engine_counters.chain(ordinary_counters.into_iter().filter(|(_, count)| *count > 0));
-    Traffic {
-        replication: strategy_name(node.config.replication).into(),
-        since: rfc3339(node.counter_baseline.since_ms),
-        ops_written: current.written_ops - at_reset.written_ops,
-        published: Published {
-            edits: current.published.edits - at_reset.published.edits,
-            ops: current.published.ops - at_reset.published.ops,
-            messages: current.published.messages - at_reset.published.messages,
-            bytes: current.published.bytes - at_reset.published.bytes,
-        },
-        kinds,
-        peers,
-        bytes_in,
-        bytes_out,
-        link_bytes_in: current.connection_bytes.0.saturating_sub(at_reset.connection_bytes.0),
-        link_bytes_out: current.connection_bytes.1.saturating_sub(at_reset.connection_bytes.1),
-        counters: counters.map(|(name, count)| (name.to_owned(), count)).collect(),
-    }
+    counters.map(|(name, count)| (name.to_owned(), count)).collect()
 }
 
 fn list_flows(flow_by_kind: &FlowByKind) -> Vec<Flow> {
@@ -181,112 +196,4 @@ fn sum_bytes(flows: &[Flow]) -> (u64, u64) {
     let bytes_in = flows.iter().map(|flow| flow.bytes_in).sum();
     let bytes_out = flows.iter().map(|flow| flow.bytes_out).sum();
     (bytes_in, bytes_out)
-}
-
-impl Show for Traffic {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let layout = Layout { paint, columns };
-        let mut out = layout.labelled_values("strategy", &[strategy_text(&self.replication)]);
-        out.push_str(&layout.labelled_values("since", &[time_to_second(&self.since)]));
-        let mut sent_values = vec![
-            human::count(self.published.edits, "edit", "edits"),
-            format!("{} written here", self.ops_written),
-            human::count(self.published.messages, "message", "messages"),
-            human::bytes(self.published.bytes),
-        ];
-        if let Some(bytes_per_edit) = self.published.bytes.checked_div(self.published.edits) {
-            sent_values.push(format!("{} an edit", human::bytes(bytes_per_edit)));
-        }
-        out.push_str(&layout.labelled_values("sent", &sent_values));
-
-        out.push_str(&layout.heading("by kind: messages and bytes received, and sent"));
-        let rows = self.kinds.iter().map(|flow| flow_row(flow, layout));
-        out.push_str(&layout.table(rows.collect()));
-        out.push_str(&layout.heading("in sum, and over the links"));
-        let sum_row = |name: &str, bytes_in: u64, bytes_out: u64, explanation: &str| {
-            vec![
-                left(name),
-                right(format!("↓ {}", human::bytes(bytes_in))),
-                right(format!("↑ {}", human::bytes(bytes_out))),
-                left(if layout.is_wide() { explanation } else { "" }).paint(|t| paint.dim(t)),
-            ]
-        };
-        let framing_in = self.link_bytes_in.saturating_sub(self.bytes_in);
-        let framing_out = self.link_bytes_out.saturating_sub(self.bytes_out);
-        out.push_str(&layout.table(vec![
-            sum_row("sum", self.bytes_in, self.bytes_out, "all of the above"),
-            sum_row("links", self.link_bytes_in, self.link_bytes_out, "inside TLS, of all links"),
-            sum_row("framing", framing_in, framing_out, "the difference: frames, subscriptions, heartbeats"),
-        ]));
-        if !self.peers.is_empty() {
-            out.push_str(&layout.heading("by peer"));
-            let rows = self.peers.iter().map(|peer| peer_row(peer, layout));
-            out.push_str(&layout.table(rows.collect()));
-        }
-        out.into()
-    }
-}
-
-/// The date and time to the second: `2026-11-21 08:30:00`.
-fn time_to_second(rfc3339: &str) -> String {
-    shorten(&format!("{} {}", terminal::time::date(rfc3339), terminal::time::time_of_day(rfc3339)), 24)
-}
-
-/// What messages of a kind are about, in a few words.
-fn kind_meaning(kind: &str) -> &'static str {
-    match kind {
-        "edits" => "live edits, as the strategy sends them",
-        "hints" => "something is new here",
-        "compare" => "where do we differ?",
-        "pull" => "what one of us lacked",
-        "have" => "who holds which image?",
-        "blobs" => "image bytes",
-        "refused" => "not allowed, or not understood",
-        _ => "",
-    }
-}
-
-/// The name of a strategy, and what it does.
-fn strategy_text(name: &str) -> String {
-    let explanation = match name {
-        "op" => ": each edit by itself",
-        "delta" => ": the edits of a moment together",
-        "state" => ": the whole state after each edit",
-        _ => "",
-    };
-    format!("{}{explanation}", shorten(name, 20))
-}
-
-fn flow_row(flow: &Flow, layout: Layout) -> Vec<Cell> {
-    let mut row = vec![left(shorten(&flow.kind, 20))];
-    let sides = [("↓", flow.messages_in, flow.bytes_in), ("↑", flow.messages_out, flow.bytes_out)];
-    for (arrow, messages, bytes) in sides {
-        if layout.is_wide() {
-            row.push(right(format!("{arrow} {messages}")));
-            row.push(right(human::bytes(bytes)));
-        } else {
-            row.push(left(format!("{arrow} {messages} {}", human::bytes(bytes))));
-        }
-    }
-    if layout.is_wide() {
-        row.push(left(kind_meaning(&flow.kind)).paint(|t| layout.paint.dim(t)));
-    }
-    row
-}
-
-fn peer_row(peer: &PeerFlows, layout: Layout) -> Vec<Cell> {
-    let name = match peer.device.as_str() {
-        "" => "others".to_owned(),
-        device => format!("{}/{}", shorten(&peer.user, WRITER_NAME_COLUMNS), human::short_id(device)),
-    };
-    let mut kinds: Vec<&Flow> = peer.kinds.iter().collect();
-    kinds.sort_by_key(|flow| std::cmp::Reverse(flow.bytes_in + flow.bytes_out));
-    let largest_kind = kinds.first().map(|flow| format!("most: {}", shorten(&flow.kind, 20)));
-    vec![
-        left(name),
-        left(if peer.linked { "linked" } else { "away" }),
-        right(format!("↓ {}", human::bytes(peer.bytes_in))),
-        right(format!("↑ {}", human::bytes(peer.bytes_out))),
-        left(largest_kind.filter(|_| layout.is_wide()).unwrap_or_default()).paint(|t| layout.paint.dim(t)),
-    ]
 }

@@ -1,5 +1,5 @@
-//! Paths as people type them: with `~`, patterns, or as `file://` links of dropped files. Relative paths start at the
-//! door's folder.
+//! Paths as people type them: with `~`, patterns, or as `file://` links of dropped files. They are made absolute where the
+//! command is typed, because the node that gets the request may run in another folder.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path, PathBuf};
@@ -46,7 +46,7 @@ pub fn resolve_paths(words: &[OsString], context: &Context<'_>) -> Result<Vec<Pa
 }
 
 /// Makes a path absolute without touching the disk: `~` becomes the user's home folder, and a relative path starts at
-/// the door's folder.
+/// the folder where the command was typed.
 pub fn make_absolute(path: &Path, context: &Context<'_>) -> PathBuf {
     let mut after_first = path.components();
     let path = match (after_first.next(), context.user_home) {

@@ -1,4 +1,7 @@
-//! `peers`: lists the devices of the other members.
+//! `peers`: lists the devices of the other members. A device is linked while this node has a connection with it.
+//!
+//! The command first has the node compare its albums with the linked devices, and waits a moment for the answers. So the list
+//! can say who is up to date.
 
 use engine::Standing;
 use tokio::time::{Instant, sleep};
@@ -88,6 +91,7 @@ fn start_comparing_albums(node: &mut Node) {
     for album in albums {
         node.engine.compare(now, album);
     }
+    // Sends the questions that `compare` has queued.
     node.carry_out();
 }
 

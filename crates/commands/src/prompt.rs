@@ -9,14 +9,14 @@ pub struct Prompt {}
 pub struct PromptFacts {
     pub user: Option<String>,
     pub album: Option<String>,
-    /// Linked devices of the album's members.
+    /// Connected devices of the album's members.
     pub peers: u64,
-    /// Files that are missing here and can come now: they are being downloaded, or a linked peer has them.
+    /// Files that are missing here and can come now: they are being downloaded, or a connected device has them.
     pub fetching: u64,
-    /// How much of the stage's result is made, in percent, while members who share work make it.
+    /// While members filter an image together, in the style that won a vote (`/stage`): how much is made, in percent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub making: Option<u64>,
-    /// `connected`, `down`, `none`.
+    /// The connection with the central server: `connected`, `down`, `none`.
     pub central: String,
 }
 

@@ -139,7 +139,7 @@ async fn rate_images(
     stars: Stars,
 ) -> Result<RatedImages> {
     let stars = stars.0;
-    // The door has checked this, but anything can be written to the socket.
+    // `parse_stars` has checked this, but anything can be written to the socket.
     if let Some(stars) = stars.filter(|stars| *stars > STARS_MAX) {
         let message = format!("{stars} stars are more than there are");
         return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: /rateImage NAME 4"));
@@ -152,6 +152,7 @@ async fn rate_images(
         let (id, me) = (album.id(), node.user());
         // Images with the same bytes share their rating, whatever their names.
         let files: BTreeSet<BlobHash> = images.iter().map(|(_, hash)| *hash).collect();
+        // A new rating replaces the former ones: one edit adds it and removes them.
         let former_ratings =
             files.iter().flat_map(|hash| me.map(|me| album.rating_ids(&me, hash)).unwrap_or_default());
         let former_ratings = former_ratings.collect();

@@ -1,4 +1,8 @@
-//! `recover`: brings an account into a new home by its 24 recovery words.
+//! `recover`: brings an account onto a new machine by its 24 recovery words.
+//!
+//! The words encode the account's root key, which certifies its devices. With that key the command certifies this machine,
+//! and sets a new password at the central, the server that keeps the accounts. The home, calotype's data folder here, must
+//! have no account yet.
 
 use crdt::keys::KeyPair;
 use node::account::Account;

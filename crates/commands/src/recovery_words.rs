@@ -1,4 +1,5 @@
-//! `recovery-words`: shows the words that bring the account back again.
+//! `recovery-words`: shows the 24 words that bring the account back. They encode its root key, which is stored on this machine
+//! encrypted with the password.
 
 use node::recovery;
 

@@ -1,6 +1,10 @@
-//! `register`: makes a new account.
+//! `register`: makes a new account at the central, the server that keeps the accounts.
+//!
+//! The keys are made on this machine and stored in the home (calotype's data folder) before the central hears of them. They
+//! count as unconfirmed until it has answered. So if the command is cut off in between, the next `register` finds the keys,
+//! asks the central whether it knows them, and finishes that account instead of losing its name.
 
-use ::central::{names, proto};
+use ::central::{Client, ClientError, names, proto};
 use node::account::Account;
 
 use crate::prelude::*;
@@ -58,25 +62,11 @@ impl Register {
             client = central::wait_for_client(node, CENTRAL_WAIT) => client?,
             () = progress_sender.closed() => return Err(stopped_before_account()),
         };
-        if let Some(account) = home_account {
-            // The answer to the earlier try may have been lost. Then the central knows these keys, and they must not be
-            // replaced. The account is finished only with the password of that try, since it opens the root key.
-            match client.resume(&account.certificate, &account.device()).await {
-                Ok(_) if account.name == user => {
-                    return keep_confirmed_account(node, account, password).await;
-                }
-                Ok(_) => {
-                    let message = format!("this home began the account {} already", account.name);
-                    let hint = format!("/register {} with the same password finishes it", account.name);
-                    return Err(Failure::new(Code::Exists, message, hint));
-                }
-                // The account may exist: the connection failed, or the central has no room for another session.
-                Err(error) if error.code() != Some(proto::Code::Auth) => {
-                    return Err(central::client_failure(error));
-                }
-                // The central does not know these keys, so the earlier try made no account.
-                Err(_) => {}
-            }
+        if let Some(account) = home_account
+            && was_registered_earlier(&client, &account, &user).await?
+        {
+            // This works only with the password of the earlier try, since that opens the account's root key.
+            return keep_confirmed_account(node, account, password).await;
         }
         let (task_user, task_password) = (user.clone(), password.clone());
         let account = blocking(move || Account::create(&task_user, &task_password.0)).await?;
@@ -94,30 +84,53 @@ impl Register {
         let registered = client.register(&user, &password.0, &account.certificate, &account.device()).await;
         match registered {
             Ok(()) => keep_confirmed_account(node, account, password).await,
-            // The central's answer is missing, so it may have made the account.
-            Err(error) if error.code().is_none() => Err(Failure {
-                hint: format!(
-                    "the account may exist already: /register {user} with the same password finishes it"
-                ),
-                ..central::client_failure(error)
-            }),
-            // The central may have made the account before it failed, so the next try needs these keys.
-            Err(error) if matches!(error.code(), Some(proto::Code::Busy | proto::Code::Internal)) => {
-                Err(central::client_failure(error))
+            Err(error) => Err(handle_failed_registration(node, &user, error).await?),
+        }
+    }
+}
+
+/// Whether the central knows the keys of an earlier try, whose answer was lost. Such keys must not be replaced.
+/// Errors: `exists` if that try was for another name than `user`; the central's failure if it cannot tell.
+async fn was_registered_earlier(client: &Client, account: &Account, user: &str) -> Result<bool> {
+    match client.resume(&account.certificate, &account.device()).await {
+        Ok(_) if account.name == user => Ok(true),
+        Ok(_) => {
+            let message = format!("this home began the account {} already", account.name);
+            let hint = format!("/register {} with the same password finishes it", account.name);
+            Err(Failure::new(Code::Exists, message, hint))
+        }
+        // The account may exist: the connection failed, or the central has no room for another session.
+        Err(error) if error.code() != Some(proto::Code::Auth) => Err(central::client_failure(error)),
+        // The central does not know these keys, so the earlier try made no account.
+        Err(_) => Ok(false),
+    }
+}
+
+/// Deletes the stored keys if the central has certainly made no account. Returns the failure to show.
+async fn handle_failed_registration(node: &Handle, user: &str, error: ClientError) -> Result<Failure> {
+    match error.code() {
+        // The central's answer is missing, so it may have made the account.
+        None => Ok(Failure {
+            hint: format!(
+                "the account may exist already: /register {user} with the same password finishes it"
+            ),
+            ..central::client_failure(error)
+        }),
+        // The central may have made the account before it failed, so the next try needs these keys.
+        Some(proto::Code::Busy | proto::Code::Internal) => Ok(central::client_failure(error)),
+        Some(_) => {
+            let forget_account = |node: &mut Node| {
+                node.account = None;
+                Account::remove(&node.home)
+            };
+            node.with(forget_account).await??;
+            let mut failure = central::client_failure(error);
+            if failure.code == Code::Exists {
+                failure.hint =
+                    "choose another name; if the account is yours, /login works on the machine that has it"
+                        .to_owned();
             }
-            Err(error) => {
-                let forget_account = |node: &mut Node| {
-                    node.account = None;
-                    Account::remove(&node.home)
-                };
-                node.with(forget_account).await??;
-                let mut failure = central::client_failure(error);
-                if failure.code == Code::Exists {
-                    failure.hint =
-                        "choose another name; if the account is yours, /login works on the machine that has it".to_owned();
-                }
-                Err(failure)
-            }
+            Ok(failure)
         }
     }
 }

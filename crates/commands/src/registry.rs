@@ -1,205 +1,67 @@
-//! The list of all commands (`commands!`, below its macro), and three enums that a macro makes from it: [`CommonCommand`]
-//! has what people can type, [`Request`] what the node can be asked, and [`Reply`] what it answers.
+//! The list of all commands. Each line names a file of this crate, and says what that file contributes.
+//!
+//! A command passes through three enums. The macro `commands!` (`registry/enums.rs`) writes them from the list:
+//! 1. clap parses what a person typed into a [`CommonCommand`]: a command that the shell, the prompt and scripts have in common.
+//! 2. That usually becomes a [`Request`]. It goes over a local socket to the node, the part of calotype that keeps the albums.
+//! 3. The node carries the request out (`registry/in_node.rs`), and answers with a [`Reply`].
+//!
+//! # How to read a line
+//!
+//! ```text
+//! why: in_album Why asks Why answers Why(Story);
+//! │    │            │        └ Reply::Why holds the struct `Story`
+//! │    │            └ Request::Why holds the struct `Why`
+//! │    └ CommonCommand::Why: people type `why`, and clap reads the arguments into the struct `Why`
+//! └ all these structs are in why.rs
+//! ```
+//!
+//! A line has up to three parts, in this order.
+//!
+//! **How the command is typed.** A line without this part is for requests that the prompt or the gallery sends by itself, or for
+//! a command that only the shell has ([`crate::ShellCommand`]).
+//!
+//! | words | meaning |
+//! |---|---|
+//! | `typed Name(Arguments)` | clap reads the struct `Arguments`; its method `into_task` says what happens next |
+//! | `plain Name` | clap reads the struct `Name`, which is sent as the request |
+//! | `in_album Name` | as `plain`; the field `album` is filled from the flag `--album` |
+//! | `in_pages Name` | as `in_album`; an empty field `limit` is filled with the lines that the prompt has room for |
+//!
+//! **Its requests**, any number of them. Each is a struct that implements the trait `Command`.
+//!
+//! | words | meaning |
+//! |---|---|
+//! | `asks Name` | an ordinary request; if it changes an album in some cases, its method `changes` says in which |
+//! | `changes Name` | a request that always changes the album named in its field `album` |
+//! | `says Name` | a request without fields; on the socket it is only its name, as in `"devices"` |
+//!
+//! **Its replies**, any number of them. `answers Name(Type)` gives the reply's name on the socket, and the struct with its
+//! content. Any request may return any reply, so a line without `answers` uses the replies of other lines.
 
-use std::pin::Pin;
+#[macro_use]
+mod enums;
+mod in_node;
 
+pub use in_node::start;
+
+// The code that `commands!` writes uses these names.
 use clap::Subcommand;
+use node::ProgressSender;
 use node::run::Handle;
-use node::{ProgressSender, Requests, RunningNode};
 use serde::{Deserialize, Serialize};
 
 use crate::api::*;
 use crate::command::{Command as _, Show};
 use crate::names::Spelling;
 use crate::ui::json;
-use crate::{Context, DoorTask, edits};
+use crate::{Context, DoorTask};
 
-/// Makes the enums of all commands. A line of the list reads like this:
-///
-/// ```text
-/// why: in_album Why asks Why answers Why(Story);
-/// ```
-///
-/// The command stands in `why.rs`. People type `why`, with the fields of the struct `Why` as its arguments. That struct is also the
-/// request that the node is asked, and the node answers with a `Story`.
-///
-/// Behind the file's name stands how people type the command:
-/// - `typed Name(Arguments)`: clap reads the struct `Arguments`, and its method `into_task` says what the command leads to;
-/// - `plain Name`: clap reads the request itself;
-/// - `in_album Name`: the same, for the album that `--album` names;
-/// - `in_pages Name`: the same, and without a limit it shows as many lines as the prompt has room for;
-/// - nothing: the prompt or the gallery asks by itself, or only the shell has the command ([`crate::ShellCommand`]).
-///
-/// Then come the requests to the node:
-/// - `changes Name` always changes the album in its field `album`;
-/// - `asks Name` is any other; if it changes an album in some cases, its method `changes` says in which;
-/// - `says Name` has no fields, and is only its name on the socket, as in `"devices"`.
-///
-/// `answers Name(Type)` marks a reply: its name on the socket, and the struct with its content. Any command may give it. The replies
-/// behind `several answer` belong to no command's file.
-macro_rules! commands {
-    (several answer $($Shared:ident($SharedType:ident))*;
-    $($file:ident:
-        $(typed $Typed:ident($Arguments:ident))?
-        $(plain $Plain:ident)?
-        $(in_album $InAlbum:ident)?
-        $(in_pages $Paged:ident)?
-        $(asks $Ask:ident)*
-        $(changes $Change:ident)*
-        $(says $Say:ident)*
-        $(answers $Reply:ident($Type:ty))*;
-    )*) => {
-        /// What the commands' files offer to other modules.
-        #[allow(ambiguous_glob_reexports, reason = "only this list asks for the `Arguments` of a command")]
-        pub mod types {
-            $(pub use crate::$file::*;)*
-        }
-
-        /// The commands that can be typed at every door.
-        #[derive(Debug, Subcommand)]
-        pub enum CommonCommand {
-            $(
-                $($Typed(crate::$file::$Arguments),)?
-                $($Plain(crate::$file::$Plain),)?
-                $($InAlbum(crate::$file::$InAlbum),)?
-                $($Paged(crate::$file::$Paged),)?
-            )*
-        }
-
-        impl CommonCommand {
-            /// What the typed command leads to. Paths are made absolute, and everything is checked that can be checked
-            /// without the node.
-            pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-                match self {
-                    $($(Self::$Typed(arguments) => arguments.into_task(context),)?
-                    $(Self::$Plain(request) => Ok(DoorTask::Ask(request.into())),)?
-                    $(Self::$InAlbum(mut request) => {
-                        request.album = context.album();
-                        Ok(DoorTask::Ask(request.into()))
-                    })?
-                    $(Self::$Paged(mut request) => {
-                        (request.album, request.limit) = (context.album(), request.limit.or(context.lines_per_page()));
-                        Ok(DoorTask::Ask(request.into()))
-                    })?)*
-                }
-            }
-        }
-
-        /// One request of a door to the node. Paths are absolute; `album: None` is the home's current album.
-        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case")]
-        pub enum Request {
-            $($($Ask(crate::$file::$Ask),)* $($Change(crate::$file::$Change),)* $($Say,)*)*
-        }
-
-        $($(impl From<crate::$file::$Ask> for Request {
-            fn from(request: crate::$file::$Ask) -> Self {
-                Self::$Ask(request)
-            }
-        })* $(impl From<crate::$file::$Change> for Request {
-            fn from(request: crate::$file::$Change) -> Self {
-                Self::$Change(request)
-            }
-        })* $(impl From<crate::$file::$Say> for Request {
-            fn from(_: crate::$file::$Say) -> Self {
-                Self::$Say
-            }
-        })*)*
-
-        impl Request {
-            async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-                match self {
-                    $($(Self::$Ask(request) => request.run(node, progress_sender).await,)*
-                    $(Self::$Change(request) => request.run(node, progress_sender).await,)*
-                    $(Self::$Say => crate::$file::$Say {}.run(node, progress_sender).await,)*)*
-                }
-            }
-
-            /// Whether the request changes an album. A process that runs a node for this request alone then gives other
-            /// members time to receive the change, before it ends the node.
-            pub fn changes(&self) -> bool {
-                match self {
-                    $($(Self::$Ask(request) => request.changes(),)* $(Self::$Change(_) => true,)*
-                    $(Self::$Say => false,)*)*
-                }
-            }
-
-            /// Whether the request changes nothing anywhere, so that it may be repeated.
-            pub fn only_looks(&self) -> bool {
-                match self {
-                    $($(Self::$Ask(request) => request.only_looks(),)* $(Self::$Change(_) => false,)*
-                    $(Self::$Say => crate::$file::$Say {}.only_looks(),)*)*
-                }
-            }
-
-            /// The album that a changing request names.
-            pub fn album(&self) -> Option<&str> {
-                match self {
-                    $($(Self::$Ask(request) => request.album(),)*
-                    $(Self::$Change(request) => request.album.as_deref(),)*
-                    $(Self::$Say => None,)*)*
-                }
-            }
-
-            /// The request for the next page, if the reply is one page of a longer list.
-            pub fn next_page(&self, reply: &Reply) -> Option<Self> {
-                match self {
-                    $($(Self::$Ask(request) => request.next_page(reply).map(Self::from),)* $(Self::$Change(_) => None,)*
-                    $(Self::$Say => None,)*)*
-                }
-            }
-        }
-
-        /// The answer to a [`Request`] that worked, completely or in part.
-        #[allow(clippy::large_enum_variant, reason = "one at a time, and moved once")]
-        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case")]
-        pub enum Reply {
-            $($Shared($SharedType),)*
-            $($($Reply($Type),)*)*
-        }
-
-        $($(impl TryFrom<Reply> for $Type {
-            type Error = Failure;
-
-            fn try_from(reply: Reply) -> Result<Self> {
-                match reply {
-                    Reply::$Reply(reply) => Ok(reply),
-                    _ => Err(crate::control::unexpected_reply()),
-                }
-            }
-        })*)*
-
-        impl Reply {
-            pub fn as_show(&self) -> &dyn Show {
-                match self {
-                    $(Self::$Shared(reply) => reply,)*
-                    $($(Self::$Reply(reply) => reply,)*)*
-                }
-            }
-
-            /// The reply as one line of JSON.
-            pub fn json(&self) -> String {
-                match self {
-                    $(Self::$Shared(reply) => json::to_line(reply),)*
-                    $($(Self::$Reply(reply) => json::to_line(reply),)*)*
-                }
-            }
-
-            /// The reply of a command of which only a part worked, as one line of JSON with the failure.
-            pub fn json_with_failure(&self, failure: &Failure, spelling: Spelling) -> String {
-                match self {
-                    $(Self::$Shared(reply) => json::to_line_with_failure(reply, failure, spelling),)*
-                    $($(Self::$Reply(reply) => json::to_line_with_failure(reply, failure, spelling),)*)*
-                }
-            }
-        }
-    };
-}
-
-// The order is that of the help.
+// The help lists the commands in this order.
 commands! {
+    // Replies that several commands give. Their structs are in `shared/`.
     several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership);
+
+    // The account and its devices.
     register: typed Register(Register) asks Register;
     login: typed Login(Login) asks Login;
     logout: plain Logout says Logout;
@@ -210,10 +72,14 @@ commands! {
     link: typed Link(Arguments) asks Link;
     revoke_device: typed RevokeDevice(RevokeDevice) asks RevokeDevice answers Revoked(RevokedDevice);
     escrow: typed Escrow(Arguments) asks Escrow asks EscrowOn answers Escrow(EscrowState);
+
+    // Albums.
     list: plain List says List answers Albums(Albums);
     create_album: typed CreateAlbum(CreateAlbum) asks CreateAlbum;
     enter_album: typed EnterAlbum(EnterAlbum) asks EnterAlbum;
     leave_album: plain LeaveAlbum says LeaveAlbum;
+
+    // Images.
     get_images: typed GetImages(GetImages) asks GetImages answers Images(Images);
     get_metadata: typed GetMetadata(GetMetadata) asks GetMetadata answers Metadata(Metadata);
     get_or_set: in_album GetOrSet asks GetOrSet answers OrSet(OrSet);
@@ -232,11 +98,15 @@ commands! {
     open: typed Open(Locate) asks Locate;
     save: typed Save(Arguments) asks Save asks SaveImages answers Saved(SavedFile);
     export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
+
+    // The history of an album.
     undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);
     log: in_pages Log asks Log answers Log(History);
     why: in_album Why asks Why answers Why(Story);
     trash: in_pages Trash asks Trash answers Trash(TrashList);
     restore: typed Restore(Arguments) changes Restore changes RestoreImages answers Restored(RestoredImages);
+
+    // Members and chat.
     add_user: typed AddUser(AddUser) changes AddUser;
     set_role: in_album SetRole changes SetRole;
     remove_user: in_album RemoveUser changes RemoveUser;
@@ -249,6 +119,8 @@ commands! {
     say: typed Say(Arguments) changes Say;
     chat: in_pages Chat asks Chat answers Said(ChatLine) answers Chat(ChatLines);
     watch: typed Watch(Arguments) says Watch;
+
+    // The node and its connections.
     peers: plain Peers says Peers answers Peers(PeerList);
     status: plain Status says Status answers Status(NodeState);
     doctor: plain Doctor says Doctor answers Diagnosis(Diagnosis);
@@ -257,6 +129,8 @@ commands! {
     block: plain Block asks Block;
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
+
+    // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     complete: asks Names answers Names(NameList);
@@ -268,8 +142,9 @@ commands! {
     fsck: answers Checked(HomeReport);
 }
 
+// A command may fail after it did a part of its work: it added 8 of 10 files. Its failure then carries the reply about that part.
 impl Reply {
-    /// The reply in the form in which a failure carries it, when a part of the work was done.
+    /// The reply as a value for the field `Failure::reply`.
     pub fn for_failure(&self) -> Option<Box<serde_json::Value>> {
         serde_json::to_value(self).ok().map(Box::new)
     }
@@ -278,38 +153,6 @@ impl Reply {
     pub fn from_failure(failure: &Failure) -> Option<Self> {
         serde_json::from_value(*failure.reply.clone()?).ok()
     }
-}
-
-impl Requests for Request {
-    type Reply = Reply;
-
-    fn watches(&self) -> bool {
-        *self == Request::Watch
-    }
-
-    fn is_work(&self) -> bool {
-        // Background work pauses for commands, but not for these: the prompt asks for them before each line and while somebody types.
-        !matches!(self, Request::Prompt | Request::Names(_))
-    }
-
-    async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        // Other members refuse all that a revoked device writes.
-        if self.changes() && node.with(|node| node.is_revoked()).await? {
-            return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
-        }
-        self.run(&node, &progress_sender).await
-    }
-}
-
-/// Starts a node that has these commands.
-///
-/// The future is boxed because the code of a future is compiled in the crate that polls it. In a box that is this
-/// crate: it is compiled once, and optimised as this crate is.
-pub fn start(
-    config: node::Config,
-    start_choices: node::StartChoices,
-) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
-    Box::pin(node::start_with::<Request>(config, start_choices))
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
 //! `revoke-device`: shuts a lost machine out of the account.
+//!
+//! The password unlocks the account's root key, which certifies its devices and so can also revoke them. The command then
+//! tells this node, each album that does not know yet, and last the central, the server that keeps the accounts.
 
 use crdt::id::Incarnation;
 use crdt::keys::Revocation;
@@ -72,7 +75,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
         let user = account.certificate.user();
         let mut written_ops = Vec::new();
         for album in node.unaware_albums(&user, &device) {
-            // The root key writes this op, not a device, and each time it is a new actor.
+            // The root key signs this edit, not a device. The random incarnation makes it a new writer each time.
             let mut incarnation = [0; 16];
             rand::rngs::OsRng.fill_bytes(&mut incarnation);
             let author = crdt::Author::root(root.clone(), Incarnation(incarnation));

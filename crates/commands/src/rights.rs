@@ -1,9 +1,11 @@
-//! Checks what the user may do, before a command reads, decodes or writes anything. The album itself checks every op once
-//! more.
+//! Checks what the user may do, before a command reads, decodes or writes anything. This is for a quick and clear failure:
+//! the album itself checks every edit once more, on every device.
+//!
+//! Roles are ordered: none < viewer < contributor < curator < owner. A role may do all that the lower ones may.
 
 use crate::prelude::*;
 
-/// Checks that the user of this home has a role, or a higher one.
+/// Checks that the user who is logged in has a role, or a higher one.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
 pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
     let not_logged_in = || edit_failure(EditError::NoUser);
@@ -27,7 +29,7 @@ pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()>
     }
 }
 
-/// The failure that tells the user of this home who removed them from an album; `None` if the album's history does not say
+/// The failure that tells the user who removed them from an album; `None` if the album's history does not say
 /// that somebody did.
 pub fn removal_in_album(node: &Node, album: &Album) -> Option<Failure> {
     let me = node.user().filter(|me| album.role_of(me) == Role::None)?;

@@ -53,7 +53,7 @@ impl Command for Say {
         let write_line = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Viewer)?;
-            // `now` is the engine's time, and `at` the time that the line states.
+            // `now` is the time for the node's own timers, and `at` the time of day that the line states.
             let (id, now, at) = (album.id(), node.now(), clock_ms());
             let chat_line = ChatLine {
                 album: album.name().to_owned(),

@@ -1,6 +1,6 @@
 //! What others did while a person was away from an album. The prompt asks for it; there is no command for it.
 //!
-//! This home notes how many ops of the album it had received when the person last looked: so no other clock decides
+//! The node notes how many ops (edits) of the album it had received when the person last looked: so no other clock decides
 //! what is new. The number is noted when a prompt opens on the album, at each line that is typed there, and when the
 //! prompt ends, since news that came while it was open was shown above the line. Single commands, scripts and `up` do
 //! not change it. If a prompt is killed, the number is that of the last typed line; so something may be reported twice,

@@ -1,70 +1,25 @@
-//! The settings and where each comes from: a flag counts before the environment, that before config.toml, and that
-//! before the default.
+//! The settings of this process, each with where its value comes from.
+//!
+//! The program reads them once at its start, with [`Settings::read`] (`settings/read.rs`): a flag counts before the environment,
+//! that before config.toml, and that before the default. This file has the result and its uses: the list that `config show`
+//! prints, and the configuration of the node, which is the part of calotype that keeps the albums and talks to other members.
 
-use std::ffi::OsString;
+mod checks;
+mod file;
+mod origin;
+mod read;
+
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use super::{Color, NodeFlags, ProcessFlags, Replication};
-use crate::api::{Code, Failure, Result};
 use decoder::Decoder;
-use node::more_centrals::MORE_MAX;
 use node::watchdog::Pace;
 use node::{CentralChoice, EMBEDDED, StartChoices};
+use serde::Serialize;
 
-/// The value of a setting, and where it comes from.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct WithOrigin<T> {
-    pub value: T,
-    pub origin: Origin,
-}
-
-/// Where the value of a setting comes from.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub enum Origin {
-    #[default]
-    Default,
-    /// What the home remembers with its account.
-    Account,
-    File(PathBuf),
-    Env(&'static str),
-    Flag(&'static str),
-}
-
-impl<T> From<T> for WithOrigin<T> {
-    fn from(value: T) -> Self {
-        WithOrigin { value, origin: Origin::Default }
-    }
-}
-
-impl<T> WithOrigin<T> {
-    /// Checks or converts the value. The check gets the origin too, to name it in a failure.
-    fn checked<U>(self, check: impl FnOnce(T, &Origin) -> Result<U>) -> Result<WithOrigin<U>> {
-        Ok(WithOrigin { value: check(self.value, &self.origin)?, origin: self.origin })
-    }
-}
-
-impl Origin {
-    /// The value together with this origin, if there is a value.
-    fn attach<T>(&self, value: Option<T>) -> Option<WithOrigin<T>> {
-        value.map(|value| WithOrigin { value, origin: self.clone() })
-    }
-}
-
-impl std::fmt::Display for Origin {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Origin::Default => f.write_str("default"),
-            Origin::Account => f.write_str("account of this home"),
-            Origin::File(path) => write!(f, "{}", path.display()),
-            Origin::Env(name) => write!(f, "environment {name}"),
-            Origin::Flag(name) => write!(f, "flag {name}"),
-        }
-    }
-}
+pub use self::origin::{Origin, WithOrigin};
+use super::{Color, Replication};
 
 /// A setting as `config show` prints it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -76,11 +31,14 @@ pub struct Setting {
 
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
+    /// The folder with this device's keys, albums and images.
     pub home: WithOrigin<PathBuf>,
-    /// The central on another machine. `None`: the embedded one, or if nobody chose, that of the home's account.
+    /// Address of the central, the server through which members find each other. `None`: the embedded one, which runs on this
+    /// machine; or if nobody chose, that of the home's account.
     pub central: WithOrigin<Option<String>>,
     /// Further centrals, after the home's own.
     pub more_centrals: Vec<String>,
+    /// The data folder of the embedded central.
     pub central_dir: WithOrigin<PathBuf>,
     pub replication: WithOrigin<Replication>,
     /// The address on which this node accepts connections.
@@ -93,7 +51,7 @@ pub struct Settings {
     pub internet: WithOrigin<bool>,
     /// The nodes of the DHT that are asked first.
     pub dht: WithOrigin<Vec<String>>,
-    /// Whether versions that others made are checked in spare time.
+    /// Whether filtered versions that others made are checked in spare time.
     pub verify: WithOrigin<bool>,
     /// Whether members who may add images use this machine in its spare time.
     pub share_work: WithOrigin<bool>,
@@ -106,127 +64,7 @@ pub struct Settings {
     pub file: PathBuf,
 }
 
-/// The content of config.toml.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ConfigFile {
-    home: Option<PathBuf>,
-    central: Option<OneOrSeveral>,
-    central_dir: Option<PathBuf>,
-    replication: Option<Replication>,
-    listen: Option<SocketAddr>,
-    lan: Option<bool>,
-    mdns: Option<bool>,
-    internet: Option<bool>,
-    dht: Option<Vec<String>>,
-    verify: Option<bool>,
-    share_work: Option<bool>,
-    color: Option<Color>,
-    strip_gps: Option<bool>,
-    watch_folder: Option<PathBuf>,
-    device_name: Option<String>,
-}
-
-/// A setting that may have several names. In the file it is a text with commas, or a list.
-#[derive(Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a string or a list of strings")]
-enum OneOrSeveral {
-    One(String),
-    Several(Vec<String>),
-}
-
-impl OneOrSeveral {
-    /// The names with commas between them, as the flag has them.
-    fn joined(self) -> String {
-        match self {
-            Self::One(name) => name,
-            Self::Several(names) => names.join(","),
-        }
-    }
-}
-
 impl Settings {
-    /// Puts the settings together. `var` reads an environment variable, `cwd` is the folder where relative paths start.
-    /// Errors: `usage` for a file that cannot be read or understood, or an address without a port.
-    pub fn read(
-        process: &ProcessFlags,
-        node: &NodeFlags,
-        cwd: &Path,
-        var: &dyn Fn(&str) -> Option<OsString>,
-    ) -> Result<Self> {
-        // An empty variable counts as one that is not set.
-        let var = |name: &'static str| var(name).filter(|value| !value.is_empty());
-        let user_home = var("HOME").map(PathBuf::from).unwrap_or_else(|| PathBuf::from("/"));
-        let absolute = |path: PathBuf| match path.strip_prefix("~") {
-            Ok(rest) => user_home.join(rest),
-            Err(_) => cwd.join(path),
-        };
-        let xdg_folder = |name: &'static str, default: &str| {
-            let folder = var(name).map(PathBuf::from).filter(|folder| folder.is_absolute());
-            folder.unwrap_or_else(|| user_home.join(default))
-        };
-        let config_path = xdg_folder("XDG_CONFIG_HOME", ".config").join("calotype/config.toml");
-        let data_folder = xdg_folder("XDG_DATA_HOME", ".local/share").join("calotype");
-        let file = ConfigFile::read(&config_path)?;
-
-        // For each setting the first source that has a value counts: the flag, the environment, the file, the default.
-        let flag = Origin::Flag;
-        let in_file = Origin::File(config_path.clone());
-        let env_text =
-            |name| Origin::Env(name).attach(var(name).map(|text| text.to_string_lossy().into_owned()));
-        let env_path = |name| Origin::Env(name).attach(var(name).map(PathBuf::from));
-        let folder_or_default = |folder: Option<WithOrigin<PathBuf>>, default_name: &str| {
-            let WithOrigin { value, origin } =
-                folder.unwrap_or_else(|| data_folder.join(default_name).into());
-            WithOrigin { value: absolute(value), origin }
-        };
-        let home = flag("--home").attach(process.home.clone());
-        let home = home.or(env_path("CALOTYPE_HOME")).or(in_file.attach(file.home));
-        let centrals = flag("--central").attach(process.central.clone());
-        let centrals = centrals.or(env_text("CALOTYPE_CENTRAL"));
-        let centrals = centrals.or(in_file.attach(file.central.map(OneOrSeveral::joined)));
-        let centrals = centrals.map(|names| names.checked(parse_centrals)).transpose()?.unwrap_or_default();
-        let WithOrigin { value: (central, more_centrals), origin: centrals_origin } = centrals;
-        let central_dir = env_path("CALOTYPE_CENTRAL_DIR").or(in_file.attach(file.central_dir));
-        let replication = flag("--replication").attach(node.replication);
-        let listen = flag("--listen").attach(node.listen.map(Some));
-        let lan = flag("--no-lan").attach(node.no_lan.then_some(false));
-        let mdns = flag("--no-mdns").attach(node.no_mdns.then_some(false));
-        let internet = flag("--no-internet").attach(node.no_internet.then_some(false));
-        let dht = in_file.attach(file.dht).map(|nodes| nodes.checked(check_dht_nodes)).transpose()?;
-        let color = flag("--color").attach(process.color);
-        let watch_folder = file.watch_folder.map(|folder| Some(absolute(folder)));
-        let device_name = flag("--device-name").attach(process.device_name.clone());
-        let device_name = device_name.or(env_text("CALOTYPE_DEVICE_NAME"));
-        let device_name = device_name.or(in_file.attach(file.device_name));
-        let home = folder_or_default(home, "home");
-        let device_name = match device_name {
-            Some(name) => name.checked(check_device_name)?,
-            None => Origin::Account
-                .attach(node::account_device_name(&home.value))
-                .unwrap_or_else(|| host_name().into()),
-        };
-        Ok(Settings {
-            home,
-            central: WithOrigin { value: central, origin: centrals_origin },
-            more_centrals,
-            central_dir: folder_or_default(central_dir, "central"),
-            replication: replication.or(in_file.attach(file.replication)).unwrap_or_default(),
-            listen: listen.or(in_file.attach(file.listen.map(Some))).unwrap_or_default(),
-            lan: lan.or(in_file.attach(file.lan)).unwrap_or(true.into()),
-            mdns: mdns.or(in_file.attach(file.mdns)).unwrap_or(true.into()),
-            internet: internet.or(in_file.attach(file.internet)).unwrap_or(true.into()),
-            dht: dht.unwrap_or_else(|| DHT_ENTRY_NODES.map(str::to_owned).to_vec().into()),
-            verify: in_file.attach(file.verify).unwrap_or(true.into()),
-            share_work: in_file.attach(file.share_work).unwrap_or_default(),
-            color: color.or(in_file.attach(file.color)).unwrap_or_default(),
-            strip_gps: in_file.attach(file.strip_gps).unwrap_or_default(),
-            watch_folder: in_file.attach(watch_folder).unwrap_or_default(),
-            device_name,
-            file: config_path,
-        })
-    }
-
     /// The settings as `config show` lists them.
     pub fn list(&self) -> Vec<Setting> {
         let line = |key, value: String, origin: &Origin| Setting { key, value, origin: origin.to_string() };
@@ -270,7 +108,8 @@ impl Settings {
         ]
     }
 
-    /// What the user chose for the reach of the node, as far as the node's configuration does not show it.
+    /// Two choices that `node_config` does not carry: whether the user named a central, and whether guests in the local
+    /// network may connect.
     pub fn start_choices(&self) -> StartChoices {
         // In tests on one machine, another address of it stands for the local network.
         let test_address = std::env::var("CALOTYPE_TEST_LAN").ok().and_then(|ip| ip.parse().ok());
@@ -308,36 +147,6 @@ impl Settings {
     }
 }
 
-/// Four nodes, run by different people, through which most programs enter the public DHT.
-const DHT_ENTRY_NODES: [&str; 4] = [
-    "router.bittorrent.com:6881", "dht.transmissionbt.com:6881", "dht.libtorrent.org:25401",
-    "relay.pkarr.org:6881",
-];
-/// Largest number of DHT nodes in the settings.
-const DHT_NODES_MAX: usize = 32;
-
-/// Checks that each address is `HOST:PORT`; the failure says where the wrong one comes from.
-fn check_dht_nodes(nodes: Vec<String>, origin: &Origin) -> Result<Vec<String>> {
-    let hint = "write them as HOST:PORT, for example dht = [\"router.bittorrent.com:6881\"]; with internet = false none is needed";
-    match nodes.iter().find(|node| !is_host_and_port(node)) {
-        Some(wrong) => {
-            let why = format!("\"{}\" is not the address of a DHT node ({origin})", wrong.escape_debug());
-            Err(Failure::new(Code::Usage, why, hint))
-        }
-        None if nodes.is_empty() || nodes.len() > DHT_NODES_MAX => {
-            let why =
-                format!("{} DHT nodes are named, 1 to {DHT_NODES_MAX} are allowed ({origin})", nodes.len());
-            Err(Failure::new(Code::Usage, why, hint))
-        }
-        None => Ok(nodes),
-    }
-}
-
-fn is_host_and_port(text: &str) -> bool {
-    let parts = text.rsplit_once(':');
-    parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0))
-}
-
 /// How often the watchdog checks the node. Tests set it as `PERIOD_MS:TICKS`.
 fn watchdog_pace(test_value: Option<&str>) -> Pace {
     let parse_pace = |text: &str| {
@@ -347,105 +156,16 @@ fn watchdog_pace(test_value: Option<&str>) -> Pace {
     test_value.and_then(parse_pace).unwrap_or_default()
 }
 
-impl ConfigFile {
-    fn read(path: &Path) -> Result<Self> {
-        let text = match std::fs::read_to_string(path) {
-            // UTF-16 without a byte-order mark reads as text with zeros in it.
-            Ok(text) if text.contains('\0') => return Err(not_utf_8(path)),
-            Ok(text) => text,
-            Err(e) if e.kind() == std::io::ErrorKind::InvalidData => return Err(not_utf_8(path)),
-            Err(e)
-                if matches!(e.kind(), std::io::ErrorKind::NotFound | std::io::ErrorKind::NotADirectory) =>
-            {
-                return Ok(Self::default());
-            }
-            Err(e) => {
-                let why = format!("cannot read {}: {e}", path.display());
-                return Err(Failure::new(Code::Usage, why, "make it readable, or move it away"));
-            }
-        };
-        toml::from_str(&text).map_err(|wrong| {
-            let line = wrong
-                .span()
-                .map_or(1, |span| 1 + text[..span.start].matches('\n').count());
-            Failure::new(
-                Code::Usage,
-                format!("{}, line {line}: {}", path.display(), wrong.message()),
-                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, color, strip_gps, watch_folder and device_name",
-            )
-        })
-    }
-}
-
-fn not_utf_8(path: &Path) -> Failure {
-    Failure::new(Code::Usage, format!("{} is not UTF-8", path.display()), "save it as UTF-8")
-}
-
-/// Checks a device's name and brings it into normal form; the failure says where a wrong one comes from.
-fn check_device_name(text: String, origin: &Origin) -> Result<String> {
-    crdt::name::album_name(&text).map_err(|error| {
-        let hint = "for example: laptop";
-        Failure::new(Code::Usage, format!("{text:?} cannot be a device's name ({origin}): {error}"), hint)
-    })
-}
-
-/// The machine's name without its domain; a default if that cannot be a device's name.
-fn host_name() -> String {
-    let system = rustix::system::uname();
-    let full = system.nodename().to_string_lossy();
-    let host = full.split('.').next().unwrap_or_default();
-    crdt::name::album_name(host).unwrap_or_else(|_| "device".to_owned())
-}
-
-/// Reads the home's central (`None`: the embedded one) and the further ones from a text with commas.
-fn parse_centrals(text: String, origin: &Origin) -> Result<(Option<String>, Vec<String>)> {
-    let mut names = text.split(',').map(|name| name.trim().to_owned());
-    let own_central = parse_central(names.next().unwrap_or_default(), origin)?;
-    let mut more_centrals: Vec<String> = Vec::new();
-    for name in names {
-        let Some(central) = parse_central(name, origin)? else {
-            let hint = "write embedded,HOST:PORT";
-            return Err(Failure::new(
-                Code::Usage,
-                format!("embedded, the central server of this machine, has to come first ({origin})"),
-                hint,
-            ));
-        };
-        if own_central.as_ref() != Some(&central) && !more_centrals.contains(&central) {
-            more_centrals.push(central);
-        }
-    }
-    match more_centrals.len() <= MORE_MAX {
-        true => Ok((own_central, more_centrals)),
-        false => {
-            let message = format!(
-                "{} more central servers are named, up to {MORE_MAX} are allowed ({origin})",
-                more_centrals.len()
-            );
-            Err(Failure::new(Code::Usage, message, "leave some out"))
-        }
-    }
-}
-
-/// Reads `HOST:PORT`; `None` is the embedded central. The failure says where a wrong address comes from.
-fn parse_central(text: String, origin: &Origin) -> Result<Option<String>> {
-    if text == EMBEDDED {
-        return Ok(None);
-    }
-    if is_host_and_port(&text) {
-        return Ok(Some(text));
-    }
-    let why = format!("\"{}\" is not a central server address ({origin})", text.escape_debug());
-    Err(Failure::new(
-        Code::Usage,
-        why,
-        "write it as HOST:PORT, for example 127.0.0.1:7400, or embedded for the one of this machine",
-    ))
-}
-
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
+    use node::more_centrals::MORE_MAX;
+
+    use super::checks::DHT_NODES_MAX;
     use super::*;
+    use crate::api::{Code, Result};
+    use crate::{NodeFlags, ProcessFlags};
 
     fn read(process: &ProcessFlags, file: Option<&str>, vars: &[(&str, &str)]) -> Result<Settings> {
         read_bytes(process, file.map(str::as_bytes), vars)

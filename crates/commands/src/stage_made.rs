@@ -1,5 +1,8 @@
-//! The result of a stage: the image on it, in the style that won the vote. Members who share work make its rows together.
-//! A page shows the rows as they come, and `stage keep` waits for the whole and stores it.
+//! The result of a stage. On an album's stage (`/stage`), members vote on a style for one image; the result is that image in
+//! the style that won. Members who lend their machines (the setting `share_work`) make its rows together.
+//!
+//! This file has three views of that work: [`StageMade`] says how far it is, [`StageRows`] gives the gallery's page the rows
+//! as they come, and [`store_shared_result`] waits for the whole, for `stage keep`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

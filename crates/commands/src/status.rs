@@ -6,7 +6,8 @@ use node::version_audit::VersionCounts;
 
 use crate::prelude::*;
 
-/// How long to wait for the first connection to the central before the answer calls it down.
+/// How long to wait for the first connection to the central, the server through which members find each other. After that the
+/// answer calls it down.
 const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
 /// How many kinds of refused things the page names. `--json` has all of them.
 const REFUSED_KINDS_SHOWN: usize = 4;
@@ -34,6 +35,7 @@ pub struct NodeState {
     pub disk_bytes: u64,
     /// Images that no connected member is known to have. One that is in two albums counts twice.
     pub only_copies: u64,
+    /// The filtered versions here, counted by whether they are what their recipes give.
     #[serde(default)]
     pub versions: VersionCounts,
     /// What this machine computes differently from what its engines and encoders should give, in words. Versions that
@@ -45,13 +47,15 @@ pub struct NodeState {
     pub central_address: Option<String>,
     /// The address on which this node accepts connections.
     pub peer_address: String,
+    /// Whether this device was shut out of its account.
     #[serde(default)]
     pub revoked: bool,
+    /// calotype's data folder.
     pub home: String,
     pub pid: u32,
-    /// `op`, `delta`, `state`.
+    /// How changes are sent to other members: `op`, `delta`, `state`.
     pub replication: String,
-    /// What was refused since the start, by kind; docs/errors.md lists them.
+    /// Messages of other devices that were refused since the start, by kind; docs/errors.md lists them.
     pub refused: BTreeMap<String, u64>,
     /// The same by the member's device that sent it, as far as that is known, the worst first. Of what is refused on
     /// connections, at most 20 a second are counted with their sender.

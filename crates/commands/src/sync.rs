@@ -1,4 +1,7 @@
 //! `sync`: waits until all members who are online have the same album.
+//!
+//! The node exchanges changes by itself all the time. This command only has it compare the album with the connected devices,
+//! and then polls until all have the same and the images that they have are here, or until the time is up.
 
 use engine::Standing;
 use tokio::time::{Instant, sleep};
@@ -38,6 +41,7 @@ pub struct SyncReport {
     pub album: String,
     /// Whether all members who are online have the same album as this node, and all images that they have are here.
     pub synced: bool,
+    /// A hash of the album's state; equal on two devices if they have the same album.
     pub digest: String,
     /// Names of the members who are online and have the same album.
     pub compared: Vec<String>,
@@ -56,6 +60,7 @@ impl Command for Sync {
             let id = node.album(album_label.as_deref())?.id();
             let now = node.now();
             node.engine.compare(now, id);
+            // Sends the questions that `compare` has queued.
             node.carry_out();
             node.dial_known_devices();
             Ok::<_, Failure>(id)
@@ -71,27 +76,12 @@ impl Command for Sync {
             let is_late = Instant::now() >= deadline;
             let is_nobody_online = state.has_other_members && !state.is_anybody_online;
             let is_done = state.report.synced && !is_nobody_online;
-            if is_done || quiet && (is_late || !state.is_anybody_reachable) {
+            let gives_up_quietly = quiet && (is_late || !state.is_anybody_reachable);
+            if is_done || gives_up_quietly {
                 return Ok(Reply::Synced(state.report));
             }
             if is_late {
-                let mut report = state.report;
-                report.synced &= !is_nobody_online;
-                let (code, message, hint) = match is_nobody_online {
-                    true => (
-                        Code::Unreachable,
-                        format!("no other member of {} is online", report.album),
-                        "it goes on by itself as soon as one of them is; see /peers",
-                    ),
-                    false => (
-                        Code::Partial,
-                        format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000)),
-                        "it goes on by itself; --timeout 2min waits longer",
-                    ),
-                };
-                let mut failure = Failure::new(code, message, hint);
-                failure.reply = Reply::Synced(report).for_failure();
-                return Err(failure);
+                return Err(timeout_failure(state.report, is_nobody_online, timeout_ms));
             }
             let images_here = state.image_count - state.report.pending_images;
             let progress = Progress::new("syncing", images_here, state.image_count, "images");
@@ -99,6 +89,19 @@ impl Command for Sync {
             sleep(POLL_INTERVAL).await;
         }
     }
+}
+
+/// The failure when the time is up. It carries the report.
+fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u64) -> Failure {
+    let failure = if is_nobody_online {
+        report.synced = false;
+        let message = format!("no other member of {} is online", report.album);
+        Failure::new(Code::Unreachable, message, "it goes on by itself as soon as one of them is; see /peers")
+    } else {
+        let message = format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000));
+        Failure::new(Code::Partial, message, "it goes on by itself; --timeout 2min waits longer")
+    };
+    Failure { reply: Reply::Synced(report).for_failure(), ..failure }
 }
 
 /// How far the album is in sync now.
@@ -113,8 +116,9 @@ struct SyncState {
 }
 
 fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
-    // For each linked member's device, whether its album is the same.
+    // For each connected device of a member, whether its album is the same.
     let standing = node.engine.standing(&id);
+    // Files that are missing here, and that can come now.
     let obtainable_count = node.engine.obtainable(&id);
     let me = node.user();
     let linked: Vec<_> = node.engine.linked().collect();

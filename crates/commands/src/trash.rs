@@ -2,8 +2,8 @@
 
 use crate::prelude::*;
 use crate::select::parse_count;
+use crate::shared::arrivals::{fill_arrival_times, time_text};
 use crate::shared::effects;
-use crate::shared::history_reader::{fill_arrival_times, time_text};
 
 /// List the removed images, which /restore brings back
 ///
@@ -46,10 +46,12 @@ pub struct TrashEntry {
     pub removed_by: String,
     /// When the removal arrived here, RFC 3339 UTC; `null` if it came before this was noted.
     pub removed: Option<String>,
-    /// Hash of the header of the op that removed it, hex.
+    /// Id of the edit that removed it (the hash of its header), hex.
     pub removal: String,
+    /// For a filtered version: the hash of the image that it was made of.
     pub version_of: Option<String>,
     pub recipe: Option<String>,
+    /// Whether its file is on this machine.
     pub local: bool,
 }
 

@@ -1,4 +1,7 @@
 //! `undo`: takes back this user's last command, or another one.
+//!
+//! A command here is an entry of the album's history: what one user did at one go. Undoing erases nothing. The album works
+//! out an edit with the opposite effect (a revision), and that is written as a new command, which can be undone in turn.
 
 use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;

@@ -46,7 +46,7 @@ pub fn is_answer(error: &clap::Error) -> bool {
     matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
 }
 
-/// The failure for an unknown command, with the one that was probably meant, or a note that another door has it.
+/// The failure for an unknown command, with the one that was probably meant, or a note that only the shell has it.
 pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
     let name = names::to_kebab_case(typed);
     let shell_parser = super::shell_parser();
@@ -88,7 +88,7 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
     Failure::new(Code::Usage, format!("{command_name} does not know \"{}\"", typed.escape_debug()), hint)
 }
 
-/// The command as it is typed at this door: `/addImage`, or `calotype add-image`.
+/// The command as it is typed at the prompt or in the shell: `/addImage`, or `calotype add-image`.
 fn spell_command(name: &str, spelling: Spelling) -> String {
     match spelling {
         Spelling::Slash => format!("/{}", names::to_camel_case(name)),
@@ -113,7 +113,7 @@ pub fn arguments(command: &clap::Command) -> String {
     argument_texts.collect::<Vec<_>>().join(" ")
 }
 
-/// Puts clap's usage line into the spelling of this door.
+/// Puts clap's usage line into the spelling of the prompt or of the shell.
 fn respell_usage(usage: &str, spelling: Spelling) -> String {
     let usage = usage.trim_start();
     // Some commands define their own usage line.

@@ -1,5 +1,8 @@
-//! `verify`: makes a version again from its original, and compares it with what its author stated and sent.
+//! `verify`: checks that a version is what it says. A version is an image that a recipe of filters made of another one, its
+//! source. Filters give the same pixels on every machine, so this machine can make it again, and compare that with what the
+//! author stated and sent.
 
+use crdt::fact::Version;
 use decoder::explain::ExplainedError as _;
 use messages::{Difference, Step};
 use node::verify_clip::check_clip;
@@ -32,7 +35,7 @@ pub struct VersionVerdict {
     pub source: Option<String>,
     pub version_of: String,
     pub recipe: String,
-    /// The engine that computed the pixels, according to the author.
+    /// The decoder and the release of the filters that computed the pixels, according to the author.
     pub pixel_engine: String,
     /// Whether the version is as stated; `null` if that cannot be told here.
     pub verified: Option<bool>,
@@ -78,22 +81,7 @@ impl Command for Verify {
             verdict.why = Some(why);
             return Ok(Reply::Verified(verdict));
         }
-        let source_bytes = read_image_bytes(node, version.source).await?;
-        let is_clip = versions::clip::is_clip_engine(&version.pixel_engine);
-        let clip = if is_clip { open_clip(node, &source_bytes, progress_sender).await } else { Ok(None) };
-        let decode = blocking_decoder(node, progress_sender);
-        let mut report_progress = progress_reporter(progress_sender);
-        let (blobs, stated_version) = (node.blobs.clone(), version.clone());
-        let make_again = move || {
-            let self_test = codec::selftest::here();
-            let stated = (&*stated_version, &hash);
-            if is_clip {
-                return check_clip(self_test, stated, clip, &mut report_progress);
-            }
-            let read_version_file = || blobs.read(&hash.0).ok();
-            check_version(self_test, stated, &source_bytes, &read_version_file, &decode, &mut report_progress)
-        };
-        match blocking(make_again).await.map_err(|error| error.failure())? {
+        match make_again_and_compare(node, &version, hash, progress_sender).await? {
             CheckResult::AsStated => verdict.verified = Some(true),
             CheckResult::NotAsStated(mismatch) => {
                 verdict.verified = Some(false);
@@ -108,6 +96,33 @@ impl Command for Verify {
         }
         Ok(Reply::Verified(verdict))
     }
+}
+
+/// Makes the version again from its source. `hash` is that of the version's own file.
+async fn make_again_and_compare(
+    node: &Handle,
+    version: &Version,
+    hash: BlobHash,
+    progress_sender: &ProgressSender,
+) -> Result<CheckResult> {
+    let source_bytes = read_image_bytes(node, version.source).await?;
+    // A clip is a picture that moves, and is checked frame by frame.
+    let is_clip = versions::clip::is_clip_engine(&version.pixel_engine);
+    let clip = if is_clip { open_clip(node, &source_bytes, progress_sender).await } else { Ok(None) };
+    let decode = blocking_decoder(node, progress_sender);
+    let mut report_progress = progress_reporter(progress_sender);
+    let (blobs, stated_version) = (node.blobs.clone(), version.clone());
+    let make_again = move || {
+        // Tells whether this machine computes the same pixels as all others.
+        let self_test = codec::selftest::here();
+        let stated = (&stated_version, &hash);
+        if is_clip {
+            return check_clip(self_test, stated, clip, &mut report_progress);
+        }
+        let read_version_file = || blobs.read(&hash.0).ok();
+        check_version(self_test, stated, &source_bytes, &read_version_file, &decode, &mut report_progress)
+    };
+    blocking(make_again).await.map_err(|error| error.failure())
 }
 
 impl Show for VersionVerdict {

@@ -1,11 +1,15 @@
 //! `verify-user`: checks that a user's key is really theirs, by words that both people see.
+//!
+//! The central server says which key belongs to a name, and it could lie. The safety words are computed from the ids of both
+//! users, so the two see the same words only if each has the other's true key. This node notes which user has a name, and
+//! whether the words were compared.
 
 use node::name_keys::key_changed_failure;
 use node::safety_words;
 
 use crate::prelude::*;
 
-/// How long to wait for the central to say which account has a name. Without an answer, what this home knows counts.
+/// How long to wait for the central to say which account has a name. Without an answer, what this node knows counts.
 const LOOKUP_WAIT: Duration = Duration::from_secs(1);
 
 /// Safety words on one line of the page.
@@ -41,7 +45,7 @@ impl VerifyUser {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SafetyWords {
     pub user: String,
-    /// Id of the user whom this home knows by that name, hex.
+    /// Id of the user whom this node knows by that name, hex.
     pub user_id: String,
     /// The words of these two people, the same on both sides.
     pub words: Vec<String>,
@@ -121,7 +125,7 @@ impl VerifyUser {
                 ..key_changed_failure(&name)
             });
         }
-        // What this home has noted: which user has the name, and whether their words were compared.
+        // What this node has noted: which user has the name, and whether their words were compared.
         let binding = node.name_binding(&name).filter(|binding| binding.user == user);
         let verified = self.confirm || binding.as_ref().is_some_and(|binding| binding.is_verified);
         let must_be_noted = binding.is_none_or(|binding| binding.is_verified != verified);

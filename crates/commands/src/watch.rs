@@ -41,7 +41,7 @@ impl Arguments {
             json: parsed.flags.json || context.flags.json,
             ..context.flags.clone()
         };
-        // Not the prompt's own commands, nor what a door does itself.
+        // Only a request to the node that changes nothing can be repeated.
         let repeatable_request = match parsed.command {
             PromptCommand::Common(command) => {
                 match command.into_task(&Context { flags: &flags, ..*context })? {

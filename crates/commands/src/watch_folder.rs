@@ -1,4 +1,6 @@
-//! `watch-folder`: adds pictures as they appear in a folder.
+//! `watch-folder`: adds pictures as they appear in a folder. The process where the command was typed watches the folder, and
+//! sends the node an [`Appeared`] for files that are complete. The node leaves out those that it has added before, passes the
+//! others to `add-image`, and notes them as added.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt as _;
@@ -10,7 +12,7 @@ use crate::add_image::{AddImage, AddedImages};
 use crate::prelude::*;
 use crate::shared::adding::require_right_to_add;
 
-/// Where a home notes which files it has already added, by album and path. So an image that was removed from the album
+/// The part of the database that notes which files were added, by album and path. So an image that was removed from the album
 /// does not come back because its file is still there.
 const ADDED_FILES_SPACE: &str = "taken";
 
@@ -104,7 +106,7 @@ impl Command for Appeared {
 /// A file that was not added yet, or has changed since.
 struct NewFile {
     path: PathBuf,
-    /// The key under which the home notes that the file was added, and what it notes: see [`content_stamp`].
+    /// The key under which the database notes that the file was added, and what it notes: see [`content_stamp`].
     key: Vec<u8>,
     stamp: Vec<u8>,
 }

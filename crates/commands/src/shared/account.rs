@@ -1,5 +1,8 @@
-//! Parts that the commands about an account share: the session (a login at a central), the password, and the recovery
-//! words.
+//! Parts that the commands about an account share: the reply after a login, the recovery words, and the use of the password.
+//!
+//! An account is a root key, which certifies the user's devices. The home (calotype's data folder) has it sealed: encrypted
+//! with the password. The 24 recovery words encode the same key. The central is the server that keeps the accounts, and a
+//! session is a login there.
 
 use ::central::{Client, ClientError};
 use crdt::keys::KeyPair;
@@ -173,7 +176,7 @@ pub async fn unseal_root_key(account: &Account, password: &Secret) -> Result<Key
     blocking(move || account.unseal_root(&password.0)).await
 }
 
-/// Opens a session of this account at the central, as the node may still be opening its own.
+/// The connection with the central, after opening a session on it. The node opens one too, but may not be done yet.
 pub async fn client_with_session(node: &Handle, account: &Account) -> Result<Client> {
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
     client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;

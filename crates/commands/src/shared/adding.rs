@@ -1,4 +1,6 @@
-//! Adds images to an album: files, and versions.
+//! Adds images to an album: imported files, and filtered versions. A command calls [`require_right_to_add`] first, and then
+//! stores the bytes (blobs). [`add_images`] writes an entry (a `Fact::Image`) for each image, and [`entries_of`] reads them
+//! back for the reply.
 
 use crdt::fact::Image;
 
@@ -95,6 +97,7 @@ pub fn start_adding_images(
             }
         }
     }
+    // Tells the node that these files are here, so that it need not download them.
     node.feed(engine::Event::BlobsHere { blobs: stored_blobs });
     let no_removes = Vec::new();
     Ok((outcome, edit(node, album_id, facts, no_removes)?))

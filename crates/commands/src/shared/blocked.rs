@@ -1,5 +1,8 @@
 //! Blocks and unblocks users and devices, for the commands `block` and `unblock`. This machine does not connect with a
 //! blocked device, nor with any device of a blocked user.
+//!
+//! The node has two lists: blocked users, in `node.gate`, which decides who may connect; and blocked devices. Both are also
+//! stored in its database.
 
 use store::Write;
 
@@ -11,61 +14,92 @@ pub async fn block(node: &Handle, name_or_digits: &str) -> Result<()> {
     set_blocked(node, name_or_digits.to_owned(), true).await
 }
 
-/// Ends what [`block`] did. If that is done for one device of a blocked user, those that are known besides it stay
-/// blocked, each by itself.
+/// Ends what [`block`] did. If one device of a blocked user is unblocked, their other known devices stay blocked.
 pub async fn unblock(node: &Handle, name_or_digits: &str) -> Result<()> {
     set_blocked(node, name_or_digits.to_owned(), false).await
 }
 
 async fn set_blocked(node: &Handle, name_or_digits: String, is_blocked: bool) -> Result<()> {
     let change_blocks = move |node: &mut Node| {
-        let users = users_shown_as(node, &name_or_digits);
-        let digits = name_or_digits.to_ascii_lowercase();
-        // A name may read like the first digits of somebody else's key. So digits count only if nobody has the name.
-        let devices = find_devices(node, |device, user| match users.is_empty() {
-            true => digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits),
-            false => users.contains(user),
-        });
-        if users.is_empty() && devices.is_empty() {
-            let message = format!("no member or device {name_or_digits:?}");
-            return Err(Failure::new(Code::NotFound, message, "/peers lists them"));
-        }
-        let mut writes = Vec::new();
-        if users.is_empty() && !is_blocked {
-            let owners = devices.iter().filter_map(|device| node.known_devices.get(device));
-            let owners = owners.map(|known_device| known_device.certificate.user());
-            let blocked_owners: BTreeSet<UserId> =
-                owners.filter(|user| node.gate.is_user_blocked(user)).collect();
-            for device in find_devices(node, |_, user| blocked_owners.contains(user)) {
-                writes.push(set_device_blocked(node, device, true));
-            }
-            for user in blocked_owners {
-                writes.push(set_user_blocked(node, user, false));
-            }
-        }
-        // The devices of a blocked user need no entries of their own.
-        let need_entries = is_blocked && users.is_empty();
-        for device in &devices {
-            writes.push(set_device_blocked(node, *device, need_entries));
-        }
-        for user in users {
-            writes.push(set_user_blocked(node, user, is_blocked));
-        }
-        if let Some(net) = &node.net {
-            for device in devices {
-                match is_blocked {
-                    true => net.block(device),
-                    false => net.unblock(device),
-                }
-            }
-            // Ends links with devices for which the address book had no room.
-            net.recheck();
-        }
-        node.dial_known_devices();
-        Ok(node.write_durably(writes))
+        let target = find_target(node, &name_or_digits)?;
+        let writes = note_blocks(node, &target, is_blocked);
+        update_connections(node, target.devices, is_blocked);
+        Ok::<_, Failure>(node.write_durably(writes))
     };
     let durable = node.with(change_blocks).await??;
     wait_until_stored(durable).await
+}
+
+/// Whom a typed word means.
+struct Target {
+    /// The users with this name; empty if the word is the first digits of a device's key.
+    users: BTreeSet<UserId>,
+    /// The known devices of these users, or those whose keys begin with the digits.
+    devices: Vec<PublicKey>,
+}
+
+fn find_target(node: &Node, name_or_digits: &str) -> Result<Target> {
+    let users = users_shown_as(node, name_or_digits);
+    let digits = name_or_digits.to_ascii_lowercase();
+    // A name may read like the first digits of somebody else's key. So digits count only if nobody has the name.
+    let devices = find_devices(node, |device, user| match users.is_empty() {
+        true => digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits),
+        false => users.contains(user),
+    });
+    if users.is_empty() && devices.is_empty() {
+        let message = format!("no member or device {name_or_digits:?}");
+        return Err(Failure::new(Code::NotFound, message, "/peers lists them"));
+    }
+    Ok(Target { users, devices })
+}
+
+/// Changes the two lists in memory, and returns the writes that do the same in the database.
+fn note_blocks(node: &mut Node, target: &Target, is_blocked: bool) -> Vec<Write> {
+    let is_about_devices = target.users.is_empty();
+    let mut writes = Vec::new();
+    if is_about_devices && !is_blocked {
+        writes = block_devices_instead_of_owners(node, &target.devices);
+    }
+    // The devices of a blocked user need no entries of their own.
+    let need_entries = is_blocked && is_about_devices;
+    for device in &target.devices {
+        writes.push(set_device_blocked(node, *device, need_entries));
+    }
+    for user in &target.users {
+        writes.push(set_user_blocked(node, *user, is_blocked));
+    }
+    writes
+}
+
+/// If the owner of one of these devices is blocked as a user, blocks each known device of theirs instead. After that, a single
+/// one can be unblocked.
+fn block_devices_instead_of_owners(node: &mut Node, devices: &[PublicKey]) -> Vec<Write> {
+    let owners = devices.iter().filter_map(|device| node.known_devices.get(device));
+    let owners = owners.map(|known_device| known_device.certificate.user());
+    let blocked_owners: BTreeSet<UserId> = owners.filter(|user| node.gate.is_user_blocked(user)).collect();
+    let mut writes = Vec::new();
+    for device in find_devices(node, |_, user| blocked_owners.contains(user)) {
+        writes.push(set_device_blocked(node, device, true));
+    }
+    for user in blocked_owners {
+        writes.push(set_user_blocked(node, user, false));
+    }
+    writes
+}
+
+/// Ends the connections with these devices, or allows them again.
+fn update_connections(node: &mut Node, devices: Vec<PublicKey>, is_blocked: bool) {
+    if let Some(net) = &node.net {
+        for device in devices {
+            match is_blocked {
+                true => net.block(device),
+                false => net.unblock(device),
+            }
+        }
+        // A blocked user may be connected by a device for which `known_devices` had no room. This ends such connections too.
+        net.recheck();
+    }
+    node.dial_known_devices();
 }
 
 /// The users who are shown by this name: other members of the albums here, and whoever has a known device.

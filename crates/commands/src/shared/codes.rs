@@ -1,6 +1,8 @@
-//! The codes that people tell each other, such as `7-carpet-monkey-lamp`: to let somebody into an album (`invite`,
-//! `join`), or to add a machine to an account (`approve-device`, `link`). Here they are read, and here are the texts that
-//! are shown with one.
+//! The codes that people tell each other, such as `7-carpet-monkey-lamp`: to let somebody into an album (`invite`, `join`),
+//! or to add a machine to an account (`approve-device`, `link`). The number is that of a mailbox at the central, the server
+//! through which the two machines exchange messages.
+//!
+//! This file reads typed codes, receives the messages of such an exchange, and has the texts that are shown with a new code.
 
 use ::central::Client;
 use ::central::proto::{End, ExchangeId};
@@ -54,7 +56,7 @@ fn complete_address(host: &str) -> Result<String> {
     Ok(address)
 }
 
-/// Reads a code that came over the socket. The door has checked it already.
+/// Reads a code that came over the socket. It was checked where it was typed, so the failure needs no hint.
 pub fn parse_code(code: &str) -> Result<SpokenCode> {
     SpokenCode::parse(code).map_err(|error| Failure::new(Code::Usage, error.to_string(), ""))
 }

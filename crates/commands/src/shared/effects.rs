@@ -1,4 +1,8 @@
-//! What a command did to an album: its effects, as data and in words. `/log` and `/undo` show them.
+//! What a command did to an album: its effects, as data and in words. `/log` and `/undo` show them; `history_reader.rs` fills
+//! them in.
+//!
+//! A command is what one user did at one go, in one or several signed edits (ops). An op is on hold if its author had no
+//! right to it: it is kept, but has no effect.
 
 use crate::prelude::*;
 
@@ -67,7 +71,7 @@ pub enum Effect {
     Revoked {
         device: String,
     },
-    /// Wrote this many facts that only later releases know.
+    /// Wrote this many elements of a kind that only later releases know.
     Other {
         count: u64,
     },

@@ -1,5 +1,8 @@
-//! The way into an album, shared by `create-album`, `enter-album` and `join`. Who enters an album has it on this machine,
-//! and the commands act on it until another one is entered.
+//! The way into an album, shared by `create-album`, `enter-album` and `join`. Who enters an album has it on this machine, and the
+//! commands act on it until another one is entered.
+//!
+//! The central server only says which albums a user may enter ([`refresh_album_list`]), and where their members are. The
+//! album itself, its history of edits, comes from a member who is online ([`open_album`]).
 
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -70,13 +73,13 @@ impl EnteredAlbum {
     }
 }
 
-/// Whether so much of the album's history is here that it says who this user is. If it says that they were removed, the
-/// answer is `false` too: the news that they were let in again may be on its way.
+/// Whether so much of the album's history is here that it gives this user a role; the genesis is its first edit. If it
+/// says that they were removed, the answer is `false` too: the news that they were let in again may be on its way.
 pub fn knows_own_role(node: &Node, album: &Album) -> bool {
     album.has_genesis() && node.my_role(album) > Role::None
 }
 
-/// Looks for the album's members until its history says who this user is, and makes it the current album. `name` is the
+/// Looks for the album's members until its history gives this user a role, and makes it the current album. `name` is the
 /// album's name, for the failure.
 pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instant) -> Result<EnteredAlbum> {
     let start_sync = move |node: &mut Node| {
@@ -85,7 +88,7 @@ pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instan
         node.put("entered", &id.0, Vec::new());
         let now = node.now();
         node.engine.open(now, id);
-        // Sends what the engine now asks the members.
+        // The engine, which keeps the albums in sync, only queues its questions to the members. This sends them.
         node.carry_out();
         // The engine does not report a new album as a change of access, but the node has to subscribe to it.
         node.access_changed();

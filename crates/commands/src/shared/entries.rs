@@ -10,7 +10,7 @@ pub fn rating_text(rating: &Rating) -> String {
     }
 }
 
-/// A note about images on hold: whoever added them may wonder why they do not show.
+/// A note about images on hold. They are not listed, as whoever added them had no right to, and may wonder why.
 pub fn hold_note(image_count: u64) -> String {
     match image_count {
         0 => String::new(),
@@ -80,7 +80,7 @@ pub fn remarks(image: &ImageEntry) -> String {
     remarks.join(", ")
 }
 
-/// For a version: `sepia of sunset.jpg`.
+/// For a filtered version of another image: `sepia of sunset.jpg`.
 pub fn version_text(image: &ImageEntry) -> Option<String> {
     let source_hash = image.version_of.as_ref()?;
     let source = match &image.source {

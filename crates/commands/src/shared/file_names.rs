@@ -19,52 +19,72 @@ pub struct FileName {
     /// The name of the file.
     pub name: String,
     /// The name that the file may have from an earlier export: without digits if it has some now, and the other way
-    /// round. For the image may have been the first one with its name then, and not be it now.
+    /// round. Which image is the first with its name can change between two exports.
     pub former_name: String,
 }
 
 /// The file names of all images of an album, from the names that the images were added with. If names are the same, or
 /// differ only by capital letters, all but the first get digits of their hash, as in `DSC_0001~56ef31.jpg`.
 pub fn file_names(images: &[(String, BlobHash)]) -> Vec<FileName> {
-    struct PortableName {
-        name: String,
-        /// The same for names that differ only by capital letters.
-        caseless: String,
-        hash: BlobHash,
-    }
-    struct Namesakes {
-        first: BlobHash,
-        all: BTreeSet<BlobHash>,
-    }
-    let portable_names = images.iter().map(|(name, hash)| {
-        let name = make_portable(name);
-        PortableName { caseless: caseless(&name), name, hash: *hash }
-    });
-    let portable_names: Vec<PortableName> = portable_names.collect();
+    let portable_names: Vec<PortableName> =
+        images.iter().map(|(name, hash)| PortableName::new(name, *hash)).collect();
     let mut namesakes: BTreeMap<&str, Namesakes> = BTreeMap::new();
     for PortableName { caseless, hash, .. } in &portable_names {
         let group =
             namesakes.entry(caseless).or_insert_with(|| Namesakes { first: *hash, all: BTreeSet::new() });
         group.all.insert(*hash);
     }
-    // The image that has each file name, by the caseless name. An image may have been added with the name that another one
-    // gets by its digits, as when somebody has edited an exported file.
-    let mut owners: BTreeMap<String, BlobHash> = BTreeMap::new();
-    let file_name = |PortableName { name, caseless: key, hash }: &PortableName| {
-        let mut claim = |wanted: &str| *owners.entry(caseless(wanted)).or_insert(*hash) == *hash;
-        let Namesakes { first, all } = &namesakes[key.as_str()];
-        let name_with_digits = insert_digits(name, &distinguishing_digits(hash, all));
-        if first == hash && claim(name) {
+    let mut taken = TakenNames::default();
+    portable_names.iter().map(|image| taken.choose_name(image, &namesakes[image.caseless.as_str()])).collect()
+}
+
+/// An image with a name that every disk takes, but that other images may have too.
+struct PortableName {
+    name: String,
+    /// The same for names that differ only by capital letters.
+    caseless: String,
+    hash: BlobHash,
+}
+
+impl PortableName {
+    fn new(added_name: &str, hash: BlobHash) -> Self {
+        let name = make_portable(added_name);
+        Self { caseless: caseless(&name), name, hash }
+    }
+}
+
+/// The images that have the same caseless name.
+struct Namesakes {
+    first: BlobHash,
+    all: BTreeSet<BlobHash>,
+}
+
+/// The image that has each file name so far, by the caseless name.
+#[derive(Default)]
+struct TakenNames(BTreeMap<String, BlobHash>);
+
+impl TakenNames {
+    /// Gives an image the first name that is free: `a.jpg` (only for the first of its namesakes), `a~56ef31.jpg`,
+    /// `a~56ef31-2.jpg`, and so on. Even a name with digits may be taken, as when somebody has edited an exported file and
+    /// added it.
+    fn choose_name(&mut self, image: &PortableName, namesakes: &Namesakes) -> FileName {
+        let PortableName { name, hash, .. } = image;
+        let name_with_digits = insert_digits(name, &distinguishing_digits(hash, &namesakes.all));
+        if namesakes.first == *hash && self.claim(name, hash) {
             return FileName { name: name.clone(), former_name: name_with_digits };
         }
         let (mut free_name, mut number) = (name_with_digits.clone(), 1);
-        while !claim(&free_name) {
+        while !self.claim(&free_name, hash) {
             number += 1;
             free_name = insert_before_ending(&name_with_digits, &format!("-{number}"));
         }
         FileName { name: free_name, former_name: name.clone() }
-    };
-    portable_names.iter().map(file_name).collect()
+    }
+
+    /// Takes a name for an image; `false` if an image with other bytes has it.
+    fn claim(&mut self, name: &str, hash: &BlobHash) -> bool {
+        *self.0.entry(caseless(name)).or_insert(*hash) == *hash
+    }
 }
 
 /// The file name of a single image. `shown_name` is the name that the album shows: that with which the image was added

@@ -52,13 +52,14 @@ pub async fn lend_copy(node: &Handle, name: &str, hash: BlobHash) -> Result<Path
         File::open(&path)
             .and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut first_bytes))
             .map_err(|source| BlobError::Io { path, source })?;
-        // If the disk gave wrong bytes here, that does no harm: the copy is checked against its hash, and does not come
-        // about.
+        // If the disk gave wrong bytes here, that does no harm: `lend` checks the bytes against their hash, and then makes no
+        // copy.
         match codec::file_name_endings(&first_bytes) {
             Some(endings) => blobs.lend(&hash.0, &with_fitting_ending(&image_name, endings)).map(Some),
             None => Ok(None),
         }
     });
+    // `Ok(None)`: the first bytes are not those of a known kind of picture, perhaps because they are damaged.
     match copy_path.await {
         Ok(Some(path)) => Ok(path),
         Ok(None) if discard_if_damaged(node, hash).await => Err(not_downloaded(name)),
@@ -81,7 +82,7 @@ fn not_downloaded(name: &str) -> Failure {
 }
 
 /// The image's name, if it has one of the endings that fit its bytes; otherwise with the first of these endings behind
-/// it. For the system chooses a program by the ending, and a member may have called a picture `holiday.html`.
+/// it. The system chooses a program by the ending, and a member may have called a picture `holiday.html`.
 pub fn with_fitting_ending(name: &str, fitting: &[&str]) -> String {
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     if ending.is_some_and(|ending| fitting.contains(&ending.as_str())) {

@@ -1,19 +1,17 @@
-//! Reads the history of an album for people: who did what and when, and why something has no effect. The album itself
-//! has only ids and hashes; here they become names and times.
+//! Reads the history of an album for people, for `log`, `undo`, `why`, `held` and the gallery. The album itself has only ids and
+//! hashes; here they become names and sentences.
+//!
+//! The history is a list of commands: each is what one user did at one go, in one or several signed edits (ops). The album
+//! says what a command did as `Deed`s, which become the [`Effect`]s of a [`LogEntry`]. A command is on hold (`held`) if its
+//! author had no right to it: it is kept, but has no effect.
 
 use crdt::history::{Command, Deed, Entry, Held, HeldReason};
-use crdt::id::HeaderHash;
 use crdt::{FactId, Found};
 use node::view::ambiguous_name_failure;
 
 use super::effects::{Effect, ImageNames, LogEntry, NamedImage};
 use crate::image_choice::removed_image_named;
 use crate::prelude::*;
-
-/// For up to this many ops the times of arrival are read one by one; for more, all times of the album are read at once.
-const ARRIVALS_ONE_BY_ONE: usize = 64;
-/// Where a home notes when ops arrived.
-const ARRIVALS_SPACE: &str = "seen";
 
 /// Turns commands of an album's history into log entries with names.
 pub struct HistoryReader<'a> {
@@ -117,7 +115,7 @@ fn named_image(entry: Entry) -> NamedImage {
     }
 }
 
-/// The dot of a fact as JSON has it: the device that wrote the fact, and the fact's number there.
+/// Identifies an element of the album (a fact) in JSON, by its dot: the device that wrote it, and its number there.
 pub fn dot_of_fact(id: &FactId) -> (String, u64) {
     (id.actor.to_string(), id.seq)
 }
@@ -155,50 +153,5 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             let digits = hashes.iter().map(|hash| hash.hex()[..8].to_owned());
             Err(ambiguous_name_failure(name, digits.collect()))
         }
-    }
-}
-
-/// Fills in when ops arrived here, RFC 3339, if that was noted. Each op is given by its id in hex, with the field for its
-/// time.
-pub async fn fill_arrival_times(
-    node: &Handle,
-    album: AlbumId,
-    ops: Vec<(&String, &mut Option<String>)>,
-) -> Result<()> {
-    let db = node.with(|node| node.db().clone()).await?;
-    let ids: Vec<String> = ops.iter().map(|(id, _)| (*id).clone()).collect();
-    let read_times = move || -> BTreeMap<String, String> {
-        // The home has the time, in milliseconds since 1970, under the album's id and the op's.
-        let key_of = |op: &String| HeaderHash::from_hex(op).map(|hash| [album.0, hash.0].concat());
-        let parse_time = |value: &[u8]| value.first_chunk().map(|ms| rfc3339(u64::from_le_bytes(*ms)));
-        if ids.len() <= ARRIVALS_ONE_BY_ONE {
-            let times = ids.into_iter().filter_map(|op| {
-                let value = db.get(ARRIVALS_SPACE, &key_of(&op)?).ok().flatten()?;
-                Some((op, parse_time(&value)?))
-            });
-            return times.collect();
-        }
-        let all_arrivals = db.scan(ARRIVALS_SPACE, &album.0).unwrap_or_default();
-        let times = all_arrivals.into_iter().filter_map(|(key, value)| {
-            // `seen.rs` notes something else under the album's id alone.
-            let hash: [u8; 32] = key.get(32..)?.try_into().ok()?;
-            Some((HeaderHash(hash).hex(), parse_time(&value)?))
-        });
-        times.collect()
-    };
-    let times = blocking(read_times).await;
-    for (id, time) in ops {
-        *time = times.get(id).cloned();
-    }
-    Ok(())
-}
-
-/// The time of an entry as lists show it: `2026-11-21 08:30`, with a ~ before it if it is the time of arrival, else with a
-/// space; empty if neither is known.
-pub fn time_text(stated_time: Option<&String>, arrival_time: Option<&String>) -> String {
-    match (stated_time, arrival_time) {
-        (Some(time), _) => format!(" {}", terminal::time::date_and_time(time)),
-        (None, Some(time)) => format!("~{}", terminal::time::date_and_time(time)),
-        (None, None) => String::new(),
     }
 }

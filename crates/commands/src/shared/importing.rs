@@ -1,5 +1,14 @@
-//! Imports files into an album. Three things happen at the same time: the next files are read in groups, those that were
-//! read are checked (another process decodes them), and those that were checked are stored in groups.
+//! Imports files for an album: reads them, checks that they are images, and stores their bytes. The calling command adds them
+//! to the album afterwards.
+//!
+//! The three steps run at the same time, on different files:
+//!
+//! ```text
+//! read (a group at a time) ──► check (a task for each file; another process decodes it) ──► store (a group at a time)
+//! `reading`                    `checks`, a queue in the order of the files                 `GroupStore`
+//! ```
+//!
+//! Each turn of the loop in [`import_all`] refills the queue if it is short, and then passes its oldest file on to be stored.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -24,8 +33,22 @@ struct FileCheck {
     task: AbortOnDropHandle<Result<ImportedFile, FailedFile>>,
 }
 
-/// Imports files, and returns what became of each, in their order. By then their bytes are stored. If the door asks to
-/// stop, files that are not finished are left out.
+impl FileCheck {
+    fn start(import: Arc<Import>, file: Result<ReadFile, FailedFile>, index: usize) -> Self {
+        let check_file = async move {
+            match file? {
+                // The album has these bytes already, so they need no check.
+                ReadFile::Known(known) => Ok(ImportedFile::Known(known)),
+                ReadFile::New(file) => import.check_file(*file).await,
+            }
+        };
+        // If the command is dropped, the task ends, and its decoder with it.
+        Self { index, task: AbortOnDropHandle::new(tokio::spawn(check_file)) }
+    }
+}
+
+/// Imports files, and returns what became of each, in their order. By then their bytes are stored. If the user stops
+/// the command (`progress_sender` is closed), files that are not finished are left out.
 pub async fn import_all(
     import: Import,
     files: Vec<PathBuf>,
@@ -34,6 +57,7 @@ pub async fn import_all(
 ) -> Outcomes {
     let (import, files): (_, Arc<[PathBuf]>) = (Arc::new(import), files.into());
     let total = files.len();
+    // Starts to read the group that begins with the file `first`; `None` after the last file.
     let start_reading = |first: usize| {
         let read_group = Arc::clone(&import).read_group(Arc::clone(&files), first);
         (first < total).then(|| AbortOnDropHandle::new(tokio::spawn(read_group)))
@@ -43,7 +67,7 @@ pub async fn import_all(
     let mut reading = start_reading(0);
     let mut checks: VecDeque<FileCheck> = VecDeque::new();
     while reading.is_some() || !checks.is_empty() {
-        // The next group is taken before the last files are decoded, so that no decoder waits for it.
+        // `AT_ONCE_MAX` files can be decoded at once. The queue is refilled before it gets shorter, so that no decoder waits.
         if checks.len() <= AT_ONCE_MAX
             && let Some(read_group) = reading.take()
         {
@@ -53,16 +77,7 @@ pub async fn import_all(
                 () = progress_sender.closed() => break,
             };
             for file in group {
-                let import = Arc::clone(&import);
-                let check_file = async move {
-                    match file? {
-                        ReadFile::Known(known) => Ok(ImportedFile::Known(known)),
-                        ReadFile::New(file) => import.check_file(*file).await,
-                    }
-                };
-                // Dropped with this command, and its decoder with it.
-                let task = AbortOnDropHandle::new(tokio::spawn(check_file));
-                checks.push_back(FileCheck { index: read_count, task });
+                checks.push_back(FileCheck::start(Arc::clone(&import), file, read_count));
                 read_count += 1;
             }
             reading = start_reading(read_count);

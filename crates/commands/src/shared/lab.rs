@@ -1,5 +1,8 @@
-//! Has a job service (`calotype-lab`) make versions instead of this machine. The first one is made here as well, to see
-//! that the service makes the same.
+//! Has a job service (`calotype-lab`, reached over HTTP) make filtered versions of images instead of this machine, for
+//! `filter --lab`.
+//!
+//! The command calls [`Lab::open`] once, [`Lab::make`] for each image, and [`Lab::leave`] at the end. The first version is
+//! made on this machine as well. Only if both are the same is anything stored that the service made.
 
 use std::sync::Arc;
 
@@ -15,7 +18,7 @@ use crate::shared::versions::{apply_recipe, read_image_bytes, store_version};
 /// Largest number of images that are at the service or on their way at the same time: more than a few workers need.
 pub const IMAGES_AT_ONCE: usize = 16;
 
-/// A workload of this command at a job service.
+/// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.
 #[derive(Clone)]
 pub struct Lab {
     client: Client,
@@ -46,7 +49,7 @@ impl Lab {
     ) -> Result<Option<Image>> {
         let bytes = read_image_bytes(node, source.hash).await?;
         if versions::clip::may_be_clip(&bytes) {
-            // The service makes pictures, and of a clip it would take the first frame.
+            // Of a clip (a picture that moves) the service would take only the first frame. So this machine makes the version.
             return match apply_recipe(node, &bytes, &self.recipe, progress_sender).await? {
                 Some(version) => store_version(node, source, &self.recipe, version).await.map(Some),
                 None => Ok(None),
@@ -56,6 +59,7 @@ impl Lab {
             version = self.request_version(&bytes) => version?,
             () = progress_sender.closed() => return Ok(None),
         };
+        // `Ok(true)`: both are the same. `Ok(false)`: the user stopped the work first.
         let compare_with_own = async {
             let Some(own_version) = apply_recipe(node, &bytes, &self.recipe, progress_sender).await? else {
                 return Ok(false);
@@ -140,6 +144,7 @@ async fn compare_once(
     comparison: &OnceCell<()>,
     compare: impl Future<Output = Result<bool>>,
 ) -> Result<bool> {
+    // The cell stays empty after an `Err`. So a stop is passed as `Err(None)`, and the next image is compared again.
     let compare = async {
         match compare.await {
             Ok(true) => Ok(()),

@@ -1,4 +1,7 @@
 //! Changes who may do what: the shared part of `add-user`, `set-role` and `remove-user`.
+//!
+//! [`RoleChange::write`] writes the new role into the album, as an element (a fact) like any other. [`RoleChange::finish`]
+//! waits for the disk, and tells the central server, which keeps a list of each album's members.
 
 use std::cmp::Ordering;
 
@@ -59,13 +62,14 @@ impl RoleChange {
         let was = album.role_of(&user);
         rights::require_role_for_change(node, album, was, role)?;
         let now = clock_ms();
-        // A `role` fact is also a limit: it puts on hold what it did not see, and protects what it saw from a later
-        // revocation. A higher role should do neither, so it is written as a grant.
+        // A `Fact::Role` also draws a line through the user's edits. Those that this device has not seen yet lose their effect if
+        // the new role forbids them; those that it has seen are safe from a later revocation. A higher role should do neither,
+        // so it is written as a `Fact::Grant`.
         let fact = match role.cmp(&was) {
             Ordering::Equal => None,
             Ordering::Less => Some(Fact::Role { user, role, at: now }),
             Ordering::Greater => {
-                // Fails if this home knows another user by this name.
+                // Fails if this node knows another user by this name.
                 node.claim_name(&name, user)?;
                 Some(Fact::Grant { user, role, name, at: now, invite: None })
             }

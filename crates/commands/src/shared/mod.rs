@@ -2,6 +2,7 @@
 
 pub mod account;
 pub mod adding;
+pub mod arrivals;
 pub mod blocked;
 pub mod codes;
 pub mod done;

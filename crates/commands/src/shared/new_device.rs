@@ -1,4 +1,6 @@
-//! Makes a home a device of an account, for `recover`, `link`, and `login` with escrow.
+//! The last steps of `recover`, `link`, and `login` on a new machine. By then the central, the server that keeps the
+//! accounts, has accepted this machine as a device of the account. [`adopt_account`] stores the account, and fetches its
+//! albums from their members.
 
 use node::account::Account;
 use node::sign_in;
@@ -48,6 +50,7 @@ pub async fn adopt_account(node: &Handle, account: Account) -> Result<Reply> {
         if let [only_id] = ids_to_enter[..] {
             node.set_current(Some(only_id));
         }
+        // Asks the members for the albums, and subscribes to their changes.
         node.carry_out();
         node.access_changed();
     };

@@ -1,4 +1,4 @@
-//! Reports the progress of long work to the door that waits for it.
+//! Reports the progress of long work from the node to the shell or the prompt that waits for it.
 
 use std::ops::ControlFlow;
 
@@ -14,7 +14,7 @@ pub fn report_progress(
     total: u64,
     unit: &str,
 ) -> ControlFlow<()> {
-    // If the door is busy it misses this report and gets the next one.
+    // If the receiver is busy, it misses this report and gets the next one.
     let _ = progress_sender.try_send(Progress::new(activity, done, total, unit));
     if progress_sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
 }

@@ -1,4 +1,6 @@
-//! Has members who share work help this machine to make versions: each machine makes some rows of a picture.
+//! Has other members help this machine to make filtered versions of images, for `filter --together`. Helpers are members who
+//! lend their machines (the setting `share_work`); each makes some rows of a picture. `node::together` hands out the rows.
+//! This file makes one version with it, and has the texts that say who did how much.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -28,8 +30,8 @@ pub async fn make_version(
 ) -> Result<Option<Image>> {
     let bytes = read_image_bytes(node, source.hash).await?;
     if versions::clip::may_be_clip(&bytes) {
-        // Helpers make rows of single pictures; of a clip they would use only the first frame. So this machine makes it
-        // alone.
+        // Helpers make rows of single pictures; of a clip (a picture that moves) they would use only the first frame. So this
+        // machine makes it alone.
         return match apply_recipe(node, &bytes, shared_work.recipe(), progress_sender).await? {
             Some(version) => store_version(node, source, shared_work.recipe(), version).await.map(Some),
             None => Ok(None),

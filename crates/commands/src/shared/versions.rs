@@ -1,63 +1,29 @@
-//! Makes versions on this machine: applies a recipe, such as `grayscale+blur:2`, to an image. In a recipe that a person
-//! writes, `transfer` and `style` may name another image. The numbers that describe its colours or its style are
-//! computed before the version is made.
+//! Makes versions on this machine. A version is the image that results when a recipe, such as `grayscale+blur:2`, is applied to
+//! another image, its source. The source may be a clip: a picture that moves.
+//!
+//! A command reads the typed recipe with [`read_recipe`]. Then [`make_version`] reads the source's bytes, has another process
+//! decode them, runs the filters, and stores the result ([`store_version`]). The command adds it to the album afterwards.
+//! `verify`, `lab.rs` and `together.rs` use single steps of this.
+
+mod recipe;
+mod storing;
 
 use std::ops::ControlFlow;
 
-use crdt::fact::{Image, Preview, Shape, Version};
-use crdt::id::Digest;
-use crdt::limits::IMAGE_NAME_BYTES_MAX;
+use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Picture};
-use filters::{Draft, FilterError, PictureFeature, Recipe, RecipeError, Step};
+use filters::{FilterError, Recipe};
 use node::blobs::discard_if_damaged;
 use tokio::runtime::Handle as Runtime;
 use versions::VersionError;
 
-use crate::apply::explain_missing_style;
+pub use self::recipe::read_recipe;
+pub use self::storing::store_version;
 use crate::prelude::*;
 use crate::shared::progress::report_progress;
 
-/// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
-/// stored and sent: so nobody needs the named image to make the version again.
-pub async fn read_recipe(node: &Handle, album_label: Option<&str>, text: &str) -> Result<Recipe> {
-    let draft: Draft = text.parse().map_err(|error: RecipeError| error.failure())?;
-    // One step for each named image, in order.
-    let mut steps_from_images = Vec::new();
-    for (feature, image_name) in draft.pictures() {
-        steps_from_images.push(step_from_image(node, album_label, feature, image_name).await?);
-    }
-    let mut steps_from_images = steps_from_images.into_iter();
-    // `complete` asks for them in the same order, so there is always a next one.
-    let next_step = |_, _: &str| steps_from_images.next().ok_or(RecipeError::Empty);
-    draft.complete(next_step).map_err(|error| error.failure())
-}
-
-/// Computes the step of a recipe that takes this feature, its colours or its style, from a named image.
-async fn step_from_image(
-    node: &Handle,
-    album_label: Option<&str>,
-    feature: PictureFeature,
-    name: &str,
-) -> Result<Step> {
-    let (album_label, name) = (album_label.map(str::to_owned), name.to_owned());
-    let find_image = move |node: &mut Node| {
-        let view = image_named(node.album(album_label.as_deref())?, &name)
-            .map_err(|error| explain_missing_style(error, feature, &name))?;
-        if node.engine.is_here(&view.image.hash) {
-            return Ok((view.image.hash, view.name));
-        }
-        let message = format!("{} is needed for the recipe and not downloaded yet", view.name);
-        Err(Failure::new(Code::NotFound, message, "/sync fetches what online members have"))
-    };
-    let (hash, name) = node.with(find_image).await??;
-    let bytes = read_image_bytes(node, hash).await?;
-    let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure_of(&name))?;
-    let step = blocking(move || feature.step_from(&picture.decoded.raster)).await;
-    step.map_err(|error: FilterError| error.failure_of(&name))
-}
-
-/// Makes a version of an image, stores its bytes and its preview, and returns the fact that will name them; `None` if
+/// Makes a version of an image, stores its bytes and its preview, and returns its entry for the album; `None` if
 /// the work was stopped. `on_progress` is called with how much is done and with how much there is, and can stop the work.
 pub async fn make_version(
     node: &Handle,
@@ -81,78 +47,15 @@ pub async fn apply_recipe(
     recipe: &Recipe,
     progress_sender: &ProgressSender,
 ) -> Result<Option<versions::Version>> {
-    let door = progress_sender.clone();
+    // The sender is closed when the user stops the command.
+    let sender = progress_sender.clone();
     let stop_if_closed =
-        move |_, _| if door.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+        move |_, _| if sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
     match apply_with_progress(node, bytes, recipe.clone(), progress_sender, stop_if_closed).await {
         Ok(version) => Ok(Some(version)),
         Err(VersionError::Filter(FilterError::Cancelled)) => Ok(None),
         Err(error) => Err(error.failure()),
     }
-}
-
-/// Stores a version's bytes and preview, and returns the fact that will name them.
-pub async fn store_version(
-    node: &Handle,
-    source: &Image,
-    recipe: &Recipe,
-    version: versions::Version,
-) -> Result<Image> {
-    let recipe_text = recipe.to_string();
-    let blobs = node.blobs.clone();
-    let files = vec![version.bytes, version.preview];
-    let stored = blocking(move || blobs.import_many(files)).await;
-    let stored: Result<Vec<_>, _> = stored.into_iter().collect();
-    let stored = stored.map_err(|error| error.failure())?;
-    let [version_blob, preview_blob] = &stored[..] else {
-        let message = "the blob store lost a file";
-        return Err(Failure::new(Code::Internal, message, "please report this"));
-    };
-    Ok(Image {
-        name: version_name(&source.name, &recipe_text, version.media.extension()),
-        hash: BlobHash(version_blob.hash),
-        size: version_blob.size,
-        at: clock_ms(),
-        shape: Some(Shape {
-            media: version.media.mime().into(),
-            width: version.width,
-            height: version.height,
-        }),
-        // The time may come from a file beside the original, and then only the original's fact has it.
-        taken: source.taken.clone().or(version.taken),
-        // Of a clip, an import reads the first frame only, so its entry does not tell of frames that are missing.
-        damaged: source.damaged || version.damaged,
-        preview: Some(Preview { hash: BlobHash(preview_blob.hash), size: preview_blob.size }),
-        version: Some(Box::new(Version {
-            source: source.hash,
-            recipe: recipe_text,
-            pixel_engine: version.pixel_engine,
-            encoder: version.encoder,
-            pixels: Digest(version.pixels),
-        })),
-    })
-}
-
-/// `sunset.jpg` with `grayscale+blur:2` becomes `sunset.grayscale+blur-2.jpg`, cut to the length that a name may have.
-fn version_name(source: &str, recipe: &str, extension: &str) -> String {
-    let stem = match source.rsplit_once('.') {
-        Some((stem, ending)) if !stem.is_empty() && ending.len() <= 5 => stem,
-        _ => source,
-    };
-    let step_in_name = |step: &str| {
-        // Numbers that nobody typed are left out: those of `transfer`, and the 100 letters that describe a style.
-        let typed_part = match step.rsplit_once(':') {
-            Some((filter, numbers)) if filter.ends_with("transfer") || numbers.len() >= 100 => filter,
-            _ => step,
-        };
-        typed_part.replace([':', ','], "-")
-    };
-    let recipe_in_name = recipe.split('+').map(step_in_name).collect::<Vec<_>>().join("+");
-    let mut name = format!("{stem}.{recipe_in_name}");
-    while name.len() + 1 + extension.len() > IMAGE_NAME_BYTES_MAX {
-        name.pop();
-    }
-    format!("{}.{extension}", name.trim_end())
 }
 
 /// The bytes of an image that is here. If they turn out to be damaged, they are fetched again.
@@ -179,7 +82,7 @@ async fn apply_with_progress(
     progress_sender: &ProgressSender,
     mut on_progress: impl FnMut(u64, u64) -> ControlFlow<()> + Send + 'static,
 ) -> Result<versions::Version, VersionError> {
-    // What this machine's self-test found: an engine that fails it makes no versions.
+    // The self-test checks that this machine computes the same pixels as all others. Code that fails it makes no versions.
     let self_test = codec::selftest::here;
     if let Some(clip) = open_clip(node, bytes, progress_sender).await? {
         return blocking(move || versions::clip::make(self_test(), clip, &recipe, &mut on_progress)).await;
@@ -223,30 +126,10 @@ pub fn blocking_decoder(
     move |bytes| runtime.block_on(decode(&decoder, bytes, &progress_sender))
 }
 
-/// A function that reports to the door how far the filters are, and ends them if the user has stopped the command.
+/// A function that reports to the user how far the filters are, and ends them if the user has stopped the command.
 pub fn progress_reporter(
     progress_sender: &ProgressSender,
 ) -> impl FnMut(u64, u64) -> ControlFlow<()> + use<> {
     let progress_sender = progress_sender.clone();
     move |done, total| report_progress(&progress_sender, "filtering", done, total, "steps")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_version_is_named_after_source_and_recipe() {
-        assert_eq!(version_name("sunset.jpg", "sepia", "jpg"), "sunset.sepia.jpg");
-        assert_eq!(version_name("a.b.png", "grayscale+blur:2", "webp"), "a.b.grayscale+blur-2.webp");
-        assert_eq!(
-            version_name("a.png", "sepia+transfer:60,-2,0,3,4,5+blur:2", "webp"),
-            "a.sepia+transfer+blur-2.webp"
-        );
-        let described = format!("style:{0}+backdrop:style:{0}+style:starry", "a".repeat(100));
-        assert_eq!(version_name("a.png", &described, "png"), "a.style+backdrop-style+style-starry.png");
-        assert_eq!(version_name(".hidden", "invert", "webp"), ".hidden.invert.webp");
-        let long = version_name(&"ü".repeat(127), "crop:1,2,3,4", "webp");
-        assert!(long.len() <= 255 && crdt::name::image_name(&long).is_ok(), "{long}");
-    }
 }

@@ -1,5 +1,5 @@
-//! Widths to which pages cut texts that others wrote, in columns of the screen. What follows a long text so stays
-//! visible.
+//! Widths to which pages cut texts that others wrote, in columns of the screen. Otherwise a long text would push the rest of
+//! its line out of sight.
 
 pub const USER_NAME_COLUMNS: usize = 24;
 pub const DEVICE_NAME_COLUMNS: usize = 32;

@@ -1,23 +1,24 @@
-//! Writes many images into a folder or an archive, for `export` and `save`. Existing files stay as they are, unless
-//! `save --force` replaces them. An image that cannot be written does not stop the others.
+//! Writes many images into a folder or an archive, for `export` and `save`. An image that cannot be written does not stop the
+//! others.
+//!
+//! A command lists the images with [`images_to_write`], and passes them to [`write_images`], which hands them in groups to an
+//! [`ImageWriter`]: `writing/folder.rs` or `writing/archive.rs`. The bytes come from `Blobs`, this machine's store of image
+//! files, which checks them against their hash.
+
+mod archive;
+mod folder;
 
 use std::collections::VecDeque;
-use std::fs::{File, Permissions};
-use std::io::{BufWriter, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
 
 use node::blobs::discard_if_damaged;
-use store::{BlobError, Blobs, sync_user_dir};
-use tempfile::NamedTempFile;
+use store::Blobs;
 use tokio::time::{Instant, sleep};
-use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, DateTime, ZipWriter};
 
+pub use self::archive::{ArchiveWriter, archive_time};
+pub use self::folder::{FolderWriter, create_folder};
 use crate::export::ExportReport;
 use crate::prelude::*;
 use crate::shared::file_names::{FileName, file_names};
-use crate::shared::files::write_failure;
 use crate::shared::progress::report_progress;
 
 /// How long to wait for damaged images while a connected member may send them again.
@@ -87,26 +88,11 @@ pub async fn write_images<W: ImageWriter>(
     let mut remaining = images;
     // Damaged images get a second try, once members have had time to send them again.
     for is_last_try in [false, true] {
-        let (blobs, task_steps) = (node.blobs.clone(), progress_sender.clone());
+        let (blobs, task_progress) = (node.blobs.clone(), progress_sender.clone());
+        // Writing blocks, so it runs on another thread. Writer and report move there, and come back.
         let write_remaining = move || {
-            let (mut damaged, mut queue) = (Vec::new(), VecDeque::from(remaining));
-            while !queue.is_empty() {
-                let done = total - (queue.len() + damaged.len()) as u64;
-                if report_progress(&task_steps, "exporting", done, total, "images").is_break() {
-                    break;
-                }
-                let group = take_group(&blobs, &mut queue);
-                let outcomes = writer.write_group(&blobs, &group)?;
-                for (image, outcome) in group.into_iter().zip(outcomes) {
-                    match outcome {
-                        WriteOutcome::Written => report.written += 1,
-                        WriteOutcome::AlreadyThere => report.already += 1,
-                        WriteOutcome::NameTaken => report.clashes.push(image.file.name),
-                        WriteOutcome::NotDownloaded => report.missing.push(image.shown_name),
-                        WriteOutcome::Damaged => damaged.push(image),
-                    }
-                }
-            }
+            let damaged =
+                write_in_groups(&mut writer, &blobs, remaining, &mut report, total, &task_progress)?;
             Ok::<_, Failure>((writer, report, damaged))
         };
         (writer, report, remaining) = blocking(write_remaining).await?;
@@ -126,6 +112,37 @@ pub async fn write_images<W: ImageWriter>(
     let was_stopped = progress_sender.is_closed();
     blocking(move || writer.finish(was_stopped)).await?;
     report.into_reply()
+}
+
+/// Writes images until all are done or the user stops the command. Counts them in `report`, except the damaged ones, which it
+/// returns. `total` is the number of images of the whole command, for the progress.
+fn write_in_groups(
+    writer: &mut impl ImageWriter,
+    blobs: &Blobs,
+    images: Vec<ImageToWrite>,
+    report: &mut ExportReport,
+    total: u64,
+    progress_sender: &ProgressSender,
+) -> Result<Vec<ImageToWrite>> {
+    let (mut damaged, mut queue) = (Vec::new(), VecDeque::from(images));
+    while !queue.is_empty() {
+        let done = total - (queue.len() + damaged.len()) as u64;
+        if report_progress(progress_sender, "exporting", done, total, "images").is_break() {
+            break;
+        }
+        let group = take_group(blobs, &mut queue);
+        let outcomes = writer.write_group(blobs, &group)?;
+        for (image, outcome) in group.into_iter().zip(outcomes) {
+            match outcome {
+                WriteOutcome::Written => report.written += 1,
+                WriteOutcome::AlreadyThere => report.already += 1,
+                WriteOutcome::NameTaken => report.clashes.push(image.file.name),
+                WriteOutcome::NotDownloaded => report.missing.push(image.shown_name),
+                WriteOutcome::Damaged => damaged.push(image),
+            }
+        }
+    }
+    Ok(damaged)
 }
 
 /// Takes the next images, which are written together.
@@ -184,200 +201,5 @@ impl ExportReport {
         let mut failure = Failure::new(Code::Partial, message, hint);
         failure.reply = Reply::Exported(self).for_failure();
         Err(failure)
-    }
-}
-
-/// Writes images as files into a folder.
-pub struct FolderWriter {
-    dir: PathBuf,
-    /// Whether to replace existing files.
-    force: bool,
-}
-
-impl FolderWriter {
-    /// Creates the folder if it does not exist.
-    pub fn open(dir: PathBuf, force: bool) -> Result<Self> {
-        create_folder(&dir)?;
-        Ok(Self { dir, force })
-    }
-}
-
-/// Creates a folder if it does not exist.
-pub fn create_folder(dir: &Path) -> Result<()> {
-    std::fs::create_dir_all(dir).map_err(|error| {
-        let (message, hint) = match error.kind() {
-            std::io::ErrorKind::AlreadyExists => (
-                format!("{} is a file, not a folder", dir.display()),
-                "name another folder, or move the file away",
-            ),
-            _ => (
-                format!("cannot make the folder {}: {error}", dir.display()),
-                "choose a folder that you may write to",
-            ),
-        };
-        Failure::new(Code::Denied, message, hint)
-    })
-}
-
-impl ImageWriter for FolderWriter {
-    fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
-        let paths: Vec<PathBuf> = images.iter().map(|image| self.dir.join(&image.file.name)).collect();
-        let mut outcomes: Vec<WriteOutcome> = Vec::with_capacity(images.len());
-        // The images to copy: their positions in the group, and what is copied where.
-        let (mut positions, mut copies) = (Vec::new(), Vec::new());
-        for (image, path) in images.iter().zip(&paths) {
-            let size = blobs.size(&image.hash.0);
-            let has_content = |path: &Path| size.is_some_and(|size| has_bytes(path, size, &image.hash));
-            outcomes.push(if size.is_none() {
-                WriteOutcome::NotDownloaded
-            } else if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
-                WriteOutcome::AlreadyThere
-            } else {
-                positions.push(outcomes.len());
-                copies.push((image.hash.0, path.as_path()));
-                // Replaced below if the copy fails.
-                WriteOutcome::Written
-            });
-        }
-        for (position, copied) in positions.into_iter().zip(blobs.export_many(&copies, self.force)) {
-            outcomes[position] = match copied {
-                Ok(_) => WriteOutcome::Written,
-                Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
-                Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
-                // Two images of one group may have the same bytes, and so one file.
-                Err(BlobError::Exists { .. }) => {
-                    let (path, hash) = (&paths[position], &images[position].hash);
-                    match blobs.size(&hash.0).is_some_and(|size| has_bytes(path, size, hash)) {
-                        true => WriteOutcome::AlreadyThere,
-                        false => WriteOutcome::NameTaken,
-                    }
-                }
-                Err(error) => return Err(write_failure(&error)),
-            };
-        }
-        Ok(outcomes)
-    }
-
-    fn finish(self, _was_stopped: bool) -> Result<()> {
-        sync_user_dir(&self.dir)
-            .map_err(|source| write_failure(&BlobError::Io { path: self.dir.clone(), source }))
-    }
-}
-
-/// Whether a file has this size and content.
-fn has_bytes(path: &Path, size: u64, hash: &BlobHash) -> bool {
-    let has_size = std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() == size);
-    let hash_file = || {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update_reader(File::open(path)?)?;
-        Ok::<_, std::io::Error>(hasher.finalize())
-    };
-    has_size && hash_file().is_ok_and(|file_hash| *file_hash.as_bytes() == hash.0)
-}
-
-/// Writes images into a new ZIP archive. Its file appears when it is complete.
-pub struct ArchiveWriter {
-    path: PathBuf,
-    zip: ZipWriter<BufWriter<NamedTempFile>>,
-    /// Names of the files in it. If two images have the same bytes, the archive has them once.
-    names: BTreeSet<String>,
-}
-
-impl ArchiveWriter {
-    pub fn open(path: PathBuf) -> Result<Self> {
-        if path.symlink_metadata().is_ok() {
-            return Err(write_failure(&BlobError::Exists { path }));
-        }
-        let folder = path.parent().unwrap_or(Path::new("/"));
-        // The file belongs to the person: others may read it as far as the umask allows.
-        let file = tempfile::Builder::new()
-            .prefix(".calotype-")
-            .permissions(Permissions::from_mode(0o666))
-            .tempfile_in(folder)
-            .map_err(|error| archive_failure(&path, &error))?;
-        Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
-    }
-
-    fn add_image(&mut self, blobs: &Blobs, image: &ImageToWrite) -> Result<WriteOutcome> {
-        let name = &image.file.name;
-        if self.names.contains(name) {
-            return Ok(WriteOutcome::AlreadyThere);
-        }
-        let bytes = match blobs.read(&image.hash.0) {
-            Ok(bytes) => bytes,
-            Err(BlobError::Corrupt { .. }) => return Ok(WriteOutcome::Damaged),
-            Err(BlobError::Missing { .. }) => return Ok(WriteOutcome::NotDownloaded),
-            Err(error) => return Err(write_failure(&error)),
-        };
-        // Photos are compressed already, so compressing them again would only take time.
-        let options = SimpleFileOptions::default()
-            .compression_method(CompressionMethod::Stored)
-            .last_modified_time(archive_time(&image.time));
-        let started = self.zip.start_file(name, options).map_err(std::io::Error::from);
-        let written = started.and_then(|()| self.zip.write_all(&bytes));
-        written.map_err(|error| archive_failure(&self.path, &error))?;
-        self.names.insert(name.clone());
-        Ok(WriteOutcome::Written)
-    }
-}
-
-/// The failure for an archive that cannot be written.
-fn archive_failure(path: &Path, error: &std::io::Error) -> Failure {
-    if error.kind() == std::io::ErrorKind::StorageFull {
-        let message = format!("disk full: {} is not written", path.display());
-        return Failure::new(Code::DiskFull, message, "free some space and try again");
-    }
-    let message = format!("cannot write {}: {error}", path.display());
-    Failure::new(Code::Denied, message, "check the folder and its permissions")
-}
-
-/// Converts a time such as `2026-11-21T08:30:00` for an archive. Archives cannot hold times before 1980; they get its
-/// first moment.
-pub fn archive_time(time: &str) -> DateTime {
-    let number = |from: usize, len: usize| time.get(from..from + len)?.parse::<u16>().ok();
-    let two_digits = |from| u8::try_from(number(from, 2)?).ok();
-    let read_time = || {
-        let (year, month, day) = (number(0, 4)?, two_digits(5)?, two_digits(8)?);
-        let (hour, minute, second) = (two_digits(11)?, two_digits(14)?, two_digits(17)?);
-        DateTime::from_date_and_time(year, month, day, hour, minute, second).ok()
-    };
-    read_time().unwrap_or_default()
-}
-
-impl ImageWriter for ArchiveWriter {
-    fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
-        images.iter().map(|image| self.add_image(blobs, image)).collect()
-    }
-
-    fn finish(self, was_stopped: bool) -> Result<()> {
-        if was_stopped {
-            let message = format!("{} is not written, as the export was stopped", self.path.display());
-            return Err(Failure::new(Code::Partial, message, "start it again"));
-        }
-        let path = &self.path;
-        let move_into_place = || {
-            let mut file = self.zip.finish()?.into_inner().map_err(std::io::IntoInnerError::into_error)?;
-            file.flush()?;
-            file.as_file().sync_all()?;
-            file.persist_noclobber(path).map_err(|error| error.error)?;
-            sync_user_dir(path.parent().unwrap_or(Path::new("/")))
-        };
-        move_into_place().map_err(|error| archive_failure(path, &error))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_archive_has_the_time_of_a_photo() {
-        let time_in_archive = |time| archive_time(time).to_string();
-        assert_eq!(time_in_archive("2026-11-21T08:30:58"), "2026-11-21 08:30:58");
-        assert_eq!(time_in_archive("2026-11-21T08:30:58.123Z"), "2026-11-21 08:30:58");
-        for wrong in ["", "1979-12-31T00:00:00", "2108-01-01T00:00:00", "yesterday", "写真写真写真写真"]
-        {
-            assert_eq!(time_in_archive(wrong), "1980-01-01 00:00:00", "{wrong}");
-        }
     }
 }

@@ -1,4 +1,7 @@
-//! JSON output: one object on one line, with `"schema":1` first and then the reply's own keys.
+//! The output of `--json`: one object on one line, with `"schema":1` first and then the reply's own keys. A failure stands
+//! under the key `error`. Characters that would act on a terminal are escaped.
+//!
+//! Usually a value is serialised within an `Envelope`. [`WrittenReply`] is a shortcut for replies that arrive as JSON already.
 
 use std::collections::BTreeMap;
 
@@ -99,10 +102,13 @@ pub struct WrittenReply(pub(super) String);
 impl ReadReply for WrittenReply {
     fn read_answer(line: Vec<u8>) -> serde_json::Result<Answer<Self>> {
         let mut line = String::from_utf8(line).map_err(serde_json::Error::custom)?;
-        // The line is `{"reply":{"NAME":{KEYS}}}` and a line end.
+        // The node sends     {"reply":{"NAME":{KEYS}}}
+        // and we print             {"schema":1,KEYS}
+        // `keys` is all from KEYS to the line end.
         let keys = line.strip_prefix(r#"{"reply":{"#).and_then(|rest| rest.split_once('{'));
         let Some(keys_len) = keys.filter(|(_, keys)| keys.ends_with("}}}\n")).map(|(_, keys)| keys.len())
         else {
+            // Any other line is parsed in the usual way.
             return match serde_json::from_str::<Answer<Reply>>(&line)? {
                 Answer::Accepted => Ok(Answer::Accepted),
                 Answer::Progress(progress) => Ok(Answer::Progress(progress)),
@@ -119,7 +125,8 @@ impl ReadReply for WrittenReply {
 
 /// Replaces characters that act on a terminal. In JSON they can only be inside strings, where an escape means the same.
 fn escape(json: String) -> String {
-    // Without an early end within a piece, the compiler compares many bytes at once.
+    // A quick test for the usual case, plain ASCII. It uses `fold` and not `all`: without an early end, the compiler compares
+    // many bytes at once.
     let is_plain_piece =
         |piece: &[u8]| piece.iter().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~'));
     let is_plain = json.as_bytes().chunks(4096).all(is_plain_piece);

@@ -1,4 +1,6 @@
-//! News as lines of text for people.
+//! News as lines of text for people. The node sends a [`Notice`] when something happens: a member adds an image, comes
+//! online, votes on the stage (`/stage`). The prompt and `watch` show them. [`text`] has the sentence for each kind;
+//! [`summary`] joins a burst of them into few lines.
 
 use terminal::as_argument;
 

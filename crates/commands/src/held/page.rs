@@ -1,0 +1,87 @@
+//! Shows the reply of `held` as text. It lists the commands that are on hold in an album: they have no effect, because their
+//! authors had no right to them. Each author gets a heading with sums, and each command two lines: what it does, and why it
+//! is on hold.
+
+use super::{HeldAct, HeldEntry, HeldList};
+use crate::prelude::*;
+
+impl Show for HeldList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let album = clean(&self.album);
+        let mut out = String::new();
+        for group in self.held.chunk_by(|a, b| a.user_id == b.user_id) {
+            let user = paint.bold(&shorten(&group[0].user, 60));
+            out.push_str(&format!("{user}: {}\n", describe_content(group)));
+            out.extend(group.iter().map(|entry| entry_lines(entry, paint)));
+        }
+        let commands = |count| human::count(count, "command", "commands");
+        let commands_text = commands(self.held.len() as u64);
+        let (notes, next) = match self.act {
+            HeldAct::List => {
+                let mut notes = String::new();
+                if self.held.is_empty() {
+                    notes = format!("nothing is on hold in {album}\n");
+                }
+                if self.dropped > 0 {
+                    let dropped = commands(self.dropped);
+                    notes.push_str(&format!(
+                        "{dropped} dropped on this machine; /held --all lists them too\n"
+                    ));
+                }
+                let next = self.held.iter().find(|entry| entry.accept.is_some()).map(|entry| {
+                    let who = terminal::quote_if_needed(&entry.user);
+                    format!("/held accept {who}, /held drop {who}")
+                });
+                (notes, next)
+            }
+            HeldAct::Accept => {
+                let count_left = self.held.iter().filter(|entry| entry.state != "accepted").count() as u64;
+                let notes = match count_left {
+                    0 => format!("accepted {commands_text} of {album}, for everybody\n"),
+                    count => format!("{} still on hold, for the reasons above\n", commands(count)),
+                };
+                (notes, None)
+            }
+            HeldAct::Drop => (
+                format!(
+                    "{commands_text} dropped on this machine; others still have them, and /held accept brings them back\n"
+                ),
+                Some("/held --all".to_owned()),
+            ),
+        };
+        Page { out, notes, next }
+    }
+}
+
+/// `2 images, 1 rating`
+fn describe_content(entries: &[HeldEntry]) -> String {
+    let sum = |count_of: fn(&HeldEntry) -> u64| entries.iter().map(count_of).fold(0, u64::saturating_add);
+    let kinds = [
+        (sum(|entry| entry.images), "image", "images"),
+        (sum(|entry| entry.ratings), "rating", "ratings"),
+        (sum(|entry| entry.chat), "chat line", "chat lines"),
+        (sum(|entry| entry.removals), "removal", "removals"),
+        (sum(|entry| entry.members), "change of members", "changes of members"),
+        (sum(|entry| entry.other), "other thing", "other things"),
+    ];
+    let present = kinds.into_iter().filter(|(count, ..)| *count > 0);
+    let parts: Vec<String> = present.map(|(count, one, many)| human::count(count, one, many)).collect();
+    parts.join(", ")
+}
+
+fn entry_lines(entry: &HeldEntry, paint: Paint) -> String {
+    let time = entry.at.as_deref().map(terminal::time::date_and_time).unwrap_or_default();
+    let names = match entry.names.len() {
+        0 => String::new(),
+        _ => format!(": {}", human::list_names(&entry.names, 3)),
+    };
+    let mark = match entry.state.as_str() {
+        "accepted" => " (accepted)",
+        "dropped" => " (dropped on this machine)",
+        _ => "",
+    };
+    let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));
+    let why = format!("{:12}{}\n", "", shorten(&entry.why, REASON_COLUMNS));
+    let line = format!("  {id}  {:<16}  {what}{names}{mark}\n", clean(&time));
+    line + &paint.dim(&why)
+}

@@ -1,0 +1,59 @@
+//! What `join` tells a guest who did not get into the album, and what they can do then.
+
+use node::code::invite_words::SpokenCode;
+
+use crate::prelude::*;
+
+pub(super) fn wrong_words(code: &SpokenCode) -> Failure {
+    let number = code.number;
+    Failure::new(
+        Code::Auth,
+        format!("the words of code {number} are wrong, or somebody in between changed a message"),
+        "the code is used up now, unless it is for several people: check its words, or ask for a new one",
+    )
+}
+
+pub(super) fn different_centrals() -> Failure {
+    let hint = "ask for a new code; the line \"central\" of /status should be the same on both sides";
+    Failure::new(
+        Code::Auth,
+        "the two of you do not see the same central server: somebody may be in between",
+        hint,
+    )
+}
+
+/// `online` is the number of devices that could have answered, according to the central server.
+pub(super) fn nobody_answered(online: u32) -> Failure {
+    let message = match online {
+        0 => "nobody who can let you in is online",
+        _ => "nobody who can let you in has answered",
+    };
+    Failure::new(
+        Code::Unreachable,
+        message,
+        "the code stays good for its day: ask them to start calotype, then join again with it",
+    )
+}
+
+pub(super) fn no_connection() -> Failure {
+    Failure::new(
+        Code::Unreachable,
+        "the computer of the person who invited you was found, but the two routers let no connection through",
+        "the code stays good: try it from another network, for example a phone's hotspot; /doctor tells more",
+    )
+}
+
+/// The guest was turned down. `code` is the kind of refusal, as the member's device sends it.
+pub(super) fn refusal(code: &str, message: &str) -> Failure {
+    let code = match code {
+        "auth" => Code::Auth,
+        "usage" => Code::Usage,
+        "unreachable" => Code::Unreachable,
+        _ => Code::Denied,
+    };
+    Failure::new(
+        code,
+        format!("you were not let in: {}", shorten(message, REASON_COLUMNS)),
+        "ask for a new code",
+    )
+}

@@ -1,0 +1,69 @@
+//! Parses typed words into commands: [`parse_shell`] those of the shell's command line, [`parse_line`] those of a line at
+//! calotype's own prompt or in a script. clap builds both parsers from the types in `cli.rs`. The help, the manual pages and
+//! tab completion read the same parsers.
+
+use std::sync::{LazyLock, Mutex, PoisonError};
+
+use clap::{CommandFactory, FromArgMatches};
+
+use crate::{Cli, PromptLine, names};
+
+/// Parses the arguments of the process, the program's name first.
+pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
+where
+    I: IntoIterator<Item = T>,
+    T: Into<std::ffi::OsString> + Clone,
+{
+    Cli::from_arg_matches(&shell_parser().try_get_matches_from(words)?)
+}
+
+/// Parses the words of a line, the command's name (without its slash) first.
+pub fn parse_line<I, T>(words: I) -> Result<PromptLine, clap::Error>
+where
+    I: IntoIterator<Item = T>,
+    T: Into<std::ffi::OsString> + Clone,
+{
+    // Making a parser for each line of a script would take longer than the line's command.
+    static PARSER: LazyLock<Mutex<clap::Command>> = LazyLock::new(|| Mutex::new(prompt_parser()));
+    let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
+    PromptLine::from_arg_matches(&parser.try_get_matches_from_mut(words)?)
+}
+
+/// The parser of the shell's command line.
+pub fn shell_parser() -> clap::Command {
+    with_spellings_and_headings(Cli::command())
+}
+
+/// The parser of a line at the prompt or in a script.
+pub fn prompt_parser() -> clap::Command {
+    built_prompt_parser().clone()
+}
+
+/// The prompt's commands, in the order of the help.
+pub fn prompt_commands() -> impl Iterator<Item = &'static clap::Command> {
+    built_prompt_parser().get_subcommands()
+}
+
+/// The parser of one of the prompt's commands, by either spelling of its name.
+pub fn prompt_command(name: &str) -> Option<&'static clap::Command> {
+    built_prompt_parser().find_subcommand(names::to_kebab_case(name))
+}
+
+/// The parser of the prompt is built only once, as a script may have thousands of lines.
+fn built_prompt_parser() -> &'static clap::Command {
+    static PARSER: std::sync::OnceLock<clap::Command> = std::sync::OnceLock::new();
+    PARSER.get_or_init(|| with_spellings_and_headings(PromptLine::command()))
+}
+
+/// Gives each command its second spelling (`addImage` beside `add-image`), and puts the flags that all commands take
+/// under a heading of their own.
+fn with_spellings_and_headings(command: clap::Command) -> clap::Command {
+    let mut command = command.mut_subcommands(|sub| {
+        let prompt_name = names::to_camel_case(sub.get_name());
+        if prompt_name == sub.get_name() { sub } else { sub.alias(prompt_name) }
+    });
+    command.build();
+    command.mut_subcommands(|sub| {
+        sub.mut_args(|arg| if arg.is_global_set() { arg.help_heading("Flags of every command") } else { arg })
+    })
+}

@@ -1,0 +1,202 @@
+//! The macro `commands!`. `registry.rs` calls it once, with the list of all commands, and explains the words of that list.
+//!
+//! The macro writes three enums: `CommonCommand` (what people type), `Request` (what the node is asked) and `Reply` (what it
+//! answers). It also writes their methods, each a `match` with one arm for every variant. For example, the line
+//!
+//! ```text
+//! why: in_album Why asks Why answers Why(Story);
+//! ```
+//!
+//! binds `$file` to `why`, `$Type` to `Story`, and `$InAlbum`, `$Ask` and `$Reply` to `Why`. From that the macro writes:
+//!
+//! ```text
+//! enum CommonCommand { …, Why(crate::why::Why), … }
+//! enum Request       { …, Why(crate::why::Why), … }
+//! enum Reply         { …, Why(Story), … }
+//! match self         { …, Self::Why(request) => request.run(node, progress_sender).await, … }    in Request::run
+//! ```
+//!
+//! Where repetitions are nested, the outer `$( … )*` goes over the lines of the list, and the inner ones over the words of
+//! one line. A door is a way in which commands reach the program: the shell, the prompt, a script. A `DoorTask` is what it
+//! does for a command.
+
+macro_rules! commands {
+    (several answer $($Shared:ident($SharedType:ident))*;
+    $($file:ident:
+        $(typed $Typed:ident($Arguments:ident))?
+        $(plain $Plain:ident)?
+        $(in_album $InAlbum:ident)?
+        $(in_pages $Paged:ident)?
+        $(asks $Ask:ident)*
+        $(changes $Change:ident)*
+        $(says $Say:ident)*
+        $(answers $Reply:ident($Type:ty))*;
+    )*) => {
+        /// The public items of all files in the list. `api.rs` exports them.
+        #[allow(ambiguous_glob_reexports, reason = "only this list asks for the `Arguments` of a command")]
+        pub mod types {
+            $(pub use crate::$file::*;)*
+        }
+
+        // 1. What people type.
+
+        /// The commands that can be typed at every door.
+        #[derive(Debug, Subcommand)]
+        pub enum CommonCommand {
+            $(
+                $($Typed(crate::$file::$Arguments),)?
+                $($Plain(crate::$file::$Plain),)?
+                $($InAlbum(crate::$file::$InAlbum),)?
+                $($Paged(crate::$file::$Paged),)?
+            )*
+        }
+
+        impl CommonCommand {
+            /// What the typed command leads to. Paths are made absolute, and everything is checked that can be checked
+            /// without the node.
+            pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+                match self {$(
+                    $(Self::$Typed(arguments) => arguments.into_task(context),)?
+                    $(Self::$Plain(request) => Ok(DoorTask::Ask(request.into())),)?
+                    $(Self::$InAlbum(mut request) => {
+                        request.album = context.album();
+                        Ok(DoorTask::Ask(request.into()))
+                    })?
+                    $(Self::$Paged(mut request) => {
+                        request.album = context.album();
+                        request.limit = request.limit.or(context.lines_per_page());
+                        Ok(DoorTask::Ask(request.into()))
+                    })?
+                )*}
+            }
+        }
+
+        // 2. What the node is asked.
+
+        /// One request to the node. Paths are absolute; `album: None` means the current album, which the user entered last.
+        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub enum Request {$(
+            $($Ask(crate::$file::$Ask),)*
+            $($Change(crate::$file::$Change),)*
+            $($Say,)*
+        )*}
+
+        // `.into()` wraps the struct of a request in its variant.
+        $(
+            $(impl From<crate::$file::$Ask> for Request {
+                fn from(request: crate::$file::$Ask) -> Self {
+                    Self::$Ask(request)
+                }
+            })*
+            $(impl From<crate::$file::$Change> for Request {
+                fn from(request: crate::$file::$Change) -> Self {
+                    Self::$Change(request)
+                }
+            })*
+            $(impl From<crate::$file::$Say> for Request {
+                fn from(_: crate::$file::$Say) -> Self {
+                    Self::$Say
+                }
+            })*
+        )*
+
+        // Each method calls its namesake in the trait `Command`, unless the word `changes` or `says` in the list settles the
+        // answer.
+        impl Request {
+            async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+                match self {$(
+                    $(Self::$Ask(request) => request.run(node, progress_sender).await,)*
+                    $(Self::$Change(request) => request.run(node, progress_sender).await,)*
+                    $(Self::$Say => crate::$file::$Say {}.run(node, progress_sender).await,)*
+                )*}
+            }
+
+            /// Whether the request changes an album. A process that runs a node for this request alone then gives other
+            /// members time to receive the change, before it ends the node.
+            pub fn changes(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(request) => request.changes(),)*
+                    $(Self::$Change(_) => true,)*
+                    $(Self::$Say => false,)*
+                )*}
+            }
+
+            /// Whether the request changes nothing anywhere, so that it may be repeated.
+            pub fn only_looks(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(request) => request.only_looks(),)*
+                    $(Self::$Change(_) => false,)*
+                    $(Self::$Say => crate::$file::$Say {}.only_looks(),)*
+                )*}
+            }
+
+            /// The album that a changing request names.
+            pub fn album(&self) -> Option<&str> {
+                match self {$(
+                    $(Self::$Ask(request) => request.album(),)*
+                    $(Self::$Change(request) => request.album.as_deref(),)*
+                    $(Self::$Say => None,)*
+                )*}
+            }
+
+            /// The request for the next page, if the reply is one page of a longer list.
+            pub fn next_page(&self, reply: &Reply) -> Option<Self> {
+                match self {$(
+                    $(Self::$Ask(request) => request.next_page(reply).map(Self::from),)*
+                    $(Self::$Change(_) => None,)*
+                    $(Self::$Say => None,)*
+                )*}
+            }
+        }
+
+        // 3. What the node answers.
+
+        /// The answer to a [`Request`] that worked, completely or in part.
+        #[allow(clippy::large_enum_variant, reason = "one at a time, and moved once")]
+        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub enum Reply {
+            $($Shared($SharedType),)*
+            $($($Reply($Type),)*)*
+        }
+
+        // `.try_into()` takes the struct out of a reply, for callers who know which one to expect.
+        $($(impl TryFrom<Reply> for $Type {
+            type Error = Failure;
+
+            fn try_from(reply: Reply) -> Result<Self> {
+                match reply {
+                    Reply::$Reply(reply) => Ok(reply),
+                    _ => Err(crate::control::unexpected_reply()),
+                }
+            }
+        })*)*
+
+        impl Reply {
+            /// The content of the reply, which knows how it reads as text.
+            pub fn as_show(&self) -> &dyn Show {
+                match self {
+                    $(Self::$Shared(reply) => reply,)*
+                    $($(Self::$Reply(reply) => reply,)*)*
+                }
+            }
+
+            /// The reply as one line of JSON.
+            pub fn json(&self) -> String {
+                match self {
+                    $(Self::$Shared(reply) => json::to_line(reply),)*
+                    $($(Self::$Reply(reply) => json::to_line(reply),)*)*
+                }
+            }
+
+            /// The reply of a command of which only a part worked, as one line of JSON with the failure.
+            pub fn json_with_failure(&self, failure: &Failure, spelling: Spelling) -> String {
+                match self {
+                    $(Self::$Shared(reply) => json::to_line_with_failure(reply, failure, spelling),)*
+                    $($(Self::$Reply(reply) => json::to_line_with_failure(reply, failure, spelling),)*)*
+                }
+            }
+        }
+    };
+}

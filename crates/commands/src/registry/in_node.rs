@@ -1,0 +1,47 @@
+//! Plugs the commands into the node, the part of calotype that keeps the albums and talks to other members.
+//!
+//! The crate `node` knows no command. It reads requests of any type that implements its trait `Requests` from a local socket, and
+//! calls `carry_out` for each. This file implements that trait for [`Request`], and starts a node with it.
+
+use std::pin::Pin;
+
+use node::run::Handle;
+use node::{ProgressSender, Requests, RunningNode};
+
+use super::{Reply, Request};
+use crate::api::Result;
+use crate::edits;
+
+/// Starts a node that has these commands.
+///
+/// The future is boxed because an unboxed one would be compiled in each crate that polls it. With the box it is compiled
+/// once, in this crate and with this crate's optimisation.
+pub fn start(
+    config: node::Config,
+    start_choices: node::StartChoices,
+) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
+    Box::pin(node::start_with::<Request>(config, start_choices))
+}
+
+impl Requests for Request {
+    type Reply = Reply;
+
+    /// `Watch` gets a stream of news instead of one reply.
+    fn watches(&self) -> bool {
+        *self == Request::Watch
+    }
+
+    fn is_work(&self) -> bool {
+        // Background work pauses for commands, but not for these: the prompt asks for them before each line and while
+        // somebody types.
+        !matches!(self, Request::Prompt | Request::Names(_))
+    }
+
+    async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
+        // A revoked device was shut out of its account. Other members would refuse all that it writes.
+        if self.changes() && node.with(|node| node.is_revoked()).await? {
+            return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
+        }
+        self.run(&node, &progress_sender).await
+    }
+}

@@ -1,0 +1,196 @@
+//! Finds the images of an album that flags such as `--by bob --sort rating --limit 20` select ([`SelectFlags`]). It keeps the
+//! images that match all flags, sorts them, and cuts out the page that `--offset` and `--limit` ask for.
+//!
+//! An `ImageView` is one entry of the album: an image, with its id and who added it.
+
+use std::cmp::Reverse;
+
+use crdt::fact::Image;
+use crdt::{ImageView, RatingView};
+use node::pattern::Pattern;
+
+use super::{FilterChoice, SelectFlags, Sort};
+use crate::prelude::*;
+
+/// The images that the flags select.
+pub struct SelectedImages {
+    pub views: Vec<ImageView>,
+    /// How many images match, whatever `--limit` and `--offset` leave out.
+    pub total: u64,
+    /// How many matching images `--offset` leaves out before these.
+    pub offset: u64,
+}
+
+impl SelectedImages {
+    /// Turns the views into entries of a reply, and leaves none.
+    pub fn take_entries(&mut self, node: &Node, album: &Album) -> Vec<ImageEntry> {
+        node.image_entries(album, std::mem::take(&mut self.views))
+    }
+}
+
+impl SelectFlags {
+    /// Finds the images of an album that these flags select.
+    /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
+    pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
+        let SelectFlags { reverse, limit, offset, .. } = *self;
+        // If the flags only ask for a page of all images, the album finds it without looking at the other images.
+        if let Some(limit) = limit
+            && *self == (Self { reverse, limit: Some(limit), offset, ..Self::default() })
+        {
+            let views = album.images_page(reverse, offset, limit);
+            return Ok(SelectedImages { views, total: album.image_count() as u64, offset: offset as u64 });
+        }
+        self.select_from(node, album, self.possible_images(album))
+    }
+
+    /// The images of an album among which these flags select: those with the hashes in `ids`, or all.
+    pub fn possible_images(&self, album: &Album) -> Vec<ImageView> {
+        match &self.ids {
+            None => album.images().collect(),
+            Some(ids) => {
+                let hashes: BTreeSet<&BlobHash> = ids.iter().map(|(hash, _)| hash).collect();
+                hashes.into_iter().flat_map(|hash| album.images_of_blob(hash)).collect()
+            }
+        }
+    }
+
+    /// As `find`, among given images, which may have been removed from the album.
+    pub fn select_from(
+        &self,
+        node: &Node,
+        album: &Album,
+        images: impl IntoIterator<Item = ImageView>,
+    ) -> Result<SelectedImages> {
+        let pattern = match &self.name {
+            Some(text) => Some(Pattern::new(text).map_err(|why| {
+                let message = format!("{text:?} is not a pattern for names: {why}");
+                Failure::new(Code::Usage, message, "for example: --name 'IMG*'")
+            })?),
+            None => None,
+        };
+        let authors = match &self.by {
+            Some(name) => {
+                let no_member = format!("no member {name:?} in {}", album.name());
+                Some(users_named(node, album, name, no_member, "/members lists them")?)
+            }
+            None => None,
+        };
+        let has_min_rating = |view: &ImageView, min_rating: f64| {
+            sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
+        };
+        // Each flag that is not given selects every image.
+        let is_selected = |view: &ImageView| {
+            self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
+                && authors.as_ref().is_none_or(|authors| authors.contains(&view.user))
+                && self.since.is_none_or(|since| view.image.at >= since)
+                && self.filter.as_ref().is_none_or(|filter| filter.selects(&view.image))
+                && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
+                && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
+        };
+        let mut views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
+        // By age: by Lamport time, and then by id, so that every device has the same order. Views are large, so only their keys
+        // are sorted, and each view moves once.
+        views.sort_by_cached_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
+        self.sort(node, album, &mut views);
+        let total = views.len() as u64;
+        let limit = self.limit.unwrap_or(usize::MAX);
+        let views = views.into_iter().skip(self.offset).take(limit).collect();
+        Ok(SelectedImages { views, total, offset: self.offset as u64 })
+    }
+
+    /// Brings images, which are sorted by age, into the wanted order. Equal ones stay in the order of age.
+    fn sort(&self, node: &Node, album: &Album, views: &mut [ImageView]) {
+        match self.sort {
+            None if self.reverse => views.reverse(),
+            None => {}
+            Some(Sort::Name) => sort_by_optional_key(views, self.reverse, |view| {
+                Some((view.name.to_lowercase(), view.name.clone()))
+            }),
+            Some(Sort::Date) => sort_by_optional_key(views, self.reverse, |view| Some(view.image.at)),
+            Some(Sort::Size) => {
+                sort_by_optional_key(views, self.reverse, |view| Some(Reverse(view.image.size)))
+            }
+            Some(Sort::Taken) => sort_by_optional_key(views, self.reverse, |view| view.image.taken.clone()),
+            Some(Sort::Rating) => sort_by_optional_key(views, self.reverse, |view| {
+                let ratings = sum_ratings(album, view);
+                // In millionths of a star, since floating-point numbers have no total order.
+                let mean = (ratings.stars * 1_000_000).checked_div(ratings.count)?;
+                Some(Reverse((mean, ratings.count)))
+            }),
+            Some(Sort::Member) => {
+                let users: BTreeSet<UserId> = views.iter().map(|view| view.user).collect();
+                let with_name = |user: UserId| (user, node.name_of(&user).to_lowercase());
+                let names: BTreeMap<UserId, String> = users.into_iter().map(with_name).collect();
+                sort_by_optional_key(views, self.reverse, |view| names.get(&view.user));
+            }
+        }
+    }
+}
+
+/// Whether a pattern matches the name under which the album shows an image, or the name with which it was added.
+pub fn name_matches(view: &ImageView, pattern: &Pattern) -> bool {
+    pattern.matches(&view.name) || pattern.matches(&view.image.name)
+}
+
+/// Members with this name. Former members count too, since their images may still be here.
+/// Errors: `not_found` with this message, and with this hint if no member has a similar name.
+pub fn users_named(
+    node: &Node,
+    album: &Album,
+    name: &str,
+    not_found: String,
+    hint: &str,
+) -> Result<BTreeSet<UserId>> {
+    let names_by_user: BTreeMap<UserId, String> =
+        album.members().map(|member| (member.user, node.name_of(&member.user))).collect();
+    let matching = names_by_user.iter().filter(|(_, user_name)| *user_name == name);
+    let users: BTreeSet<UserId> = matching.map(|(user, _)| *user).collect();
+    if !users.is_empty() {
+        return Ok(users);
+    }
+    let names: Vec<String> = names_by_user.into_values().collect();
+    Err(Failure::new(Code::NotFound, not_found, did_you_mean(name, &names, hint)))
+}
+
+impl FilterChoice {
+    /// Whether `--filter` with this choice selects an image.
+    fn selects(&self, image: &Image) -> bool {
+        match (self, &image.version) {
+            (FilterChoice::None, version) => version.is_none(),
+            (_, None) => false,
+            (FilterChoice::Any, Some(_)) => true,
+            // A recipe looks like `grayscale+blur:2`.
+            (FilterChoice::With(name), Some(version)) => {
+                version.recipe.split('+').any(|step| step.split(':').next() == Some(name))
+            }
+        }
+    }
+}
+
+fn sum_ratings(album: &Album, view: &ImageView) -> RatingView {
+    let mut sum = RatingView::default();
+    for (_, stars) in album.ratings(&view.image.hash) {
+        sum.stars += u64::from(stars);
+        sum.count += 1;
+    }
+    sum
+}
+
+/// Sorts images; equal ones keep their order. Images without a key stay last, also in reverse.
+fn sort_by_optional_key<K: Ord>(
+    views: &mut [ImageView],
+    reverse: bool,
+    key: impl Fn(&ImageView) -> Option<K>,
+) {
+    if reverse {
+        views.sort_by_cached_key(|view| {
+            let key = key(view);
+            (key.is_none(), Reverse(key))
+        });
+    } else {
+        views.sort_by_cached_key(|view| {
+            let key = key(view);
+            (key.is_none(), key)
+        });
+    }
+}

@@ -1,0 +1,83 @@
+//! Reads config.toml, for `Settings::read`. Every key is optional, and so is the file; an unknown key is an error. The fields of
+//! `Settings` say what the keys mean.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+
+use crate::api::{Code, Failure, Result};
+use crate::{Color, Replication};
+
+/// The content of config.toml.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ConfigFile {
+    pub home: Option<PathBuf>,
+    pub central: Option<OneOrSeveral>,
+    pub central_dir: Option<PathBuf>,
+    pub replication: Option<Replication>,
+    pub listen: Option<SocketAddr>,
+    pub lan: Option<bool>,
+    pub mdns: Option<bool>,
+    pub internet: Option<bool>,
+    pub dht: Option<Vec<String>>,
+    pub verify: Option<bool>,
+    pub share_work: Option<bool>,
+    pub color: Option<Color>,
+    pub strip_gps: Option<bool>,
+    pub watch_folder: Option<PathBuf>,
+    pub device_name: Option<String>,
+}
+
+/// A setting that may have several names. In the file it is a text with commas, or a list.
+#[derive(Debug, Deserialize)]
+#[serde(untagged, expecting = "expected a string or a list of strings")]
+pub(super) enum OneOrSeveral {
+    One(String),
+    Several(Vec<String>),
+}
+
+impl OneOrSeveral {
+    /// The names with commas between them, as the flag has them.
+    pub(super) fn joined(self) -> String {
+        match self {
+            Self::One(name) => name,
+            Self::Several(names) => names.join(","),
+        }
+    }
+}
+
+impl ConfigFile {
+    pub(super) fn read(path: &Path) -> Result<Self> {
+        let text = match std::fs::read_to_string(path) {
+            // UTF-16 without a byte-order mark reads as text with zeros in it.
+            Ok(text) if text.contains('\0') => return Err(not_utf_8(path)),
+            Ok(text) => text,
+            Err(e) if e.kind() == std::io::ErrorKind::InvalidData => return Err(not_utf_8(path)),
+            Err(e)
+                if matches!(e.kind(), std::io::ErrorKind::NotFound | std::io::ErrorKind::NotADirectory) =>
+            {
+                return Ok(Self::default());
+            }
+            Err(e) => {
+                let why = format!("cannot read {}: {e}", path.display());
+                return Err(Failure::new(Code::Usage, why, "make it readable, or move it away"));
+            }
+        };
+        toml::from_str(&text).map_err(|wrong| {
+            let line = wrong
+                .span()
+                .map_or(1, |span| 1 + text[..span.start].matches('\n').count());
+            Failure::new(
+                Code::Usage,
+                format!("{}, line {line}: {}", path.display(), wrong.message()),
+                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, color, strip_gps, watch_folder and device_name",
+            )
+        })
+    }
+}
+
+fn not_utf_8(path: &Path) -> Failure {
+    Failure::new(Code::Usage, format!("{} is not UTF-8", path.display()), "save it as UTF-8")
+}

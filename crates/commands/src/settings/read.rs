@@ -1,0 +1,154 @@
+//! Puts the settings together when the program starts. For each setting the first source that has a value counts: the flag, the
+//! environment, config.toml, the default.
+//!
+//! In the code a source is an [`Origin`]. `origin.attach(value)` is `None` if that source has no value, so a chain of
+//! `.or(…)` finds the first source that has one.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use super::checks::{check_device_name, check_dht_nodes, parse_centrals};
+use super::file::{ConfigFile, OneOrSeveral};
+use super::{Origin, Settings, WithOrigin};
+use crate::api::Result;
+use crate::{NodeFlags, ProcessFlags};
+
+/// Four nodes, run by different people, through which most programs enter the public DHT.
+const DHT_ENTRY_NODES: [&str; 4] = [
+    "router.bittorrent.com:6881", "dht.transmissionbt.com:6881", "dht.libtorrent.org:25401",
+    "relay.pkarr.org:6881",
+];
+
+impl Settings {
+    /// Puts the settings together. `var` reads an environment variable, `cwd` is the folder where relative paths start.
+    /// Errors: `usage` for a file that cannot be read or understood, or an address without a port.
+    pub fn read(
+        process: &ProcessFlags,
+        node: &NodeFlags,
+        cwd: &Path,
+        var: &dyn Fn(&str) -> Option<OsString>,
+    ) -> Result<Self> {
+        let env = Environment { cwd, read_var: var };
+        let config_path = env.xdg_folder("XDG_CONFIG_HOME", ".config").join("calotype/config.toml");
+        let file = ConfigFile::read(&config_path)?;
+        let flag = Origin::Flag;
+        let in_file = Origin::File(config_path.clone());
+
+        // The two data folders.
+        let home = flag("--home")
+            .attach(process.home.clone())
+            .or(env.path("CALOTYPE_HOME"))
+            .or(in_file.attach(file.home));
+        let home = env.folder_or_default(home, "home");
+        let central_dir = env.path("CALOTYPE_CENTRAL_DIR").or(in_file.attach(file.central_dir));
+        let central_dir = env.folder_or_default(central_dir, "central");
+
+        // The settings whose values have to be checked.
+        let centrals = flag("--central")
+            .attach(process.central.clone())
+            .or(env.text("CALOTYPE_CENTRAL"))
+            .or(in_file.attach(file.central.map(OneOrSeveral::joined)));
+        let centrals = centrals.map(|names| names.checked(parse_centrals)).transpose()?.unwrap_or_default();
+        let dht = in_file.attach(file.dht).map(|nodes| nodes.checked(check_dht_nodes)).transpose()?;
+        let device_name = flag("--device-name")
+            .attach(process.device_name.clone())
+            .or(env.text("CALOTYPE_DEVICE_NAME"))
+            .or(in_file.attach(file.device_name));
+        let device_name = match device_name {
+            Some(name) => name.checked(check_device_name)?,
+            None => default_device_name(&home.value),
+        };
+
+        // The other flags. One that begins with `--no-` has the value `false` if it is given, and else none.
+        let replication = flag("--replication").attach(node.replication);
+        let listen = flag("--listen").attach(node.listen.map(Some));
+        let lan = flag("--no-lan").attach(node.no_lan.then_some(false));
+        let mdns = flag("--no-mdns").attach(node.no_mdns.then_some(false));
+        let internet = flag("--no-internet").attach(node.no_internet.then_some(false));
+        let color = flag("--color").attach(process.color);
+
+        let watch_folder = file.watch_folder.map(|folder| Some(env.absolute(folder)));
+        Ok(Settings {
+            home,
+            central: WithOrigin { value: centrals.value.own, origin: centrals.origin },
+            more_centrals: centrals.value.more,
+            central_dir,
+            replication: replication.or(in_file.attach(file.replication)).unwrap_or_default(),
+            listen: listen.or(in_file.attach(file.listen.map(Some))).unwrap_or_default(),
+            lan: lan.or(in_file.attach(file.lan)).unwrap_or(true.into()),
+            mdns: mdns.or(in_file.attach(file.mdns)).unwrap_or(true.into()),
+            internet: internet.or(in_file.attach(file.internet)).unwrap_or(true.into()),
+            dht: dht.unwrap_or_else(|| DHT_ENTRY_NODES.map(str::to_owned).to_vec().into()),
+            verify: in_file.attach(file.verify).unwrap_or(true.into()),
+            share_work: in_file.attach(file.share_work).unwrap_or_default(),
+            color: color.or(in_file.attach(file.color)).unwrap_or_default(),
+            strip_gps: in_file.attach(file.strip_gps).unwrap_or_default(),
+            watch_folder: in_file.attach(watch_folder).unwrap_or_default(),
+            device_name,
+            file: config_path,
+        })
+    }
+}
+
+/// The environment variables and the working folder of this process.
+struct Environment<'a> {
+    cwd: &'a Path,
+    read_var: &'a dyn Fn(&str) -> Option<OsString>,
+}
+
+impl Environment<'_> {
+    /// An empty variable counts as one that is not set.
+    fn var(&self, name: &str) -> Option<OsString> {
+        (self.read_var)(name).filter(|value| !value.is_empty())
+    }
+
+    fn text(&self, name: &'static str) -> Option<WithOrigin<String>> {
+        Origin::Env(name).attach(self.var(name).map(|text| text.to_string_lossy().into_owned()))
+    }
+
+    fn path(&self, name: &'static str) -> Option<WithOrigin<PathBuf>> {
+        Origin::Env(name).attach(self.var(name).map(PathBuf::from))
+    }
+
+    fn user_home(&self) -> PathBuf {
+        self.var("HOME").map(PathBuf::from).unwrap_or_else(|| PathBuf::from("/"))
+    }
+
+    /// Replaces a leading `~`, and starts a relative path at the working folder.
+    fn absolute(&self, path: PathBuf) -> PathBuf {
+        match path.strip_prefix("~") {
+            Ok(rest) => self.user_home().join(rest),
+            Err(_) => self.cwd.join(path),
+        }
+    }
+
+    /// The folder that an XDG variable names by an absolute path, else `~/DEFAULT`.
+    fn xdg_folder(&self, name: &str, default: &str) -> PathBuf {
+        let folder = self.var(name).map(PathBuf::from).filter(|folder| folder.is_absolute());
+        folder.unwrap_or_else(|| self.user_home().join(default))
+    }
+
+    /// The chosen folder as an absolute path; if none was chosen, usually `~/.local/share/calotype/DEFAULT_NAME`.
+    fn folder_or_default(
+        &self,
+        chosen: Option<WithOrigin<PathBuf>>,
+        default_name: &str,
+    ) -> WithOrigin<PathBuf> {
+        let data_folder = self.xdg_folder("XDG_DATA_HOME", ".local/share").join("calotype");
+        let WithOrigin { value, origin } = chosen.unwrap_or_else(|| data_folder.join(default_name).into());
+        WithOrigin { value: self.absolute(value), origin }
+    }
+}
+
+/// The name that is stored with the account in the data folder `home`, else the machine's name.
+fn default_device_name(home: &Path) -> WithOrigin<String> {
+    Origin::Account.attach(node::account_device_name(home)).unwrap_or_else(|| host_name().into())
+}
+
+/// The machine's name without its domain; a default if that cannot be a device's name.
+fn host_name() -> String {
+    let system = rustix::system::uname();
+    let full = system.nodename().to_string_lossy();
+    let host = full.split('.').next().unwrap_or_default();
+    crdt::name::album_name(host).unwrap_or_else(|_| "device".to_owned())
+}
