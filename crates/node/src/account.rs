@@ -1,9 +1,12 @@
-//! The account of a home: its user's name, the key of this device, and the user's root key, which certifies devices.
+//! The account of a *home*, the folder in which a node runs: its user's name, the key of this device, and the user's root key,
+//! which certifies devices. The account is registered at a *central*, the server at which members find each other.
 //!
 //! `account.json` can be read by its owner only. It holds the device's secret seed in the clear, as any program that works
 //! unattended must, and the root key's seed encrypted: Argon2id makes a key from the password, and XChaCha20-Poly1305
 //! encrypts with it. Only a few commands need the root key: those that approve or revoke a device, show the recovery words
-//! or put the key in escrow.
+//! or leave an encrypted copy of it at the central ([`escrow`]).
+
+use std::path::Path;
 
 use chacha20poly1305::aead::{Aead as _, KeyInit as _};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
@@ -145,7 +148,7 @@ impl Account {
 
     /// Reads the account of a home that another process may hold, if the central has confirmed it. For decisions that
     /// are made before there is a node. Format and certificate are left to [`Account::load`], which can say what is wrong.
-    pub fn read_confirmed(home: &std::path::Path) -> Option<Self> {
+    pub fn read_confirmed(home: &Path) -> Option<Self> {
         let account: Self = serde_json::from_slice(&std::fs::read(home.join(FILE_NAME)).ok()?).ok()?;
         (account.confirmed && account.try_device().is_some()).then_some(account)
     }
@@ -173,7 +176,7 @@ impl Account {
         self.try_device().expect("checked when it was loaded or made")
     }
 
-    /// The author of this home's ops, in this incarnation of the device.
+    /// What signs this home's changes to albums. `incarnation` tells this home apart from restored copies of it.
     pub fn author(&self, incarnation: Incarnation) -> crdt::Author {
         crdt::Author { device: self.device(), certificate: self.certificate.clone(), incarnation }
     }
@@ -193,6 +196,22 @@ impl Account {
             Failure::new(Code::Auth, message, hint)
         })
     }
+}
+
+/// Whether a home has an account already, so that nobody has to be asked for a name.
+pub fn has_account(home: &Path) -> bool {
+    Account::read_confirmed(home).is_some()
+}
+
+/// The central where a home's account is, `HOST:PORT` or `embedded`; `None` if the home has no account, or does not
+/// know.
+pub fn account_central(home: &Path) -> Option<String> {
+    Account::read_confirmed(home)?.central
+}
+
+/// What the user called a home's device when the account came to it; `None` if they gave it no name.
+pub fn account_device_name(home: &Path) -> Option<String> {
+    Account::read_confirmed(home)?.device_name
 }
 
 impl SealedRoot {
@@ -225,8 +244,8 @@ fn unseal(nonce: &[u8], ciphertext: &[u8], key: &[u8; 32]) -> Option<KeyPair> {
 }
 
 /// The root key as the central keeps it for users who only have their password: encrypted with XChaCha20-Poly1305 under
-/// a key that only the user has, with the nonce in front (docs/protocol.md §12). That key comes from the `export_key` of a login by
-/// OPAQUE, a protocol in which the central never learns the password.
+/// a key that only the user has, with the nonce in front (docs/protocol.md §12). That key comes from the `export_key` of a
+/// login by OPAQUE, a protocol in which the central never learns the password.
 pub mod escrow {
     use super::*;
 

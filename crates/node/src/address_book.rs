@@ -1,7 +1,8 @@
-//! Remembers the members' devices that this node has met or heard of, with their addresses, and dials them.
+//! Remembers the members' devices that this node has met or heard of, with their addresses, and *dials* them: it tries to open a
+//! connection, a *link*. Only devices that may connect here are remembered; the *gate* (`gate.rs`) decides that.
 //!
-//! The central and the local network may lie about addresses. So what they say is tried in addition to the address that
-//! last led to the device, and never replaces it. Only devices that may connect here are remembered.
+//! Addresses come from the central server and from announcements in the local network. Both may lie. So what they say is tried in
+//! addition to the address that last led to the device, and never replaces it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -37,7 +38,7 @@ pub struct KnownDevice {
     /// The addresses that the device announces in the local network.
     #[serde(skip)]
     pub local_addresses: Vec<SocketAddr>,
-    /// When `local_addresses` was last updated, in the engine's time.
+    /// When `local_addresses` was last updated, in milliseconds since the node started.
     #[serde(skip)]
     pub local_update_ms: Option<u64>,
     /// What the device calls itself.
@@ -85,7 +86,7 @@ impl Node {
             return;
         }
         let before = self.known_devices.get(&device);
-        // The gate lets no device of a blocked user in. Those that are known are refused by their keys, without a word.
+        // The gate refuses every device of a blocked user. `net.block` also makes the refusal silent, but needs the device's key.
         if before.is_none()
             && self.gate.is_user_blocked(&user)
             && let Some(net) = &self.net
@@ -108,7 +109,7 @@ impl Node {
     /// Remembers the devices that members write with, so that two members find each other even while whoever let them in
     /// is away.
     pub fn learn_authors(&mut self, album: AlbumId, ops: &[Arc<Op>]) {
-        // An actor's first op names its device, and contains the certificate by which the user's root key confirms that.
+        // Ops are the signed changes to an album. A device's first one has an `intro`: its key, and its user's certificate for it.
         for intro in ops.iter().filter_map(|op| op.header.intro).filter(|intro| !intro.is_root()) {
             let certificate = Certificate { root: intro.root, device: intro.device, sig: intro.cert };
             let (user, device) = (intro.user(), intro.device);

@@ -1,17 +1,28 @@
-//! Fetches blobs (the bytes of images) from peers, and serves them to peers. A blob travels in *chunks* of 256 KiB, each of
-//! which is checked against a list of hashes. Disk work runs on the blocking pool.
+//! Fetches a *blob* (the bytes of an image) from a peer, when the engine asks for it. A blob travels in *chunks* of 256 KiB:
+//!
+//! 1. [`Call::Chunks`] asks for the blob's size and the hashes of its chunks.
+//! 2. [`Call::Blob`] asks for missing chunks, again and again until none is missing. Each comes as one frame: its index in
+//!    4 bytes, little-endian, then its bytes. The store checks it against its hash and writes it.
+//!
+//! The [`Outcome`] tells the engine how it ended: `Wrong` blames the peer for false bytes, `NotThere` says that the peer does not
+//! have them, `Broken` that the transfer failed. The peer's side is in `serving`; small blobs are fetched by `small_blobs`.
+
+mod blocking_pool;
+mod serving;
 
 use std::time::Duration;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
-use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_answer, encode_call};
+use engine::wire::{Answer, Call, decode_answer, encode_call};
 use engine::{Event, FetchId, Outcome};
-use net::{Net, Replies, Responder};
-use store::{BlobError, Blobs, CHUNK_BYTES, PartError};
+use net::{Net, Replies};
+use store::{Blobs, CHUNK_BYTES, Part, PartError};
 
-use super::run::{Handle, Input, Node};
-use super::slot::slot;
-use super::traffic_counters::BlobTraffic;
+use crate::run::{Handle, Input, Node};
+use crate::traffic_counters::BlobTraffic;
+
+pub use blocking_pool::blocking;
+pub use serving::{discard_if_damaged, serve_chunk_list, serve_chunks};
 
 /// How long one frame of an answer may take before the blob is fetched from another peer.
 const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
@@ -118,9 +129,10 @@ impl BlobSource {
         size: u64,
     ) -> Result<(), Outcome> {
         let blobs = blobs.clone();
-        // The chunks that are here already, perhaps from another peer.
+        // `part` is the unfinished file. It has the chunks that came earlier, perhaps from another peer.
         let part = blocking(move || blobs.part_begin(&blob.0, size)).await.map_err(disk_outcome)?;
         if part.needs_list() {
+            // The hashes of the chunks are not here yet.
             let mut replies = self.request(&Call::Chunks { album, blob }).await?;
             if self.next_size(&mut replies).await? != size {
                 return Err(Outcome::Wrong);
@@ -134,24 +146,7 @@ impl BlobSource {
             if missing.is_empty() {
                 break;
             }
-            let mut replies =
-                self.request(&Call::Blob { album, blob, chunks: next_chunks(&missing) }).await?;
-            let mut received_count = 0;
-            while let Some(frame) = self.next_frame(&mut replies).await? {
-                let Some((index, bytes)) = frame.split_first_chunk::<4>() else {
-                    return Err(Outcome::Wrong);
-                };
-                let index = u32::from_le_bytes(*index);
-                // In place of a chunk a peer may send a refusal, which is JSON. What is too long for a chunk counts as one
-                // too.
-                let is_refusal = frame.first() == Some(&b'{') && decode_answer(&frame).is_ok();
-                if bytes.len() > CHUNK_BYTES || is_refusal {
-                    return Err(Outcome::NotThere);
-                }
-                let (part, bytes) = (part.clone(), bytes.to_vec());
-                blocking(move || part.write_chunk(index, &bytes)).await.map_err(disk_outcome)?;
-                received_count += 1;
-            }
+            let received_count = self.fetch_chunks(&part, album, blob, &missing).await?;
             // Without progress, the same chunks would be asked for again and again.
             if received_count == 0 || part.missing() == missing {
                 return Err(Outcome::Broken);
@@ -160,9 +155,38 @@ impl BlobSource {
         blocking(move || part.finish()).await.map_err(disk_outcome)?;
         Ok(())
     }
+
+    /// Asks for the first of the `missing` chunks, and writes those that come into `part`. Returns how many came.
+    async fn fetch_chunks(
+        &self,
+        part: &Part,
+        album: AlbumId,
+        blob: BlobHash,
+        missing: &[std::ops::Range<u32>],
+    ) -> Result<u32, Outcome> {
+        let mut replies = self.request(&Call::Blob { album, blob, chunks: next_chunks(missing) }).await?;
+        let mut received_count = 0;
+        while let Some(frame) = self.next_frame(&mut replies).await? {
+            let Some((index, bytes)) = frame.split_first_chunk::<4>() else {
+                return Err(Outcome::Wrong);
+            };
+            let index = u32::from_le_bytes(*index);
+            // In place of a chunk a peer may send a refusal, which is JSON. What is too long for a chunk counts as one
+            // too.
+            let is_refusal = frame.first() == Some(&b'{') && decode_answer(&frame).is_ok();
+            if bytes.len() > CHUNK_BYTES || is_refusal {
+                return Err(Outcome::NotThere);
+            }
+            let (part, bytes) = (part.clone(), bytes.to_vec());
+            blocking(move || part.write_chunk(index, &bytes)).await.map_err(disk_outcome)?;
+            received_count += 1;
+        }
+        Ok(received_count)
+    }
 }
 
-/// The first of the missing chunks, as many as one request asks for, as pairs of first chunk and count.
+/// The first of the missing chunks, as many as one request asks for, as pairs of first chunk and count. For example,
+/// `[0..10, 20..100]` gives `[(0, 10), (20, 54)]`.
 fn next_chunks(missing: &[std::ops::Range<u32>]) -> Vec<(u32, u32)> {
     let mut left = CHUNKS_PER_REQUEST;
     let mut chunks = Vec::new();
@@ -177,6 +201,7 @@ fn next_chunks(missing: &[std::ops::Range<u32>]) -> Vec<(u32, u32)> {
     chunks
 }
 
+/// What an error of the store means for the fetch. The store checks the hashes, so it is the one to notice wrong bytes.
 fn disk_outcome(error: PartError) -> Outcome {
     match error {
         PartError::WrongChunk { .. }
@@ -189,103 +214,5 @@ fn disk_outcome(error: PartError) -> Outcome {
             tracing::warn!("blob: {error}");
             Outcome::Broken
         }
-    }
-}
-
-/// Answers with a blob's size and the hashes of its chunks. `count_bytes` is called with the size of each frame.
-pub async fn serve_chunk_list(
-    blobs: Blobs,
-    blob: BlobHash,
-    mut reply: Responder,
-    count_bytes: impl Fn(usize),
-) -> Result<(), BlobError> {
-    // The list may come from memory, although the file is lost.
-    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
-    let hashes = blocking(move || blobs.chunk_list(&blob.0)).await?;
-    let send_frames = async {
-        for frame in [encode_answer::size(size), hashes.concat()] {
-            reply.send(&frame).await?;
-            count_bytes(frame.len());
-        }
-        reply.finish().await
-    };
-    send_frames.await.unwrap_or_else(|error| tracing::debug!("chunk list: {error}"));
-    Ok(())
-}
-
-/// Answers with chunks, which are given as pairs of first chunk and count. Returns whether the blob's last chunk was
-/// sent. `count_bytes` is called with the size of each frame.
-pub async fn serve_chunks(
-    blobs: Blobs,
-    blob: BlobHash,
-    chunks: Vec<(u32, u32)>,
-    mut reply: Responder,
-    count_bytes: impl Fn(usize),
-) -> Result<bool, BlobError> {
-    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
-    let chunk_count = store::chunk_count(size);
-    let mut is_last_sent = false;
-    let indices =
-        chunks.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(chunk_count));
-    for index in indices {
-        let blob_store = blobs.clone();
-        let bytes = blocking(move || blob_store.read_chunk(&blob.0, index)).await?;
-        let frame = [&index.to_le_bytes()[..], &bytes].concat();
-        if let Err(error) = reply.send(&frame).await {
-            tracing::debug!("chunk {index}: {error}");
-            return Ok(false);
-        }
-        count_bytes(frame.len());
-        is_last_sent |= index + 1 == chunk_count;
-    }
-    Ok(reply.finish().await.is_ok() && is_last_sent)
-}
-
-/// Tells a peer that a blob is not here, because its file is lost, and returns the error that says so to the caller.
-async fn refuse_lost<T>(blob: BlobHash, mut reply: Responder) -> Result<T, BlobError> {
-    let refusal = encode_answer::refused(RefusalCode::NotFound, "those bytes are not here");
-    let send_refusal = async {
-        reply.send(&refusal).await?;
-        reply.finish().await
-    };
-    send_refusal.await.unwrap_or_else(|error| tracing::debug!("lost blob: {error}"));
-    Err(BlobError::Missing { hash: blob.0 })
-}
-
-/// Checks a stored blob, because it could not be read or is about to be shown. If it is damaged, it is set aside; if it is damaged or
-/// missing, it is fetched again. If the disk reports another error, the bytes may be good and stay. Returns whether they are gone.
-pub async fn discard_if_damaged(handle: &Handle, blob: BlobHash) -> bool {
-    let blobs = handle.blobs.clone();
-    let is_gone = match blocking(move || blobs.set_aside(&blob.0)).await {
-        Ok(was_damaged) => was_damaged,
-        Err(BlobError::Missing { .. }) => true,
-        Err(error) => {
-            tracing::warn!("checking a blob: {error}");
-            false
-        }
-    };
-    if is_gone {
-        handle.send(Input::Event(Event::BlobGone { blob }));
-    }
-    is_gone
-}
-
-/// Runs work that may block, such as reading a file, on the blocking pool.
-pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let (slot_to_fill, result) = slot();
-    run_blocking(Box::new(move || slot_to_fill.fill(work()))).await;
-    match result.take() {
-        Some(value) => value,
-        // The runtime is shutting down; nobody waits for the value.
-        None => std::future::pending().await,
-    }
-}
-
-/// This is a function of its own because `blocking` is compiled anew for each kind of work.
-async fn run_blocking(work: Box<dyn FnOnce() + Send>) {
-    if let Err(error) = tokio::task::spawn_blocking(work).await
-        && error.is_panic()
-    {
-        std::panic::resume_unwind(error.into_panic());
     }
 }

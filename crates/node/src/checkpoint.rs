@@ -1,26 +1,23 @@
-//! Checkpoints make a start faster. A checkpoint is a file with an album as it was when the file was written, so that the
-//! album's ops need not be read and judged again. It is read at a start, and written at a clean end and now and then.
-//! Nothing depends on it: if it is damaged, old, or does not fit the ops in the database, it is ignored and the ops are
-//! read.
+//! Checkpoints make a start faster. An album is built from its *ops*, the signed changes that the database holds. A checkpoint
+//! is a file with the album as it was at one moment, so that the ops up to then need not be read and checked again.
 //!
-//! A start with a checkpoint does not read the ops that the checkpoint covers. So a thread of the lowest priority reads
-//! them afterwards, to find damaged ones. It writes these anew, as the album still has them.
+//! It is read at a start ([`Node::read_checkpoint`]), and written now and then ([`Node::checkpoint_if_due`]) and at a clean end
+//! ([`Node::write_checkpoints`]). Nothing depends on it: if it is damaged, old, or does not fit the ops in the database, it is
+//! ignored and the ops are read. `scrub` later checks the ops that a start has skipped.
+
+mod scrub;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
 
 use crdt::Album;
-use crdt::id::{AlbumId, HeaderHash};
-use store::{Db, Hash, ReadError, Write};
+use crdt::id::AlbumId;
 
-use super::news;
-use super::run::{Node, write_of};
+use crate::run::Node;
+use scrub::UnreadOps;
 
-/// How many new ops make a running node write a checkpoint; for a large album it is a quarter of the ops that the last
-/// one covers. So the cost stays small for each op.
+/// How many new ops make a running node write a checkpoint. A large album needs more: a quarter of the ops that its last
+/// checkpoint covers. So the cost for each op stays small.
 const NEW_OPS_MIN: usize = 4096;
-/// Largest number of ops that are written anew in one batch.
-const REPAIR_BATCH_OPS: usize = 256;
 
 #[derive(Default)]
 pub struct Checkpoints {
@@ -28,15 +25,8 @@ pub struct Checkpoints {
     covered_ops: BTreeMap<AlbumId, usize>,
     /// The ops that were not read at the start, because a checkpoint covers them.
     unread: Vec<UnreadOps>,
+    /// Whether a checkpoint is being written in the background. Only one is at a time.
     is_writing: bool,
-}
-
-/// The first ops of an album, which were not read at the start.
-struct UnreadOps {
-    album: AlbumId,
-    count: usize,
-    /// All of them have lower arrival numbers, by which the database orders an album's ops.
-    until: u64,
 }
 
 impl Node {
@@ -52,6 +42,7 @@ impl Node {
             Ok(album) => album,
             Err(error) => return ignore(&error),
         };
+        // The checkpoint counts only if its ops are exactly the first ones that the database has of this album.
         let next_op = match self.db().stands_for(&id.0, &mut album.hashes().map(|hash| hash.0)) {
             Ok(Some(next_op)) => next_op,
             Ok(None) => return ignore(&"the store has other ops"),
@@ -97,58 +88,6 @@ impl Node {
             }
         }
     }
-
-    /// Begins to read the ops that the start did not read, to find damaged ones.
-    pub fn check_unread_ops(&mut self) {
-        let unread = std::mem::take(&mut self.checkpoints.unread);
-        if unread.is_empty() {
-            return;
-        }
-        // The node may end meanwhile. So the thread holds the database only while it reads one slice of ops.
-        let (db, handle) = (Arc::downgrade(self.db()), self.handle.clone());
-        let work = move || {
-            // The lowest priority, if the system grants it.
-            let _ = rustix::process::nice(19);
-            for UnreadOps { album, count, until } in unread {
-                match read_good_ops(&db, album, until) {
-                    None => return,
-                    Some(Ok(good_ops)) if good_ops.len() >= count => {}
-                    Some(Ok(good_ops)) => {
-                        handle.enqueue(move |node| node.repair_ops(album, count, &good_ops))
-                    }
-                    Some(Err(error)) => {
-                        let album = album.hex();
-                        let text = format!(
-                            "cannot read album {album} on disk: {error}; end calotype and run `calotype fsck`"
-                        );
-                        handle.enqueue(move |node| news::warn(node, text));
-                    }
-                }
-            }
-        };
-        if let Err(error) = std::thread::Builder::new().name("scrub".into()).spawn(work) {
-            tracing::warn!("no thread to look for damage: {error}");
-        }
-    }
-
-    /// Writes those of an album's first `count` ops anew that are damaged in the database. `good_ops` has the hashes of
-    /// the undamaged ones, sorted.
-    fn repair_ops(&mut self, id: AlbumId, count: usize, good_ops: &[Hash]) {
-        let Some(album) = self.engine.album(&id) else {
-            return;
-        };
-        let is_damaged = |hash: &HeaderHash| good_ops.binary_search(&hash.0).is_err();
-        let damaged = album.hashes().take(count).filter(is_damaged);
-        let writes: Vec<Write> = damaged.filter_map(|hash| Some(write_of(id, album.op(&hash)?))).collect();
-        let text = format!(
-            "{} damaged entries of an album on disk were repaired; `calotype fsck` repairs the rest",
-            writes.len()
-        );
-        for batch in writes.chunks(REPAIR_BATCH_OPS) {
-            self.write_later("repair an album", batch.to_vec());
-        }
-        news::warn(self, text);
-    }
 }
 
 fn write_checkpoint(home: &store::Home, album: AlbumId, bytes: &[u8]) {
@@ -158,35 +97,16 @@ fn write_checkpoint(home: &store::Home, album: AlbumId, bytes: &[u8]) {
     }
 }
 
-/// Hashes of an album's undamaged ops with arrival numbers below `until`, sorted; `None` if the node has ended.
-fn read_good_ops(db: &Weak<Db>, album: AlbumId, until: u64) -> Option<Result<Vec<Hash>, ReadError>> {
-    let (mut good_ops, mut next) = (Vec::new(), 0);
-    while next < until {
-        let (loaded, good_in_slice) = match db.upgrade()?.check_some(&album.0, next) {
-            Ok(slice) => slice,
-            Err(error) => return Some(Err(error)),
-        };
-        if loaded.next == next {
-            break;
-        }
-        next = loaded.next;
-        good_ops.extend(good_in_slice);
-    }
-    good_ops.sort_unstable();
-    good_ops.dedup();
-    Some(Ok(good_ops))
-}
-
 #[cfg(test)]
 mod tests {
     use std::path::{Path, PathBuf};
 
-    use crdt::id::AlbumId;
+    use messages::{News, Notice};
     use store::Db;
 
-    use super::super::disk_failure_tests::{say, start, words};
-    use super::super::run::{Handle, Input};
-    use messages::{News, Notice};
+    use super::*;
+    use crate::disk_failure_tests::{say, start, words};
+    use crate::run::{Handle, Input};
 
     type Running = tokio::task::JoinHandle<Result<(), messages::Failure>>;
 

@@ -1,19 +1,21 @@
-//! The control socket, by which the prompt, commands and the gallery (the *doors*) ask the node.
+//! Serves the control socket, by which the prompt, commands and the gallery (the *doors*) ask the node.
 //!
-//! Each request has a connection of its own with JSON Lines: [`RequestLine`] in, [`Answer`] out. The socket's folder
-//! belongs to this user alone, and the other end's user id is checked as well. If a door hangs up, its request is
-//! cancelled. If it sends another byte, the request stops early and answers with what was done.
+//! `serve` accepts connections on each socket that `sockets` makes. The socket's folder belongs to this user alone, and the
+//! other end's user id is checked as well. Each request has a connection of its own, with JSON Lines:
 //!
-//! The socket may be removed while the node runs: the system empties `/run/user/ID` when its user logs out. [`Sockets`]
-//! then makes it anew, in another folder if necessary.
+//! 1. The door sends a [`RequestLine`], and the node answers `Accepted`.
+//! 2. The node sends any number of progress reports, then the reply or a failure (all are an [`Answer`]). A request that
+//!    *watches* gets news instead, until the door hangs up.
+//!
+//! If a door hangs up, its request is cancelled. If it sends another byte, the request stops early and answers with what was done.
 
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::MetadataExt as _;
+mod sockets;
+
+use std::io;
 use std::os::unix::net::UnixListener;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -22,12 +24,14 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
-use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use super::{Handle, socket_folders};
-use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use crate::run::Handle;
+use crate::socket_folders;
+use sockets::{Listener, NewListeners};
+
+pub use sockets::Sockets;
 
 /// Takes reports of how far a request is. If the door is slow, it misses some; the work never waits for it.
 pub type ProgressSender = mpsc::Sender<Progress>;
@@ -59,153 +63,6 @@ const PROGRESS_QUEUE: usize = 16;
 const SOCKETS_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long to wait before the next connection is accepted, if accepting one has failed.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-
-/// The control sockets of a running node, usually only one. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub struct Sockets(Arc<Mutex<SocketsState>>);
-
-#[derive(Debug, Default)]
-struct SocketsState {
-    home: PathBuf,
-    sockets: Vec<ControlSocket>,
-    /// Passes each new socket to [`serve`]; `None` before the node begins and after it ends.
-    new_listeners: Option<mpsc::UnboundedSender<Listener>>,
-}
-
-/// A control socket that exists as a file.
-#[derive(Debug)]
-struct ControlSocket {
-    folder: PathBuf,
-    file_id: FileId,
-    /// Stops accepting connections when dropped.
-    _accepting: DropGuard,
-}
-
-/// Tells whether a socket's file was replaced by another one.
-#[derive(Debug, PartialEq)]
-struct FileId {
-    device: u64,
-    inode: u64,
-}
-
-/// A socket on which to accept connections until the token is cancelled.
-pub(super) struct Listener {
-    socket: UnixListener,
-    until: CancellationToken,
-}
-
-/// The sockets that [`serve`] has to serve, as they are made.
-pub(super) type NewListeners = mpsc::UnboundedReceiver<Listener>;
-
-impl Sockets {
-    /// Opens the sockets. If an earlier process left files with their names, these are removed: the caller holds the
-    /// home's lock, so that process has ended.
-    pub(super) fn open(home: &Path) -> io::Result<(Self, NewListeners)> {
-        let (sender, new_listeners) = mpsc::unbounded_channel();
-        let state = SocketsState { home: home.to_owned(), sockets: Vec::new(), new_listeners: Some(sender) };
-        let sockets = Sockets(Arc::new(Mutex::new(state)));
-        sockets.recreate_missing()?;
-        Ok((sockets, new_listeners))
-    }
-
-    /// Makes sockets anew that are gone, and notes in the home where they are.
-    /// Fails with the system's error if there is no socket at all now.
-    pub fn recreate_missing(&self) -> io::Result<()> {
-        let mut state = self.state();
-        let SocketsState { home, sockets, new_listeners } = &mut *state;
-        let Some(new_listeners) = new_listeners else { return Ok(()) };
-        sockets.retain(ControlSocket::exists);
-        let mut first_error = None;
-        for folder in socket_folders::folders_to_listen_in(home) {
-            if sockets.iter().all(|socket| socket.folder != folder) {
-                match ControlSocket::new(&folder, new_listeners) {
-                    Ok(socket) => sockets.push(socket),
-                    Err(error) => first_error = first_error.or(Some((folder, error))),
-                }
-            }
-        }
-        if let (Some((folder, error)), []) = (first_error, &sockets[..]) {
-            let why = format!("{}: {error}", folder.display());
-            let fallbacks = socket_folders::fallback_folders(home).into_iter();
-            let mut opened = fallbacks.filter_map(|folder| ControlSocket::new(&folder, new_listeners).ok());
-            match opened.next() {
-                Some(socket) => sockets.push(socket),
-                None => return Err(io::Error::new(error.kind(), why)),
-            }
-            tracing::info!("the control socket is not where it usually is: {why}");
-        }
-        let folders: Vec<PathBuf> = sockets.iter().map(|socket| socket.folder.clone()).collect();
-        if socket_folders::read_record(home) != folders
-            && let Err(error) = socket_folders::write_record(home, &folders)
-        {
-            tracing::debug!("doors with another environment will not find this node: {error}");
-        }
-        Ok(())
-    }
-
-    /// The folder of the first socket.
-    pub(super) fn folder(&self) -> PathBuf {
-        let state = self.state();
-        let first = state.sockets.first();
-        first.map_or_else(|| socket_folders::default_folder(&state.home), |socket| socket.folder.clone())
-    }
-
-    /// From now on no door finds the node.
-    pub(super) fn close(&self) {
-        let mut state = self.state();
-        state.new_listeners = None;
-        for socket in &state.sockets {
-            let _ = std::fs::remove_file(socket_folders::control_socket_in(&socket.folder));
-        }
-    }
-
-    /// Removes the sockets and everything else in their folders. The caller still holds the home's lock, since the next
-    /// node makes its own there.
-    pub(super) fn remove(&self) {
-        self.close();
-        let mut state = self.state();
-        for socket in std::mem::take(&mut state.sockets) {
-            let _ = std::fs::remove_dir_all(socket.folder);
-        }
-        let _ = socket_folders::write_record(&state.home, &[]);
-    }
-
-    fn state(&self) -> MutexGuard<'_, SocketsState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl ControlSocket {
-    /// Makes the socket, and passes it to [`serve`].
-    fn new(folder: &Path, new_listeners: &mpsc::UnboundedSender<Listener>) -> io::Result<Self> {
-        socket_folders::make_private_folder(folder)?;
-        let path = socket_folders::control_socket_in(folder);
-        match std::fs::remove_file(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
-        let socket = UnixListener::bind(&path)?;
-        socket.set_nonblocking(true)?;
-        let file_id = FileId::of(&path)?;
-        let until = CancellationToken::new();
-        let accepting = until.clone().drop_guard();
-        // The receiver is gone only when the node ends.
-        let _ = new_listeners.send(Listener { socket, until });
-        Ok(ControlSocket { folder: folder.to_owned(), file_id, _accepting: accepting })
-    }
-
-    fn exists(&self) -> bool {
-        let path = socket_folders::control_socket_in(&self.folder);
-        FileId::of(&path).is_ok_and(|file_id| file_id == self.file_id)
-    }
-}
-
-impl FileId {
-    fn of(path: &Path) -> io::Result<Self> {
-        let metadata = std::fs::symlink_metadata(path)?;
-        Ok(FileId { device: metadata.dev(), inode: metadata.ino() })
-    }
-}
 
 /// Serves doors until the task is aborted, and checks the sockets. `requests` counts those that are being carried out.
 pub(super) async fn serve<R: Requests>(
@@ -285,10 +142,20 @@ async fn serve_door<R: Requests>(stream: UnixStream, handle: Handle, running_req
     if let Some(notices) = notices {
         // A door that watches does not hold up the end of the node.
         drop(running_request);
-        // What became of codes while nobody listened is told to the first door that does.
+        // The update asks the central who has used invitation codes. That is told only while a door watches.
         let _ = handle.with(|node| node.central.request_update()).await;
         return send_notices(notices, &mut write_half, &mut reader).await;
     }
+    carry_out(request, handle, &mut write_half, &mut reader).await;
+}
+
+/// Carries a request out, and sends the door its progress and then its result.
+async fn carry_out<R: Requests>(
+    request: R,
+    handle: Handle,
+    write_half: &mut OwnedWriteHalf,
+    reader: &mut BufReader<OwnedReadHalf>,
+) {
     let _running_command = request.is_work().then(|| handle.running_commands.begin_command());
     let (progress_sender, mut progress_receiver) = mpsc::channel::<Progress>(PROGRESS_QUEUE);
     let work = request.carry_out(handle, progress_sender);
@@ -298,10 +165,10 @@ async fn serve_door<R: Requests>(stream: UnixStream, handle: Handle, running_req
         tokio::select! {
             result = &mut work => {
                 let answer = result.map_or_else(Answer::Failure, Answer::Reply);
-                return drop(send_answer(&mut write_half, &answer).await);
+                return drop(send_answer(write_half, &answer).await);
             }
             Some(progress) = progress_receiver.recv() => {
-                if send_answer(&mut write_half, &Answer::<R::Reply>::Progress(progress)).await.is_err() {
+                if send_answer(write_half, &Answer::<R::Reply>::Progress(progress)).await.is_err() {
                     return;
                 }
             }

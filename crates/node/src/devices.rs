@@ -1,4 +1,9 @@
-//! What devices are called, which of them belong to this user, and which were revoked.
+//! What the node knows about devices besides their addresses: their names, which of them belong to this user, and which were
+//! revoked.
+//!
+//! A user may have several devices (machines), each with a key of its own. Each gives itself a *label*, such as "laptop", which it
+//! sends in a *hello* when a connection (a *link*) begins. The user's *root key* certifies their devices, and can sign a
+//! *revocation* that shuts one out for good.
 
 use crdt::id::{PublicKey, UserId};
 use crdt::keys::Revocation;
@@ -38,6 +43,7 @@ impl Node {
 
     /// Remembers what a device calls itself, if that is a valid name, also over a restart.
     pub fn learn_label(&mut self, device: PublicKey, label: &str) {
+        // Labels follow the same rules as the names of albums.
         let label = crdt::name::album_name(label).ok();
         let Some(known) = self.known_devices.get_mut(&device).filter(|known| known.label != label) else {
             return;
@@ -86,7 +92,7 @@ impl Node {
         true
     }
 
-    /// Makes the guard refuse the device from now on.
+    /// Refuses the device's connections from now on. Unlike [`Node::learn_revocation`], it neither checks nor stores anything.
     pub fn enforce_revocation(&mut self, revocation: Revocation) {
         self.gate.revoke(revocation.device);
         self.revocations.insert(revocation.device, revocation);

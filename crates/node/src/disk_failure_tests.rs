@@ -8,8 +8,9 @@ use engine::Me;
 use store::{Blobs, Db, Home};
 
 use super::account::Account;
+use super::incarnation::load_incarnation;
 use super::run::{Durable, Handle, Node, NodeParts};
-use super::{CentralChoice, Config, load_incarnation};
+use super::{CentralChoice, Config};
 use messages::{Code, Failure};
 
 /// A node with a home of its own and a running loop, without any peers.

@@ -1,5 +1,6 @@
-//! The command `calotype fsck` checks a home in which no node runs: every image file, every op, every setting. What is
-//! damaged is moved away, so that the node misses it at its next start and fetches it from other members.
+//! The command `calotype fsck` checks a *home*, a user's data folder, while no node runs in it: every image file, every setting,
+//! and every *op* (signed change to an album). What is damaged is moved away, so that the node misses it at its next start and
+//! fetches it from other members.
 
 use serde::{Deserialize, Serialize};
 use std::path::Path;
@@ -98,7 +99,8 @@ fn check_database(home: &Home) -> Result<HomeReport, Failure> {
         error => rebuild_failure(&error),
     })?;
     let (db, _) = Db::open(home).map_err(|error| rebuild_failure(&error))?;
-    // Ops of this device may be lost, so it goes on with a new incarnation, as a restored copy does.
+    // Ops of this device may be lost, and it must not use their numbers again. Without a stored incarnation (a random id in
+    // each op), the next start draws a new one.
     let forget_incarnation = Write::Delete { space: "node", key: b"incarnation".to_vec() };
     db.commit_wait(vec![forget_incarnation]).map_err(|error| rebuild_failure(&error))?;
     report.rebuilt = true;

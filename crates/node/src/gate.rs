@@ -1,9 +1,10 @@
-//! The gate decides which devices may connect with this node, and which albums each may read. The guard (the crate `net`)
-//! asks it for each connection.
+//! The gate decides which devices may connect with this node, and which albums each may read. The node's loop sets the rules. The
+//! network layer (the crate `net`, also called the *guard*) asks for each connection, through [`net::Policy`] at the end of
+//! this file.
 //!
-//! The members of the albums here may connect. While an album that was entered has not arrived, its members are not known
-//! here. So the devices that are *expected* to send it may connect too. Revoked devices may not, nor those of users whom
-//! this home's user has blocked.
+//! The members of the albums here may connect. But a user who has just joined an album does not have it yet, so its members are
+//! not known here. So the devices that are *expected* to send it may connect too: those that the central server names, or that
+//! answered the invitation code. Revoked devices may never connect, nor those of users whom this user has blocked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};

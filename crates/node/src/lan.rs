@@ -1,21 +1,28 @@
-//! Finds members in the local network (mDNS). This node announces itself there, and dials members' devices that it
-//! recognises, so that two peers in one network connect without a central. It announces nothing while it listens on
-//! loopback only. If a central cannot be reached, the node looks for it there by its key.
+//! Finds members in the local network (mDNS), so that two peers in one network connect without the central server.
+//!
+//! [`run`] announces this node, listens to the announcements of others, and dials the members' devices that it recognises. An
+//! announcement does not show the device's key. It has a random *salt* and a *mark*, a hash of salt and key, so only those who
+//! know the key recognise the device. The node announces nothing while it listens on loopback only. If the network is *flooded*
+//! with announcements, it stops for a while.
+//!
+//! `central_search` looks for a central server in the same way.
 
-use std::net::{IpAddr, SocketAddr};
+mod central_search;
+
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use central::client::Fingerprint;
-pub use central::lan::centrals;
-use central::lan::{self, Announcement, CENTRALS, FoundPeer, Heard, Lan, PEERS};
-use central::{Client, Pin};
+use central::lan;
+use central::lan::{Announcement, FoundPeer, Heard, Lan, PEERS};
 use crdt::id::PublicKey;
 use tokio::time::Instant;
 
-use super::address_book::ADDRESSES_MAX;
-use super::central::{pin_key, pinned_key};
-use super::run::{Handle, Node};
-use super::{CentralChoice, without_duplicates};
+use crate::address_book::{ADDRESSES_MAX, KnownDevice};
+use crate::run::{Handle, Node};
+use crate::without_duplicates;
+
+pub use central::lan::centrals;
+pub use central_search::{CentralSearch, wait_until_found};
 
 /// Interval between two checks for something to announce.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -100,6 +107,7 @@ impl Node {
     /// Handles the announcement of a device. If it is a known device of a member, it is dialled; TLS shows whether the
     /// announcement was true.
     pub fn dial_announced_device(&mut self, found: &FoundPeer) {
+        // `admits` asks whether the device belongs to a member of an album here.
         let known = self.known_devices.iter().find(|(device, known)| {
             lan::mark(&found.salt, device) == found.mark && self.gate.admits(&known.certificate)
         });
@@ -115,106 +123,14 @@ impl Node {
     }
 }
 
-/// Looks in the local network for a central that cannot be reached. It may come back, or have a new address, as
-/// machines in home networks often do.
-pub struct CentralSearch {
-    key: Fingerprint,
-    /// `None` if the network is flooded or cannot be used.
-    lan: Option<Lan>,
-    /// Addresses at which the central announced itself, and which were not tried yet.
-    untried: Vec<SocketAddr>,
-}
-
-impl CentralSearch {
-    pub fn start(key: Fingerprint) -> Self {
-        let lan = Lan::start(None, Some(CENTRALS));
-        Self { key, lan: lan.inspect_err(|error| tracing::info!("{error}")).ok(), untried: Vec::new() }
-    }
-
-    /// The next address at which the central has just proved its key. Cancelling loses nothing.
-    async fn next(&mut self) -> SocketAddr {
-        loop {
-            while let Some(address) = self.untried.last().copied() {
-                let connected = Client::connect(&address.to_string(), Pin::Key(self.key)).await;
-                self.untried.pop();
-                match connected {
-                    Ok(_) => return address,
-                    // So nobody can make us connect more often by repeating a false announcement.
-                    Err(_) => tokio::time::sleep(Duration::from_millis(ADDRESS_UPDATE_INTERVAL_MS)).await,
-                }
-            }
-            let heard = match &mut self.lan {
-                Some(lan) => lan.next().await,
-                None => std::future::pending().await,
-            };
-            match heard {
-                Some(Heard::Central(centrals)) => {
-                    let matching = centrals.iter().filter(|central| central.pin == self.key);
-                    self.untried = matching.map(|central| central.address).collect();
-                }
-                Some(Heard::KnownCentral(central)) if central.has_key(&PublicKey(self.key)) => {
-                    self.untried = central.addresses;
-                }
-                Some(_) => {}
-                None => self.lan = None,
-            }
-        }
-    }
-}
-
-/// Waits until the central that is looked for is found. Waits forever if there is no search.
-pub async fn wait_until_found(search: &mut Option<CentralSearch>) -> SocketAddr {
-    match search {
-        Some(search) => search.next().await,
-        None => std::future::pending().await,
-    }
-}
-
 impl Node {
-    /// Whether the settings let this home send anything to the local network.
+    /// Whether the settings let this node send anything to the local network.
     pub(super) fn may_use_mdns(&self) -> bool {
         self.config.mdns && self.lan_address_if_allowed().is_some()
     }
-
-    /// The key of a central that cannot be reached, if it may have a new address. That is so if its address was one of
-    /// a local network.
-    pub fn key_to_search(&self, central: &CentralChoice) -> Option<Fingerprint> {
-        let CentralChoice::Address(address) = central else {
-            return None;
-        };
-        let may_have_moved = match address.parse::<SocketAddr>().ok()?.ip() {
-            IpAddr::V4(ip) => ip.is_private() || ip.is_link_local(),
-            IpAddr::V6(_) => false,
-        };
-        pinned_key(self, address).filter(|_| may_have_moved && self.may_use_mdns())
-    }
-
-    /// Notes the new address of a central that was looked for, and that has proved its key there.
-    pub fn note_central_address(&mut self, new_address: SocketAddr) {
-        let (choice, new_address) = (self.config.central.clone(), new_address.to_string());
-        let (CentralChoice::Address(old_address), Some(key)) = (&choice, self.key_to_search(&choice)) else {
-            return;
-        };
-        if *old_address == new_address {
-            return;
-        }
-        pin_key(self, &new_address, key);
-        let stored_address = self.db().get("node", b"central").ok().flatten();
-        if stored_address.is_some_and(|stored| stored == old_address.as_bytes()) {
-            self.put("node", b"central", new_address.clone().into_bytes());
-        }
-        let account = self.account.as_mut();
-        if let Some(account) = account.filter(|account| account.central.as_ref() == Some(old_address)) {
-            account.central = Some(new_address.clone());
-            if let Err(failure) = account.save(&self.home) {
-                tracing::warn!("the central's new address is not kept: {}", failure.message);
-            }
-        }
-        self.config.central = CentralChoice::Address(new_address);
-    }
 }
 
-impl super::address_book::KnownDevice {
+impl KnownDevice {
     /// Adds addresses from the local network. Returns whether there is a new one to try.
     fn add_local_addresses(&mut self, addresses: &[SocketAddr], now_ms: u64) -> bool {
         let has_new_address = addresses.iter().any(|address| !self.local_addresses.contains(address));
@@ -236,7 +152,6 @@ impl super::address_book::KnownDevice {
 mod tests {
     use crdt::keys::{Certificate, KeyPair};
 
-    use super::super::address_book::KnownDevice;
     use super::*;
 
     const NOW_MS: u64 = 0;

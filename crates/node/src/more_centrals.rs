@@ -1,94 +1,40 @@
-//! Central servers besides the home's own (`--central HOME,OTHER`). The members of its albums find each other there as
-//! well, and some of them relay. If one cannot be reached, the others are enough. Relays that members' devices have named
-//! are used as well.
+//! Keeps this node logged in (in a *session*) at central servers besides its own. A *central* tells members each other's
+//! addresses; one that is a *relay* also passes data on between devices that cannot reach each other. There are two kinds:
+//!
+//! * Further centrals that the settings name (`--central HOME,OTHER`). The node announces itself and looks for members there,
+//!   as at its own central. If one cannot be reached, the others are enough.
+//! * Relays that members' devices have named (`named_relays`). The node only logs in there, to call and be called.
+//!
+//! [`run`] starts one task for each: `keep_session` connects again and again, `serve_connection` serves one connection, and
+//! `update_session` is its regular work.
+
+mod named_relays;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use central::proto::Code;
 use central::{Client, ClientError, Push};
-use crdt::id::PublicKey;
-use net::Policy as _;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::CentralChoice;
-use super::central::{
+use crate::CentralChoice;
+use crate::central::{
     Identity, RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN, UPDATE_INTERVAL, announce_address, connect,
     find_members, handle_push, send_member_lists,
 };
-use super::run::{Handle, Node};
+use crate::run::{Handle, Node};
+
+pub use named_relays::{NAMED_RELAYS_MAX, NamedRelays};
 
 /// Largest number of further centrals.
 pub const MORE_MAX: usize = 8;
-/// Largest number of relays to use that members' devices have named, and this home has not.
-pub const NAMED_RELAYS_MAX: usize = 4;
 /// How often to check whether somebody has logged in, and how long to wait after an update has failed.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The further centrals by address, each with the reason why it is not in use, or `None` if it is.
 pub type MoreCentrals = BTreeMap<String, Option<String>>;
-
-/// Relays that members' devices have named because they could not be reached in another way, by address.
-#[derive(Default)]
-pub struct NamedRelays(BTreeMap<String, NamedRelay>);
-
-struct NamedRelay {
-    /// The device that named it last.
-    named_by: PublicKey,
-    /// Whether there is no session, or the central does not relay. `false` before the first attempt.
-    has_failed: bool,
-}
-
-impl NamedRelays {
-    /// Adds a relay. If there are too many, it takes the place of one that has failed, or whose device may no longer
-    /// connect with this node; without such a one it is left out. Returns whether it was added.
-    fn add(
-        &mut self,
-        address: String,
-        named_by: PublicKey,
-        may_connect: impl Fn(&PublicKey) -> bool,
-    ) -> bool {
-        if let Some(known) = self.0.get_mut(&address) {
-            known.named_by = named_by;
-            return false;
-        }
-        if self.0.len() >= NAMED_RELAYS_MAX {
-            let is_useless = |relay: &NamedRelay| relay.has_failed || !may_connect(&relay.named_by);
-            let useless = self.0.iter().find(|(_, relay)| is_useless(relay));
-            let Some(useless) = useless.map(|(address, _)| address.clone()) else { return false };
-            self.0.remove(&useless);
-        }
-        self.0.insert(address, NamedRelay { named_by, has_failed: false });
-        true
-    }
-
-    fn note_state(&mut self, address: &str, has_failed: bool) {
-        if let Some(relay) = self.0.get_mut(address) {
-            relay.has_failed = has_failed;
-        }
-    }
-}
-
-impl Node {
-    /// Notes the relays that a device has named because it cannot be reached, so that this node connects to them too.
-    pub fn learn_relays(&self, named_by: PublicKey, addresses: Vec<String>) {
-        let own_centrals: Vec<&String> =
-            self.central.address.iter().chain(&self.config.more_centrals).collect();
-        let may_connect = |device: &PublicKey| {
-            let known = self.known_devices.get(device);
-            known.is_some_and(|known| self.gate.may_link(device, &known.certificate))
-        };
-        self.central.named_relays.send_if_modified(|named_relays| {
-            let mut has_changed = false;
-            for address in addresses.into_iter().filter(|address| !own_centrals.contains(&address)) {
-                has_changed |= named_relays.add(address, named_by, may_connect);
-            }
-            has_changed
-        });
-    }
-}
 
 /// Who named a central.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -99,7 +45,7 @@ enum NamedBy {
     Member,
 }
 
-/// Keeps a session at each of these centrals while the node runs.
+/// Keeps a session at each further central and each named relay while the node runs.
 pub async fn run(handle: Handle) {
     let read_node =
         |node: &mut Node| (node.config.more_centrals.clone(), node.central.named_relays.subscribe());
@@ -108,10 +54,11 @@ pub async fn run(handle: Handle) {
     for address in configured.into_iter().take(MORE_MAX) {
         sessions.spawn(keep_session(handle.clone(), address, NamedBy::Settings));
     }
+    // Dropping an entry ends its session.
     let mut relay_sessions: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();
     // The loop ends with the node, which holds the sending end.
     while named_relays.changed().await.is_ok() {
-        let named: Vec<String> = named_relays.borrow_and_update().0.keys().cloned().collect();
+        let named: Vec<String> = named_relays.borrow_and_update().addresses();
         let forgotten: Vec<String> =
             relay_sessions.keys().filter(|address| !named.contains(address)).cloned().collect();
         for address in forgotten {
@@ -169,7 +116,7 @@ async fn note_state(
         NamedBy::Member => {
             node.central.named_relays.send_if_modified(|named_relays| {
                 named_relays.note_state(&address, reason.is_some());
-                // No relay has come or gone.
+                // `run` need not wake up: no relay has come or gone.
                 false
             });
         }
@@ -196,7 +143,8 @@ async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -
             reason = client.closed() => return reason,
             _ = network_changes.changed() => return "this machine is in another network".into(),
             Some(push) = pushes.recv() => {
-                // Codes are open only at the home's own central.
+                // Of what a central sends by itself, only calls through the relay and members' addresses count here. Invitation
+                // codes are open only at the node's own central.
                 if matches!(push, Push::Relay { .. } | Push::Peer { .. }) {
                     handle_push(handle, client, push).await;
                 }
@@ -286,29 +234,9 @@ mod tests {
     use central::server::Listen;
     use crdt::keys::{Certificate, KeyPair};
 
-    use super::super::disk_failure_tests::start;
-    use super::super::run::Input;
     use super::*;
-
-    const ALICE: PublicKey = PublicKey([1; 32]);
-    const BOB: PublicKey = PublicKey([2; 32]);
-
-    #[test]
-    fn a_relay_that_does_not_help_gives_its_place_to_a_later_one() {
-        let mut relays = NamedRelays::default();
-        for n in 0..NAMED_RELAYS_MAX {
-            assert!(relays.add(format!("{n}.example:7440"), if n == 0 { BOB } else { ALICE }, |_| true));
-        }
-        assert!(!relays.add("fifth.example:7440".into(), ALICE, |_| true), "one past, and all others help");
-        relays.note_state("2.example:7440", true);
-        assert!(relays.add("fifth.example:7440".into(), ALICE, |_| true));
-        assert!(!relays.0.contains_key("2.example:7440"));
-        // Bob was removed from the last album that he shared with this user.
-        assert!(relays.add("sixth.example:7440".into(), ALICE, |device| *device != BOB));
-        assert!(!relays.0.contains_key("0.example:7440"));
-        assert_eq!(relays.0.len(), NAMED_RELAYS_MAX);
-        assert!(!relays.add("sixth.example:7440".into(), BOB, |_| true), "known already");
-    }
+    use crate::disk_failure_tests::start;
+    use crate::run::Input;
 
     /// Bob's device calls this one at a relay again and again. Each call is a push.
     #[tokio::test(flavor = "multi_thread")]

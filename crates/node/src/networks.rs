@@ -15,8 +15,8 @@ const SLEEP_MIN: Duration = Duration::from_secs(30);
 /// This machine's addresses at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct NetworkState {
-    /// All addresses of this machine. Loopback is included, and so are interfaces that are down: if one comes up again with the same
-    /// address, its links go on.
+    /// All addresses of this machine. Loopback is included, and so are interfaces that are down: if one comes up again with the
+    /// same address, its links go on.
     addresses: BTreeSet<IpAddr>,
     /// The addresses that lead to other machines, of interfaces that are up.
     outward: BTreeSet<IpAddr>,
@@ -84,7 +84,8 @@ fn read_clock() -> Duration {
 }
 
 impl Node {
-    /// Called with this machine's addresses after it moved to another network, or with none after it slept: then all links are dead.
+    /// Called with this machine's addresses after it moved to another network, or with none after it slept: then all links are
+    /// dead.
     fn on_network_change(&mut self, good_addresses: &[IpAddr]) {
         if let Some(net) = &self.net {
             net.on_network_change(good_addresses);

@@ -1,14 +1,22 @@
-//! Counts what this node has refused from others, by kind and by sender: ops, messages, connections, and what the central
-//! sent. It also writes the warnings in the log, and disconnects a device that sends too many *faults*, which no honest
-//! program sends. docs/errors.md explains each kind.
+//! Counts what this node has refused from others, by sender and by *kind*, a word such as `op_signature` (see `kind_lists`).
+//!
+//! Every part of the node reports to [`Node::note_refusal`]. That counts the refusal, writes a line to the log now and then, and
+//! disconnects a device that sends too many *faults*: the kinds that no honest program causes. Faults work like a leaky bucket: 64
+//! fit in, and one drains each second. Commands read the counts by [`Refusals::totals`] and [`Node::refused_from`].
 
-use serde::{Deserialize, Serialize};
+mod kind_lists;
+
 use std::collections::BTreeMap;
 
 use crdt::id::PublicKey;
+use serde::{Deserialize, Serialize};
 
-use super::run::Node;
+use crate::run::Node;
+use kind_lists::{CENTRAL_KINDS, FAULTS, is_worth_warning};
 
+pub use kind_lists::kinds;
+
+/// How often each kind was refused from one device, as replies show it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RefusedFrom {
     pub user: String,
@@ -24,42 +32,11 @@ const FAULTS_BURST: u64 = 64;
 /// One fault is forgiven in this time, in milliseconds.
 const FAULT_FORGIVEN_MS: u64 = 1000;
 
-/// Kinds that concern the transfer of images.
-const BLOB_KINDS: [&str; 1] = ["blob_wrong"];
-/// Kinds that concern the central.
-const CENTRAL_KINDS: [&str; 5] =
-    ["central_key", "central_protocol", "central_list", "central_peer", "central_code"];
-
-/// Kinds that no honest program makes or passes on, whatever its version. Too many of them end a connection.
-const FAULTS: [&str; 16] = [
-    "op_root", "op_album", "op_actor", "op_certificate", "op_signature", "op_root_actor", "op_prev",
-    "op_lamport", "op_removes_unseen", "op_removes_member", "op_accepts_unseen", "op_stranger",
-    "gossip_form", "answer_form", "answer_misplaced", "answer_too_long",
-];
-
-/// Kinds that honest devices also cause, because they hear of a new member at different times. That happens whenever
-/// two devices start one after the other.
-const EXPECTED: [&str; 2] = ["unknown_key", "request_denied"];
-/// Up to this many of them from one device are no reason for a warning.
-const EXPECTED_MAX: u64 = 9;
-
-/// Whether a kind is worth a warning in the log after it came this often.
-fn is_worth_warning(kind: &str, count: u64) -> bool {
-    count > EXPECTED_MAX || !EXPECTED.contains(&kind)
-}
-
-/// All kinds of refusals.
-pub fn kinds() -> impl Iterator<Item = &'static str> {
-    let op_kinds = crdt::op::Refusal::KINDS;
-    let kinds = [&op_kinds[..], &engine::REFUSED_KINDS, &net::REFUSED_KINDS, &BLOB_KINDS, &CENTRAL_KINDS];
-    kinds.concat().into_iter()
-}
-
 #[derive(Default)]
 pub struct Refusals {
     /// Under `None` is what came from strangers, from the central, and from devices that are too many to count apart.
     senders: BTreeMap<Option<PublicKey>, SenderCounts>,
-    /// What earlier guards have counted: each login starts a new one.
+    /// What the network layer (`net::Net`, the *guard*) has counted during earlier logins. Each login starts a new one, at zero.
     ended_guards: BTreeMap<&'static str, u64>,
 }
 
@@ -73,6 +50,24 @@ struct SenderCounts {
     /// The device was disconnected and is not linked again. Messages that were still on their way then do not count as
     /// further faults.
     is_cut: bool,
+}
+
+impl SenderCounts {
+    /// Adds to the count of a kind. Returns the new count if it is the first, or has more digits than before.
+    fn add(&mut self, kind: &'static str, count: u64) -> Option<u64> {
+        let total = self.kinds.entry(kind).or_default();
+        let total_before = *total;
+        *total += count;
+        let has_more_digits = total_before == 0 || total_before.ilog10() < total.ilog10();
+        has_more_digits.then_some(*total)
+    }
+
+    /// Forgives one fault for each whole [`FAULT_FORGIVEN_MS`] that has passed.
+    fn forgive_faults(&mut self, now_ms: u64) {
+        let forgiven = now_ms.saturating_sub(self.forgiven_until_ms) / FAULT_FORGIVEN_MS;
+        self.faults = self.faults.saturating_sub(forgiven);
+        self.forgiven_until_ms += forgiven * FAULT_FORGIVEN_MS;
+    }
 }
 
 /// What has to be done about a refusal.
@@ -96,14 +91,8 @@ impl Refusals {
         let is_counted_apart = self.senders.len() < DEVICES_MAX || self.senders.contains_key(&sender);
         let sender = sender.filter(|_| is_counted_apart);
         let counts = self.senders.entry(sender).or_default();
-        let total = counts.kinds.entry(kind).or_default();
-        let total_before = *total;
-        *total += count;
-        let has_more_digits = total_before == 0 || total_before.ilog10() < total.ilog10();
-        let count_to_log = has_more_digits.then_some(*total);
-        let forgiven = now_ms.saturating_sub(counts.forgiven_until_ms) / FAULT_FORGIVEN_MS;
-        counts.faults = counts.faults.saturating_sub(forgiven);
-        counts.forgiven_until_ms += forgiven * FAULT_FORGIVEN_MS;
+        let count_to_log = counts.add(kind, count);
+        counts.forgive_faults(now_ms);
         if sender.is_none() || counts.is_cut || !FAULTS.contains(&kind) {
             return Consequence { count_to_log, must_cut: false };
         }
@@ -119,7 +108,7 @@ impl Refusals {
         }
     }
 
-    /// Adds the counts of a guard that ends.
+    /// Called at a logout, with the last counts of the guard that ends.
     pub fn add_ended_guard(&mut self, counters: &BTreeMap<&'static str, u64>) {
         for kind in net::REFUSED_KINDS {
             if let Some(count) = counters.get(kind) {
@@ -128,8 +117,8 @@ impl Refusals {
         }
     }
 
-    /// How often each kind was refused. The guard counts everything that it refuses but reports only some of it here. So
-    /// for its own kinds its counters are right, which are given as `present_guard`.
+    /// How often each kind was refused. The guard counts all that it refuses, but reports only some of it to the node. So its own
+    /// kinds are taken from its counters (`present_guard`), and all others from what was noted here.
     pub fn totals(&self, present_guard: &BTreeMap<&'static str, u64>) -> BTreeMap<String, u64> {
         let count_of = |kind| match net::REFUSED_KINDS.contains(&kind) {
             true => {
@@ -159,7 +148,9 @@ impl Node {
                 false => tracing::debug!("refused {kind} from {who} ({count} so far) {detail}"),
             }
         }
-        if let (true, Some(peer), Some(net)) = (consequence.must_cut, sender, &self.net) {
+        if consequence.must_cut
+            && let (Some(peer), Some(net)) = (sender, &self.net)
+        {
             net.cut(peer, &format!("more than {FAULTS_BURST} faults, the last {kind}"));
         }
     }
@@ -193,6 +184,7 @@ impl Node {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::refused::kind_lists::{EXPECTED, EXPECTED_MAX};
 
     const BOB: Option<PublicKey> = Some(PublicKey([7; 32]));
 

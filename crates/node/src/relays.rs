@@ -1,5 +1,9 @@
-//! Relays (docs/protocol.md §15): centrals that pass data on between devices which cannot reach each other directly.
-//! This node uses those at which it has a session.
+//! Relays (docs/protocol.md §15): central servers that pass data on between devices which cannot reach each other directly.
+//! This node uses those at which it is logged in (has a *session*).
+//!
+//! To reach a peer, the network layer *calls* it: it asks a relay, which gives both devices the same *ticket*. The called
+//! device gets its ticket in [`Node::answer_relay_call`]. Both then connect to the relay, which joins the two connections with
+//! that ticket.
 
 use std::pin::Pin;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,6 +1,9 @@
-//! A stage is where members of an album choose a filter for an image together, live: they take turns, propose recipes and vote. The
-//! pure crate `stage` computes it. This file connects it with the rest of the node: its messages go through the album's gossip, and
-//! its events become news.
+//! A *stage* is where members of an album choose a filter for an image together, live: they take turns, propose recipes and
+//! vote. Each such deed is an *act*. One member's device, the *coordinator*, puts the acts in order and so decides which count.
+//!
+//! The crate `stage` computes all that without input or output. This file connects it with the node: `feed_stage` passes it an
+//! event (a message from a member, a timer, a change of members), and `carry_out_stage` does what it asks for then. Its
+//! messages go to all members of the album, and what happens on the stage becomes news. Commands call [`Node::act_on_stage`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -128,8 +131,8 @@ impl Node {
                         self.stage_result(id);
                     }
                     if !is_open {
-                        // This frees the rows that were kept for other members' screens. Those of other albums' stages go too; they
-                        // are made again if somebody asks for them.
+                        // This frees the rows that were kept for other members' screens. Those of other albums' stages go too;
+                        // they are made again if somebody asks for them.
                         self.helper_service.clear_stage();
                     }
                 }

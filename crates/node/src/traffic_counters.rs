@@ -1,88 +1,75 @@
-//! Counters for the command `/net`, which shows how many bytes went to and from each peer. The engine counts what it
-//! sends and receives itself. Here are the counters for the rest, such as the bytes of images, and the state of all
-//! counters at the last `/net --reset`.
+//! What the node keeps for the command `/net`, which shows the traffic with peers since the last `/net --reset`.
+//!
+//! The counters themselves are never reset; they only grow. `/net` reads them all into a snapshot ([`CounterValues`]), and
+//! subtracts the snapshot that `/net --reset` has stored ([`CounterBaseline`]). For example: 700 bytes were sent until the
+//! reset and 1,000 until now, so `/net` shows 300. The command does the reading and subtracting, in `commands/src/net.rs`.
 
+mod blob_traffic;
+
+use engine::Traffic;
 use serde::{Deserialize, Serialize};
-use std::sync::{Arc, Mutex, PoisonError};
 
-use crdt::id::PublicKey;
-use engine::{Kind, Traffic};
+use crate::run::clock_ms;
 
-/// The live messages that this node has sent: those that bring an edit to all linked peers as soon as it is made.
+pub use blob_traffic::BlobTraffic;
+
+/// Two counts of bytes: received, then sent.
+pub type BytesInAndOut = (u64, u64);
+
+/// A snapshot of all counters that `/net` shows.
+#[derive(Clone, Default)]
+pub struct CounterValues {
+    /// Messages and their bytes, by peer and by kind of message.
+    pub traffic: Traffic,
+    /// What all connections with peers have carried: those messages, and also framing and heartbeats.
+    pub connection_bytes: BytesInAndOut,
+    /// How many ops were written on this device. An *op* is one signed change to an album.
+    pub written_ops: u64,
+    pub published: Published,
+}
+
+/// What this node has sent in *live messages*, which bring a change to all connected peers as soon as it is made.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Published {
-    /// Edits that were to be sent: written here, or received as live messages and passed on. An edit is one op, which
-    /// counts once here.
+    /// How many ops the node had to spread: its own, and those of others that it passes on. Each counts once.
     pub edits: u64,
-    /// How many ops these messages contained. With the strategy `state` the same ops count again in each message.
+    /// How many ops the messages contained. This can be more than `edits`: with `--replication state`, a message repeats
+    /// earlier ops.
     pub ops: u64,
     pub messages: u64,
     pub bytes: u64,
 }
 
-/// Counts bytes of images by peer, where they are sent and received. Clones share their counts.
-#[derive(Clone, Default)]
-pub struct BlobTraffic(Arc<Mutex<Traffic>>);
-
-impl BlobTraffic {
-    pub fn received(&self, peer: PublicKey, bytes: usize) {
-        self.lock().received(peer, Kind::Blobs, bytes);
-    }
-
-    pub fn sent(&self, peer: PublicKey, bytes: usize) {
-        self.lock().sent(peer, Kind::Blobs, bytes);
-    }
-
-    /// Adds these counts to those of others.
-    pub fn add_to(&self, traffic: &mut Traffic) {
-        traffic.merge(&self.lock());
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Traffic> {
-        // Counters are valid at any moment, so a panic elsewhere does not matter.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// What `/net` needs to show the traffic since a certain time. It subtracts what the counters had then, since they never go
-/// back to zero.
+/// The point from which `/net` counts: the node's start, or the last `/net --reset`.
 pub struct CounterBaseline {
-    /// When counting began, in milliseconds since 1970.
+    /// When that was, in milliseconds since 1970.
     pub since_ms: u64,
-    /// All counters at that time.
+    /// The snapshot of that moment.
     pub counters: CounterValues,
-    /// Bytes received and sent by earlier guards. The *guard* has all connections with peers and counts their bytes; each login
-    /// starts a new one, at zero. With these added, that count never goes back either. So a reset leaves them as they are.
-    ended_guards: (u64, u64),
+    /// What the connections of earlier logins have carried. A reset does not change it.
+    earlier_logins: BytesInAndOut,
 }
 
-/// The values of all counters at one moment.
-#[derive(Clone, Default)]
-pub struct CounterValues {
-    pub traffic: Traffic,
-    /// Bytes received and sent by all TCP connections with peers.
-    pub connection_bytes: (u64, u64),
-    /// Ops that were written here.
-    pub written_ops: u64,
-    pub published: Published,
-}
-
-/// For a node that starts: counting begins now.
 impl Default for CounterBaseline {
+    /// The baseline of a node that starts now.
     fn default() -> Self {
-        let (since_ms, counters) = (super::run::clock_ms(), CounterValues::default());
-        Self { since_ms, counters, ended_guards: (0, 0) }
+        Self { since_ms: clock_ms(), counters: CounterValues::default(), earlier_logins: (0, 0) }
     }
 }
 
 impl CounterBaseline {
-    /// Adds the counts of a guard that ends: bytes received and sent.
-    pub fn add_ended_guard(&mut self, connection_bytes: (u64, u64)) {
-        self.ended_guards = self.connection_bytes(connection_bytes);
+    /// The value for [`CounterValues::connection_bytes`], given the count of the present login.
+    ///
+    /// The network layer (`net::Net`, also called the *guard*) counts these bytes. A logout ends it, and the next login starts
+    /// a new one at zero. So the counts of earlier logins are added here, and the sum only grows, like the other counters.
+    pub fn connection_bytes(&self, present_login: BytesInAndOut) -> BytesInAndOut {
+        let (earlier_in, earlier_out) = self.earlier_logins;
+        let (present_in, present_out) = present_login;
+        (earlier_in + present_in, earlier_out + present_out)
     }
 
-    /// Bytes received and sent by all connections so far, given those of the present guard.
-    pub fn connection_bytes(&self, present_guard: (u64, u64)) -> (u64, u64) {
-        (self.ended_guards.0 + present_guard.0, self.ended_guards.1 + present_guard.1)
+    /// Called at a logout, with the last count of the network layer that ends.
+    pub fn add_ended_guard(&mut self, last_count: BytesInAndOut) {
+        self.earlier_logins = self.connection_bytes(last_count);
     }
 }

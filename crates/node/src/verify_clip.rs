@@ -1,4 +1,6 @@
-//! Checks whether an animated version (a *clip*) is what its author states, by making all of its frames again.
+//! Checks whether a *clip* is what its author states. A clip is an animated image that a member made from another one (its source)
+//! by a recipe of filters. The author states the hashes of its pixels and of its file; [`check_clip`] makes all frames again, and
+//! compares. Whatever may be due to a difference between the two programs gives [`CheckResult::Unknown`], not a verdict.
 
 use std::ops::ControlFlow;
 

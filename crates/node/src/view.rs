@@ -1,18 +1,22 @@
-//! An album as people see it: the CRDT's views as entries of replies, and the search for what a typed name means.
+//! An album's images as commands show them. The album itself knows an image as an [`ImageView`]. An [`ImageEntry`] adds what only
+//! this node knows: the name by which the author is shown, whether the bytes are here, and whether the image was checked. Entries
+//! are the JSON of replies. `lookup` finds albums and images by what the user typed.
+
+mod lookup;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crdt::fact::Role;
-use crdt::id::{AlbumId, BlobHash, UserId};
-use crdt::{Album, Found, ImageView};
+use crdt::id::{BlobHash, UserId};
+use crdt::{Album, ImageView};
 use serde::{Deserialize, Serialize};
-use terminal::reads_as;
-use unicode_normalization::UnicodeNormalization as _;
 
-use super::run::{Node, rfc3339};
-use messages::{Code, Failure};
+use crate::run::{Node, rfc3339};
 
+pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album};
+
+/// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ImageEntry {
     /// The name, with `~` and 6 hex digits if several images have it.
@@ -54,18 +58,8 @@ pub struct Rating {
     /// The average; `null` if nobody has rated the image.
     pub mean: Option<f64>,
     pub count: u64,
+    /// The stars that this user gave.
     pub mine: Option<u8>,
-}
-
-/// Fewest digits of an album's id that can stand for the whole.
-const ID_DIGITS_MIN: usize = 6;
-
-/// An album among those that a label may mean.
-pub struct NamedAlbum {
-    pub id: AlbumId,
-    pub name: String,
-    /// The name of its owner.
-    pub owner: String,
 }
 
 impl Node {
@@ -74,35 +68,12 @@ impl Node {
         self.account.as_ref().map(|account| account.certificate.user())
     }
 
-    /// The album that a command means: by name, by `name@owner`, or by the first digits of its id. Without a label, the
-    /// current album.
-    /// Fails: `usage` if there is neither a label nor a current album; `not_found`; `ambiguous`, with the candidates.
-    pub fn album_id(&self, label: Option<&str>) -> Result<AlbumId, Failure> {
-        let Some(label) = label else {
-            let hint = "enter one with /enterAlbum NAME, or name it with --album";
-            return self.current_album.ok_or_else(|| Failure::new(Code::Usage, "no album is entered", hint));
-        };
-        let albums = self.engine.albums().map(|album| {
-            let owner = album.owner().map(|owner| self.name_of(&owner)).unwrap_or_default();
-            NamedAlbum { id: album.id(), name: album.name().to_owned(), owner }
-        });
-        let is_entered = |album: &NamedAlbum| self.entered_albums.contains(&album.id);
-        pick_album(label, albums.filter(|album| is_entered(album) && !album.name.is_empty()).collect())
-    }
-
-    pub fn album(&self, label: Option<&str>) -> Result<&Album, Failure> {
-        let album = self.engine.album(&self.album_id(label)?).filter(|album| album.has_genesis());
-        album.ok_or_else(|| {
-            let hint = "it comes as soon as another member is online; see /peers";
-            Failure::new(Code::Unreachable, "the album is not downloaded yet", hint)
-        })
-    }
-
     pub fn image_entry(&self, album: &Album, view: &ImageView) -> ImageEntry {
         self.image_entry_by(album, view.clone(), self.name_of(&view.user))
     }
 
-    /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all the rest.
+    /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
+    /// the rest.
     pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
         let mut authors = BTreeMap::new();
         let entry = |view: ImageView| {
@@ -154,111 +125,5 @@ impl Node {
 
     pub fn my_role(&self, album: &Album) -> Role {
         self.user().map_or(Role::None, |user| album.role_of(&user))
-    }
-}
-
-/// The image that is meant by a name or by the first digits of its hash.
-/// Fails: `not_found`, with a similar name; `ambiguous`, with the candidates.
-pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
-    // Names are stored in this normal form. A name that was copied on macOS may have another one.
-    let name = &name.nfc().collect::<String>();
-    match album.image_named(name) {
-        Found::One(image) => Ok(image),
-        Found::Ambiguous(images) => {
-            Err(ambiguous_name_failure(name, images.into_iter().map(|view| view.name).collect()))
-        }
-        Found::None => {
-            // The name may be copied from a list, which shows names cleaned and shortened.
-            let mut images_shown_so: Vec<ImageView> =
-                album.images().filter(|view| reads_as(&view.name, name)).collect();
-            match images_shown_so.len() {
-                0 => {}
-                1 => return Ok(images_shown_so.swap_remove(0)),
-                _ => {
-                    let hashes = images_shown_so.into_iter().map(|view| view.image.hash.hex());
-                    return Err(ambiguous_name_failure(name, hashes.collect()));
-                }
-            }
-            let names: Vec<String> = album.images().map(|view| view.name).collect();
-            let hint = terminal::did_you_mean(name, &names, "/getImages lists what is here");
-            Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
-        }
-    }
-}
-
-/// The failure for a name that several images have. `names` tell them apart: longer names or hashes.
-pub fn ambiguous_name_failure(name: &str, names: Vec<String>) -> Failure {
-    let hint = format!("give one of: {}", names.join(", "));
-    Failure::new(Code::Ambiguous, format!("{name:?} could be {} images", names.len()), hint)
-}
-
-/// Finds the album that a label means: a name, `name@owner`, or the first digits of an id.
-pub fn pick_album(label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failure> {
-    let (name, owner) = match label.rsplit_once('@') {
-        Some((name, owner)) if !name.is_empty() => (name, Some(owner)),
-        _ => (label, None),
-    };
-    let digits = label.to_ascii_lowercase();
-    let may_be_id = digits.len() >= ID_DIGITS_MIN && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let is_meant = |album: &&NamedAlbum| {
-        album.name == label
-            || album.name == name && owner.is_some_and(|owner| owner == album.owner)
-            || may_be_id && album.id.hex().starts_with(&digits)
-    };
-    let mut found: Vec<&NamedAlbum> = albums.iter().filter(is_meant).collect();
-    if found.is_empty() {
-        // The label may be copied from a list, which shows names cleaned and shortened.
-        found = albums.iter().filter(|album| reads_as(&album.name, label)).collect();
-    }
-    match found[..] {
-        [album] => Ok(album.id),
-        [] => {
-            let names: Vec<String> = albums.into_iter().map(|album| album.name).collect();
-            let hint = terminal::did_you_mean(name, &names, "/list shows the albums you may enter");
-            Err(Failure::new(Code::NotFound, format!("no album {label:?}"), hint))
-        }
-        _ => {
-            let candidates = found
-                .iter()
-                .map(|album| format!("{}@{} ({})", album.name, album.owner, &album.id.hex()[..8]));
-            let mut candidates: Vec<String> = candidates.collect();
-            candidates.sort();
-            let hint = format!("give one of: {}", candidates.join(", "));
-            let message = format!("{label:?} could be {} albums", candidates.len());
-            Err(Failure::new(Code::Ambiguous, message, hint))
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_label_is_a_name_a_name_with_owner_or_a_prefix() {
-        let id = |byte| AlbumId([byte; 32]);
-        let album = |byte, name: &str, owner: &str| NamedAlbum {
-            id: id(byte),
-            name: name.into(),
-            owner: owner.into(),
-        };
-        let albums = || {
-            vec![
-                album(0xaa, "trip", "alice"),
-                album(0xab, "trip", "bob"),
-                album(0xcc, "a@b", "alice"),
-                album(0xdd, "home", "bob"),
-            ]
-        };
-        let code = |label| pick_album(label, albums()).map_err(|failure| failure.code);
-        assert_eq!(code("home"), Ok(id(0xdd)));
-        assert_eq!(code("trip"), Err(Code::Ambiguous));
-        assert_eq!(code("trip@bob"), Ok(id(0xab)));
-        assert_eq!(code("a@b"), Ok(id(0xcc)));
-        assert_eq!(code("AAAAAA"), Ok(id(0xaa)));
-        assert_eq!(code("aaaaa"), Err(Code::NotFound));
-        assert_eq!(code("trip@carol"), Err(Code::NotFound));
-        assert_eq!(code(""), Err(Code::NotFound));
-        assert_eq!(code("@"), Err(Code::NotFound));
     }
 }

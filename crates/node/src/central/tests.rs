@@ -1,14 +1,16 @@
 //! When an album counts as arrived, and what else the node makes of its central.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 
+use central::Pin;
+use crdt::fact::Role;
 use crdt::id::{AlbumSeed, Incarnation};
-use crdt::{Author, Draft, Receipt, Trust};
+use crdt::{Album, Author, Draft, Receipt, Trust};
 
-use super::super::disk_failure_tests::start;
-use super::super::run::Input;
 use super::*;
+use crate::central::member_devices::has_arrived;
+use crate::disk_failure_tests::start;
+use crate::run::Input;
 
 /// Bob was killed when only the first op of the album had reached the disk. At the next start every device that the
 /// central names may connect, not only the owner's.

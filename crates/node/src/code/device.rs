@@ -1,6 +1,10 @@
-//! Adds a second machine to an account by a code (docs/protocol.md §11 and §12). The machine that has the root key
-//! answers while its command `approve-device` waits, and allows one guess. The new machine's side is the command
-//! `link`.
+//! Adds a second machine to an account by a code (docs/protocol.md §11 and §12). This is the side of the machine that has the
+//! account. It answers while its command `approve-device` waits, and allows one guess. The new machine runs the command `link`.
+//!
+//! The central server passes four messages on (see `exchange.rs`). The new machine's first one, the *knock*, is a guess at the
+//! code's words; [`answer_knock`] replies with the account's name. The third, the *claim*, names the new machine's key, and can
+//! be read only if the words were right. [`answer_claim`] replies with a certificate for that key, signed by the user's *root
+//! key*, and with the root key itself, encrypted under the password.
 
 use central::Client;
 use central::proto::{Bytes, End, ExchangeId};
@@ -17,9 +21,9 @@ use crate::run::{Handle, Node};
 pub struct DeviceApproval {
     code: SpokenCode,
     root: KeyPair,
-    /// The root key as the new machine keeps it.
+    /// The root key encrypted under the password, as the new machine keeps it.
     sealed_root: Bytes,
-    /// The central's key as it was when the code was made.
+    /// The central's key as it was when the code was made. The new machine must see the same one.
     central: Digest,
     /// BLAKE3 of the first message that came, the only one that is answered.
     first_message: Option<Digest>,
@@ -68,7 +72,7 @@ impl DeviceApproval {
     }
 }
 
-/// Answers a knock at the mailbox of this machine's code. Stays silent if it is for another code, or is a second guess.
+/// Answers a knock at the code with this `number`. Stays silent if this machine's code has another, or if it is a second guess.
 pub async fn answer_knock(
     handle: Handle,
     client: Client,

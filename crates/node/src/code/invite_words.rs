@@ -4,7 +4,7 @@
 use std::fmt;
 
 use central::words::WordsError;
-
+use messages::{Code, Failure};
 use terminal::nearest;
 
 /// Number of words in a code. Three have 33 bits, and a code allows only one guess for each person that it is for.
@@ -71,6 +71,20 @@ impl fmt::Display for SpokenCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}-{}", self.number, self.words)
     }
+}
+
+/// Brings a typed code into its normal form.
+/// Fails: `usage`; if a word is not in the list, with the one that was probably meant.
+pub fn normalize_code(typed: &str) -> Result<String, Failure> {
+    SpokenCode::parse(typed).map(|code| code.to_string()).map_err(|error| {
+        let hint = match &error {
+            CodeError::UnknownWord { similar: Some(similar), .. } => {
+                format!("did you mean {similar}? Nothing was sent")
+            }
+            _ => "type it as you were told, for example /join 7-carpet-monkey-lamp".to_owned(),
+        };
+        Failure::new(Code::Usage, error.to_string(), hint)
+    })
 }
 
 /// The word of the list that is most similar to a typed one, if any.

@@ -1,28 +1,24 @@
-//! Finds the central where a code is open, so that people have to type nothing but the code. It asks this home's own
-//! central first, then those that announce themselves in the local network. Asking does not use up a guess.
+//! Finds the central server at which an invitation code is open, so that people have to type nothing but the code. The commands
+//! `join` and `link` call [`find_central`] before they use the code.
+//!
+//! It asks the central that this *home* (the node's folder, with one account) uses already, and then those in the local network
+//! (`local_centrals`). It asks only whether there is a *mailbox* with the code's number, which does not use up a guess. If the
+//! code is at another central, the home moves there (`changing`).
+
+mod changing;
+mod local_centrals;
 
 use std::time::Duration;
 
-use ::central::lan::{CENTRALS, CENTRALS_MAX, FoundCentral, Heard, Lan};
+use ::central::ClientError;
+use ::central::lan::FoundCentral;
 use ::central::proto::{Code as CentralCode, MailboxKind};
-use ::central::{Client, ClientError, Pin};
-use crdt::fact::Role;
-use crdt::id::AlbumId;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep_until};
-
-use super::super::run::{Handle, Node};
-use super::super::{CentralChoice, central, diagnose, reach};
-use super::own_codes::{self, OwnCode};
 use messages::{Code, Failure};
 
-/// Longest time to listen for centrals in the local network.
-const LISTEN_MAX: Duration = Duration::from_secs(3);
-/// Shortest time to listen. By then all centrals were asked twice, a second apart (RFC 6762, 5.2). So if two of them
-/// have a code with this number, both are found, and the user is asked instead of using up a stranger's code.
-const LISTEN_MIN: Duration = Duration::from_millis(1_300);
-/// How long to wait after [`LISTEN_MAX`] for the answers of centrals that were found.
-const ANSWER_WAIT: Duration = Duration::from_secs(2);
+use crate::run::{Handle, Node};
+use crate::{CentralChoice, central, diagnose};
+use changing::{FormerCentral, may_change_central, register_account, use_central};
+use local_centrals::{CentralWithCode, ask_local_centrals};
 
 /// Finds the central where a code of the kind `wanted` is open under this number, and uses that central from now on. If
 /// the user named a central (`host`), only that one is asked. If the code is not found, the home keeps its former central.
@@ -35,46 +31,26 @@ pub async fn find_central(
     central_wait: Duration,
 ) -> Result<(), Failure> {
     let is_named = host.is_some();
-    // The central to go back to if this fails. It was in use before the named one, or before the one that is found below.
-    let former_before_named = match host {
+    // The central to go back to if this fails; `None` as long as the home uses the same one as before.
+    let mut former = match host {
         Some(host) => use_central(handle, host).await?,
         None => None,
     };
-    let (former, found) = match search(handle, number, is_named, wanted, central_wait).await {
-        Ok(former_before_found) => (former_before_named.or(former_before_found), Ok(())),
-        Err(failure) => (former_before_named, Err(failure)),
+    let mut result = match search(handle, number, is_named, wanted, central_wait).await {
+        Ok(former_of_search) => {
+            former = former.or(former_of_search);
+            Ok(())
+        }
+        Err(failure) => Err(failure),
     };
-    let Some(former) = former else { return found };
-    let moved = match found {
-        Ok(()) => register_account(handle, central_wait).await,
-        failed => failed,
-    };
-    if moved.is_err() {
+    let Some(former) = former else { return result };
+    if result.is_ok() {
+        result = register_account(handle, central_wait).await;
+    }
+    if result.is_err() {
         handle.with(|node| former.restore(node)).await?;
     }
-    moved
-}
-
-/// Registers this home's account, if it has one, at the new central.
-async fn register_account(handle: &Handle, central_wait: Duration) -> Result<(), Failure> {
-    let account = handle.with(|node| node.account.clone()).await?;
-    let Some(account) = account.filter(|account| account.confirmed) else {
-        return Ok(());
-    };
-    let client = central::wait_for_client(handle, central_wait).await?;
-    let (name, certificate) = (&account.name, &account.certificate);
-    match client.resume_or_reclaim(name, certificate, &account.device()).await {
-        Ok(_) => {
-            handle.with(move |node| node.keep_account(account)).await??;
-            reach::listen_for_other_machines(handle).await
-        }
-        Err(error) if error.code() == Some(CentralCode::Exists) => Err(Failure::new(
-            Code::Exists,
-            format!("{name} is somebody else on the central server where the code is open"),
-            "join under another name, with a new home folder: calotype --home DIR join CODE",
-        )),
-        Err(error) => Err(central::client_failure(error)),
-    }
+    result
 }
 
 /// Asks the central in use, then those in the local network, unless the user has named the one in use (`is_named`).
@@ -86,6 +62,7 @@ async fn search(
     wanted: MailboxKind,
     central_wait: Duration,
 ) -> Result<Option<FormerCentral>, Failure> {
+    // If the code is not at the central in use, this is the failure to report unless the local network may be searched.
     let failure = match central::wait_for_client(handle, central_wait).await {
         Ok(client) => match client.mailbox_look(number).await {
             Ok(kind) => return check_kind(kind, wanted).map(|()| None),
@@ -103,13 +80,16 @@ async fn search(
         return Err(failure);
     }
     let asked_centrals = ask_local_centrals(number).await;
-    if let (true, Some(silent)) = (asked_centrals.with_code.is_empty(), asked_centrals.silent.first()) {
+    if asked_centrals.with_code.is_empty()
+        && let Some(silent) = asked_centrals.silent.first()
+    {
         return Err(silent_central_failure(silent));
     }
     let CentralWithCode { central, kind } = choose_central(asked_centrals.with_code, number)?;
     check_kind(kind, wanted)?;
     let address = central.address.to_string();
     let pinned = address.clone();
+    // The central has proved the key that it announced (`pin`), so that key is expected at its address from now on.
     handle.with(move |node| central::pin_key(node, &pinned, central.pin)).await?;
     use_central(handle, address).await
 }
@@ -120,26 +100,6 @@ fn may_search_network(node: &Node) -> bool {
     matches!(node.config.central, CentralChoice::Embedded { .. })
         && node.may_use_mdns()
         && may_change_central(node)
-}
-
-/// Whether this home may change its central. It may if it has no account, or if nobody needs the account at this
-/// machine's own central: its albums have no other members, and it has no second device and no open code.
-fn may_change_central(node: &Node) -> bool {
-    let Some(account) = node.account.as_ref().filter(|account| account.confirmed) else {
-        return true;
-    };
-    let own_user = account.certificate.user();
-    let has_no_other_members = |id: &AlbumId| {
-        node.engine.album(id).is_some_and(|album| {
-            let mut others =
-                album.members().filter(|member| member.role > Role::None && member.user != own_user);
-            album.has_genesis() && others.next().is_none()
-        })
-    };
-    matches!(node.config.central, CentralChoice::Embedded { .. })
-        && node.entered_albums.iter().all(has_no_other_members)
-        && node.my_devices().next().is_none()
-        && !own_codes::all(node).iter().any(OwnCode::is_open)
 }
 
 /// Finds the centrals in the local network, for a home without an account. Returns `None` if it may not search for them.
@@ -155,99 +115,6 @@ pub async fn find_local_centrals(handle: Handle) -> Option<diagnose::LocalCentra
         answering: asked_centrals.answered.iter().map(address).collect(),
         silent: asked_centrals.silent.iter().map(address).collect(),
     })
-}
-
-/// A central where a code with the number is open, and what the code is for.
-#[derive(Debug, PartialEq)]
-struct CentralWithCode {
-    central: FoundCentral,
-    kind: MailboxKind,
-}
-
-/// The centrals in the local network, after they were asked for a code's number.
-#[derive(Default)]
-struct AskedCentrals {
-    with_code: Vec<CentralWithCode>,
-    /// All centrals that answered.
-    answered: Vec<FoundCentral>,
-    /// The centrals that announce themselves, but accept no connection.
-    silent: Vec<FoundCentral>,
-}
-
-/// What a central says of a code's number.
-enum CentralAnswer {
-    Open(MailboxKind),
-    NotOpen,
-    /// It accepts no connection.
-    Silent,
-}
-
-/// Listens for centrals in the local network, and asks each one for the number as soon as it is found.
-async fn ask_local_centrals(number: u32) -> AskedCentrals {
-    let mut centrals = AskedCentrals::default();
-    let Ok(mut lan) = Lan::start(None, Some(CENTRALS)) else {
-        return centrals;
-    };
-    let began = Instant::now();
-    // All centrals that announced themselves, and those of them whose answers are still missing.
-    let (mut announced, mut unanswered): (Vec<FoundCentral>, Vec<FoundCentral>) = Default::default();
-    let mut questions = JoinSet::new();
-    let mut is_listening = true;
-    loop {
-        // A central that answered at one address is not waited for at another.
-        let is_answer_missing = unanswered.iter().any(|central| !centrals.has_answered(central));
-        let until = match (centrals.with_code.is_empty(), is_answer_missing) {
-            (false, false) => began + LISTEN_MIN,
-            (true, false) => began + LISTEN_MAX,
-            (_, true) => began + LISTEN_MAX + ANSWER_WAIT,
-        };
-        tokio::select! {
-            heard = lan.next(), if is_listening => match heard {
-                Some(Heard::Central(found)) => for central in found {
-                    if !announced.contains(&central) && announced.len() < CENTRALS_MAX {
-                        announced.push(central.clone());
-                        unanswered.push(central.clone());
-                        questions.spawn(async move { (ask_central(&central, number).await, central) });
-                    }
-                },
-                Some(Heard::Peer(_) | Heard::KnownCentral(_)) => {}
-                // The network is flooded: go on with the centrals that were found until now.
-                None => is_listening = false,
-            },
-            Some(Ok((answer, central))) = questions.join_next() => {
-                unanswered.retain(|other| *other != central);
-                if let CentralAnswer::Open(kind) = answer {
-                    centrals.with_code.push(CentralWithCode { central: central.clone(), kind });
-                }
-                match answer {
-                    CentralAnswer::Silent => centrals.silent.push(central),
-                    CentralAnswer::Open(_) | CentralAnswer::NotOpen => centrals.answered.push(central),
-                }
-            }
-            () = sleep_until(until) => break,
-        }
-    }
-    let silent = std::mem::take(&mut centrals.silent).into_iter().chain(unanswered);
-    centrals.silent = silent.filter(|central| !centrals.has_answered(central)).collect();
-    centrals
-}
-
-impl AskedCentrals {
-    /// Whether a central has answered, at any of its addresses.
-    fn has_answered(&self, central: &FoundCentral) -> bool {
-        self.answered.iter().any(|answered| answered.pin == central.pin)
-    }
-}
-
-async fn ask_central(central: &FoundCentral, number: u32) -> CentralAnswer {
-    // Connecting fails if the central cannot prove the key that it announces.
-    match Client::connect(&central.address.to_string(), Pin::Key(central.pin)).await {
-        Ok((client, _)) => {
-            client.mailbox_look(number).await.map_or(CentralAnswer::NotOpen, CentralAnswer::Open)
-        }
-        Err(ClientError::Unreachable { .. } | ClientError::Timeout { .. }) => CentralAnswer::Silent,
-        Err(_) => CentralAnswer::NotOpen,
-    }
 }
 
 fn silent_central_failure(central: &FoundCentral) -> Failure {
@@ -307,51 +174,6 @@ fn code_not_open_failure(number: u32, searched: &str, is_named: bool) -> Failure
         }
     };
     Failure::new(Code::NotFound, format!("no code with the number {number} is open {searched}"), hint)
-}
-
-/// The central that a home used before.
-struct FormerCentral {
-    choice: CentralChoice,
-    /// Its address in the database, if any.
-    stored_address: Option<Vec<u8>>,
-}
-
-impl FormerCentral {
-    /// Uses it again.
-    fn restore(self, node: &mut Node) {
-        match self.stored_address {
-            Some(address) => node.put("node", b"central", address),
-            None => node.delete("node", b"central"),
-        }
-        node.config.central = self.choice;
-        node.central.leave_central();
-    }
-}
-
-/// Uses another central from now on. Returns the former one if it differs. Fails if other people may need this home's
-/// account at the former central.
-async fn use_central(handle: &Handle, host: String) -> Result<Option<FormerCentral>, Failure> {
-    let change_central = move |node: &mut Node| {
-        let chosen = CentralChoice::Address(host.clone());
-        let present_address = node.central.address.as_deref();
-        if node.config.central == chosen || present_address == Some(&*host) {
-            return Ok(None);
-        }
-        if let Some(account) = node.account.as_ref().filter(|_| !may_change_central(node)) {
-            let account_central = present_address.unwrap_or("another central");
-            let name = &account.name;
-            let message =
-                format!("this home's account {name} is at {account_central}, and the code is for {host}");
-            let hint = "join from another home: calotype --home DIR join CODE@HOST";
-            return Err(Failure::new(Code::Exists, message, hint));
-        }
-        let stored_address = node.db().get("node", b"central").ok().flatten();
-        node.put("node", b"central", host.into_bytes());
-        let choice = std::mem::replace(&mut node.config.central, chosen);
-        node.central.leave_central();
-        Ok(Some(FormerCentral { choice, stored_address }))
-    };
-    handle.with(change_central).await?
 }
 
 #[cfg(test)]

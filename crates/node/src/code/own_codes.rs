@@ -1,5 +1,10 @@
-//! The codes that this home made. The user is told once how each one ended, even if the program did not run at that
-//! time.
+//! The invitation codes that this node made, such as `7-carpet-monkey-lamp`. They are stored in its database, so that the user
+//! is told once how each one ended, even if the program did not run at that time.
+//!
+//! The command `invite` calls [`store`]. At the central server each code has a *mailbox*, whose state says whether the code is
+//! open, was used, or was *burnt* by a wrong guess. [`update_states`] asks for these states regularly. A guest from across the
+//! internet bypasses the central, so [`note_exchange_end`] notes that result instead. News are told only while somebody
+//! watches.
 
 use central::Client;
 use central::proto::{MailboxEntry, MailboxKind, MailboxState};
@@ -127,8 +132,8 @@ fn newest_state(noted: MailboxState, reported: MailboxState) -> MailboxState {
     if has_ended(noted) && !has_ended(reported) { noted } else { reported }
 }
 
-/// Notes the end of an exchange across the internet, which the central does not know about. If the code has no seat left,
-/// it ends, and the central is told to close it.
+/// Notes the end of an exchange across the internet, which the central does not know about. If the code has no place left
+/// for another person, it ends, and the central is told to close it.
 pub async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: MailboxState) {
     let (mut code, number) = (code.clone(), code.number);
     let note_end = move |node: &mut Node| {
@@ -153,7 +158,7 @@ pub async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: MailboxSt
     }
 }
 
-/// Tells the user how a code for one person ended, if a user is connected and the result is complete. Returns whether
+/// Tells the user how a code for one person ended, if somebody watches and the result is complete. Returns whether
 /// nothing is left to tell.
 fn report_end(node: &Node, code: &OwnCode, state: MailboxState) -> bool {
     let album = node.engine.album(&code.album);

@@ -1,6 +1,11 @@
-//! A code for several people has one *seat* for each of them (docs/protocol.md §11 and the central call it a place). A
-//! seat allows one guess and lets one person in. It has its own id, so that the memberships in an album show which seats
-//! are taken. Older releases, which know only codes for one person, can read them too.
+//! An invitation code for several people has one *seat* for each of them (docs/protocol.md §11 and the central server call it a
+//! place). A seat allows one guess at the code's words, and lets one person in. Seats are tracked in two places:
+//!
+//! * Guesses: this node keeps a [`SeatNote`] for each seat at which it has answered a guess ([`take_seat`]).
+//! * People: each membership in the album names the id of the seat that it used ([`find_free_seat`]). To older releases, which
+//!   know only codes for one person, a seat's id looks like the id of such a code.
+//!
+//! `uses` is the number of people that a code is for.
 
 use central::proto::{MailboxEntry, MailboxState};
 use crdt::Album;

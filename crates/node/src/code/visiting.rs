@@ -1,6 +1,11 @@
-//! A code that works across the internet, on the side of the person who types it, the guest (docs/protocol.md §16). This
-//! node finds the inviter's addresses in the DHT, stores its own there, and knocks: it tries to connect until both home
-//! routers let a connection through ([`net::punch`]). The exchange runs on that connection, which then becomes the link.
+//! A code that works across the internet, on the side of the person who types it, the *guest* (docs/protocol.md §16). The
+//! inviter's node is the *host*, and runs `hosting.rs`. The command `join` calls two functions in turn:
+//!
+//! 1. [`find_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored
+//!    under a key that follows from the code's number (a *meeting point*).
+//! 2. [`join_host`] stores the guest's addresses there too, and *knocks*: it tries to connect until both home routers let a
+//!    connection through ([`net::punch`]). The four messages of `exchange.rs` run on that connection. Then it becomes an
+//!    ordinary connection between members, a *link*.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -163,7 +168,8 @@ async fn store_own_addresses(dht: &Dht, points: &CodeMeetingPoints, port: u16) {
     points.guest.write(dht, &Whereabouts { written_ms: clock_ms(), addresses, relays }).await;
 }
 
-/// Joins the album over a connection. Returns `None` if the other side does not know the code.
+/// Joins the album over a connection. `tag` tells the host which of its codes is meant. Returns `None` if the other side does
+/// not know the code.
 pub async fn join_over(
     (handle, linker): (&Handle, &Linker),
     joiner: &Joiner,
@@ -248,6 +254,7 @@ async fn link_with_host(
     let JoinedAlbum { host, offer, tcp } = joined;
     let (device, album) = (host.device, offer.id);
     let learn_host = handle.with(move |node| {
+        // The album has not arrived yet, so nothing else here says that the host may connect.
         node.gate.expect_device(device, album);
         node.allow_internet_search();
         let (no_name, no_addresses) = (None, Vec::new());

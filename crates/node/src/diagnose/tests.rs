@@ -1,6 +1,11 @@
 //! Each cause leads to its own finding, and to no other.
 
+use std::collections::BTreeMap;
+
+use net::DialError;
+
 use super::*;
+use crate::firewall::Firewall;
 use crate::internet::dht_silence::SilenceCause;
 
 const AWAY: &str = "192.0.2.9:40124";

@@ -1,6 +1,10 @@
-//! Finds the devices of members, in whichever networks both are. Each device leaves its addresses at a meeting point in
-//! the DHT that only the two can compute. Then it knocks at the addresses that the other has left: it tries to connect
-//! from one port again and again, until both home routers let a connection through ([`net::punch`]).
+//! Finds a member's device across the internet, in whichever networks the two devices are. The network layer calls
+//! [`Way::reach`] for a known device with which it has no *link* (connection).
+//!
+//! Each device leaves its addresses at a *meeting point*: a key in the public DHT that only the two can compute, another one for
+//! each writer and each day. A search repeats three steps: read the other's addresses, store its own, and *knock* at the
+//! other's for a while. To knock is to try to connect from one port again and again, until both home routers let a connection
+//! through ([`net::punch`]).
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -66,8 +70,16 @@ impl Way for DeviceSearch {
 #[derive(PartialEq)]
 struct OwnAddresses {
     addresses: Vec<SocketAddr>,
+    /// Servers that pass data on to this device, for the case that knocking fails.
     relays: Vec<String>,
     day: u64,
+}
+
+/// What this device has last left for the other, and when.
+struct StoredAddresses {
+    /// `None` until a DHT node has accepted something.
+    own: Option<OwnAddresses>,
+    at: Instant,
 }
 
 impl DeviceSearch {
@@ -75,15 +87,16 @@ impl DeviceSearch {
     async fn search(&self, linker: &Linker, peer: PublicKey, dht: &Dht, mut punch: Punch) {
         let own_key = self.device.public();
         let search_began = Instant::now();
-        let (mut stored, mut stored_at) = (None, search_began);
+        let mut stored = StoredAddresses { own: None, at: search_began };
         // When the other device wrote the newest addresses that were read, by its own clock.
         let mut newest_read_ms = 0;
         let mut knock_until = None;
         while search_began.elapsed() < SEARCH_DURATION {
+            // Around midnight the other device may have another date.
             let (today, neighbouring_day) = days_at(clock_ms());
             for day in std::iter::once(today).chain(neighbouring_day) {
-                let point = MeetingPoint::of_pair(&self.device, &peer, &peer, day);
-                let Some(point) = point else { return };
+                let writer = &peer;
+                let Some(point) = MeetingPoint::of_pair(&self.device, &peer, writer, day) else { return };
                 let whereabouts = point.read(dht).await;
                 if let Some(theirs) = whereabouts.filter(|theirs| theirs.written_ms > newest_read_ms) {
                     newest_read_ms = theirs.written_ms;
@@ -94,21 +107,7 @@ impl DeviceSearch {
                 }
             }
             // This comes after the query above, as only the DHT's answers tell our outer address.
-            let relays = self.handle.with(|node| node.central.relays.addresses()).await.unwrap_or_default();
-            let own = OwnAddresses {
-                addresses: addresses_for_others(dht, punch.port()),
-                relays: allowed_relays(relays),
-                day: today,
-            };
-            if (stored.as_ref() != Some(&own) || stored_at.elapsed() >= STORE_AGAIN_AFTER)
-                && let Some(point) = MeetingPoint::of_pair(&self.device, &peer, &own_key, today)
-            {
-                let (addresses, relays) = (own.addresses.clone(), own.relays.clone());
-                let whereabouts = Whereabouts { written_ms: clock_ms(), addresses, relays };
-                if point.write(dht, &whereabouts).await {
-                    (stored, stored_at) = (Some(own), Instant::now());
-                }
-            }
+            self.store_own_addresses(peer, dht, punch.port(), today, &mut stored).await;
             let is_early = search_began.elapsed() < EARLY_CHECKS_FOR;
             let check_interval = if is_early { EARLY_CHECK_INTERVAL } else { LATE_CHECK_INTERVAL };
             link_connections(linker, (own_key, peer), &mut punch, Instant::now() + check_interval).await;
@@ -118,6 +117,29 @@ impl DeviceSearch {
                 let Ok(new_punch) = Punch::open() else { return };
                 punch = new_punch;
             }
+        }
+    }
+
+    /// Leaves this device's addresses with `port` for `peer`, if they or the day have changed, or were stored long ago.
+    async fn store_own_addresses(
+        &self,
+        peer: PublicKey,
+        dht: &Dht,
+        port: u16,
+        day: u64,
+        stored: &mut StoredAddresses,
+    ) {
+        let relays = self.handle.with(|node| node.central.relays.addresses()).await.unwrap_or_default();
+        let own =
+            OwnAddresses { addresses: addresses_for_others(dht, port), relays: allowed_relays(relays), day };
+        if stored.own.as_ref() == Some(&own) && stored.at.elapsed() < STORE_AGAIN_AFTER {
+            return;
+        }
+        let writer = self.device.public();
+        let Some(point) = MeetingPoint::of_pair(&self.device, &peer, &writer, day) else { return };
+        let (addresses, relays) = (own.addresses.clone(), own.relays.clone());
+        if point.write(dht, &Whereabouts { written_ms: clock_ms(), addresses, relays }).await {
+            *stored = StoredAddresses { own: Some(own), at: Instant::now() };
         }
     }
 }

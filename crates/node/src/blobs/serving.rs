@@ -1,0 +1,93 @@
+//! Sends a *blob* (the bytes of an image) to a peer that fetches it. The engine has checked already that the peer may have it.
+//!
+//! A blob travels in *chunks* of 256 KiB. The peer first asks for the hashes of all chunks ([`serve_chunk_list`]), then for the
+//! chunks that it lacks ([`serve_chunks`]). Each chunk is one frame: its index in 4 bytes, little-endian, then its bytes. If
+//! reading fails, the caller runs [`discard_if_damaged`].
+
+use crdt::id::BlobHash;
+use engine::Event;
+use engine::wire::{RefusalCode, encode_answer};
+use net::Responder;
+use store::{BlobError, Blobs};
+
+use super::blocking_pool::blocking;
+use crate::run::{Handle, Input};
+
+/// Answers with a blob's size and the hashes of its chunks. `count_bytes` is called with the size of each frame.
+pub async fn serve_chunk_list(
+    blobs: Blobs,
+    blob: BlobHash,
+    mut reply: Responder,
+    count_bytes: impl Fn(usize),
+) -> Result<(), BlobError> {
+    // The list may come from memory, although the file is lost.
+    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
+    let hashes = blocking(move || blobs.chunk_list(&blob.0)).await?;
+    let send_frames = async {
+        for frame in [encode_answer::size(size), hashes.concat()] {
+            reply.send(&frame).await?;
+            count_bytes(frame.len());
+        }
+        reply.finish().await
+    };
+    send_frames.await.unwrap_or_else(|error| tracing::debug!("chunk list: {error}"));
+    Ok(())
+}
+
+/// Answers with chunks, which are given as pairs of first chunk and count. Returns whether the blob's last chunk was
+/// sent. `count_bytes` is called with the size of each frame.
+pub async fn serve_chunks(
+    blobs: Blobs,
+    blob: BlobHash,
+    chunks: Vec<(u32, u32)>,
+    mut reply: Responder,
+    count_bytes: impl Fn(usize),
+) -> Result<bool, BlobError> {
+    let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
+    let chunk_count = store::chunk_count(size);
+    let mut is_last_sent = false;
+    let indices =
+        chunks.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(chunk_count));
+    for index in indices {
+        let blob_store = blobs.clone();
+        let bytes = blocking(move || blob_store.read_chunk(&blob.0, index)).await?;
+        let frame = [&index.to_le_bytes()[..], &bytes].concat();
+        if let Err(error) = reply.send(&frame).await {
+            tracing::debug!("chunk {index}: {error}");
+            return Ok(false);
+        }
+        count_bytes(frame.len());
+        is_last_sent |= index + 1 == chunk_count;
+    }
+    Ok(reply.finish().await.is_ok() && is_last_sent)
+}
+
+/// Tells a peer that a blob is not here, because its file is lost, and returns the error that says so to the caller.
+async fn refuse_lost<T>(blob: BlobHash, mut reply: Responder) -> Result<T, BlobError> {
+    let refusal = encode_answer::refused(RefusalCode::NotFound, "those bytes are not here");
+    let send_refusal = async {
+        reply.send(&refusal).await?;
+        reply.finish().await
+    };
+    send_refusal.await.unwrap_or_else(|error| tracing::debug!("lost blob: {error}"));
+    Err(BlobError::Missing { hash: blob.0 })
+}
+
+/// Checks a stored blob, because it could not be read or is about to be shown. If it is damaged, it is set aside; if it is
+/// damaged or missing, it is fetched again. If the disk reports another error, the bytes may be good and stay. Returns whether
+/// they are gone.
+pub async fn discard_if_damaged(handle: &Handle, blob: BlobHash) -> bool {
+    let blobs = handle.blobs.clone();
+    let is_gone = match blocking(move || blobs.set_aside(&blob.0)).await {
+        Ok(was_damaged) => was_damaged,
+        Err(BlobError::Missing { .. }) => true,
+        Err(error) => {
+            tracing::warn!("checking a blob: {error}");
+            false
+        }
+    };
+    if is_gone {
+        handle.send(Input::Event(Event::BlobGone { blob }));
+    }
+    is_gone
+}

@@ -1,0 +1,120 @@
+//! Opens one connection to a central server, and makes sure that it is the right server.
+//!
+//! A central proves its key when it is connected. The node stores (*pins*) the key that it first sees at an address, and from then
+//! on refuses any other there, as ssh does. The built-in central of this machine needs no pin: joining it tells its key.
+
+use std::path::Path;
+
+use central::client::Fingerprint;
+use central::embedded::Embedded;
+use central::reach::Reach;
+use central::{Client, ClientError, Pin, embedded};
+
+use crate::run::{Handle, Node};
+use crate::{CentralChoice, news};
+
+/// A connection with a central that has proved its key.
+pub(crate) struct CentralConnection {
+    pub(crate) client: Client,
+    pub(super) address: String,
+    pub(super) key: Fingerprint,
+}
+
+/// Connects to a central. The built-in central is started if nobody runs it; `served_central` then holds it.
+pub(crate) async fn connect(
+    handle: &Handle,
+    choice: &CentralChoice,
+    served_central: &mut Option<Embedded>,
+) -> Result<CentralConnection, String> {
+    let (address, pin) = match choice {
+        CentralChoice::Embedded { dir } => {
+            let read_reach =
+                |node: &mut Node| Reach { lan: node.lan_address_if_allowed(), mdns: node.config.mdns };
+            let reach = handle.with(read_reach).await.map_err(|failure| failure.message)?;
+            join_embedded_central(dir, served_central, reach).await?
+        }
+        CentralChoice::Address(address) => {
+            let asked_address = address.clone();
+            let pinned = handle.with(move |node| pinned_key(node, &asked_address)).await;
+            let pinned = pinned.map_err(|failure| failure.message)?;
+            (address.clone(), pinned.map_or(Pin::FirstUse, Pin::Key))
+        }
+    };
+    let (client, key) = match Client::connect(&address, pin).await {
+        Ok(connected) => connected,
+        Err(error) => {
+            note_central_fault(handle, &error).await;
+            return Err(error.to_string());
+        }
+    };
+    if pin == Pin::FirstUse {
+        // This is the first connection to that address, so its key is the one to expect from now on.
+        let pinned_address = address.clone();
+        // A person may have confirmed the key meanwhile.
+        let pin_first_key = move |node: &mut Node| match pinned_key(node, &pinned_address) {
+            Some(pinned) => pinned == key,
+            None => {
+                pin_key(node, &pinned_address, key);
+                true
+            }
+        };
+        let is_trusted = handle.with(pin_first_key).await.map_err(|failure| failure.message)?;
+        if !is_trusted {
+            return Err(format!("the central server at {address} has another key than the trusted one"));
+        }
+    }
+    Ok(CentralConnection { client, address, key })
+}
+
+/// The address and key of this machine's own central, which is started if nobody runs it.
+async fn join_embedded_central(
+    dir: &Path,
+    served_central: &mut Option<Embedded>,
+    reach: Reach,
+) -> Result<(String, Pin), String> {
+    let address_and_key = |central: &Embedded| (central.address().to_string(), Pin::Key(central.key()));
+    if let Some(central) = served_central {
+        return Ok(address_and_key(central));
+    }
+    let central = embedded::join_with_reach(dir, reach).await.map_err(|error| error.to_string())?;
+    let found = address_and_key(&central);
+    if let Embedded::Serving(_) = central {
+        *served_central = Some(central);
+    }
+    Ok(found)
+}
+
+/// The key that the central at this address has to show.
+pub fn pinned_key(node: &Node, address: &str) -> Option<Fingerprint> {
+    node.db().get("central-keys", address.as_bytes()).ok().flatten()?.try_into().ok()
+}
+
+/// Notes the key that the central at this address has to show from now on.
+pub fn pin_key(node: &Node, address: &str, key: Fingerprint) {
+    node.put("central-keys", address.as_bytes(), key.to_vec());
+}
+
+/// Counts what only a broken or a false central does. If it shows another key than before, the user is told, because
+/// only a person can decide about that.
+pub(super) async fn note_central_fault(handle: &Handle, error: &ClientError) {
+    let kind = match error {
+        ClientError::KeyChanged { .. } => "central_key",
+        ClientError::Protocol { .. } => "central_protocol",
+        ClientError::Unreachable { .. } | ClientError::Timeout { .. } | ClientError::Refused(_) => return,
+    };
+    let (detail, has_other_key) = (error.to_string(), kind == "central_key");
+    let count_fault = move |node: &mut Node| {
+        // The same error comes with each attempt to connect.
+        let is_new = node.central.connect_error.as_ref() != Some(&detail);
+        if has_other_key && is_new {
+            let text = format!(
+                "{detail}, so it is not used; your albums work without it. If it was set up anew, ask whoever runs it \
+                 for the six words of its key and type /central trust WORDS"
+            );
+            news::warn(node, text);
+        }
+        node.note_refusal(kind, None, 1, &detail);
+    };
+    // It can fail only if the node is ending.
+    let _ = handle.with(count_fault).await;
+}

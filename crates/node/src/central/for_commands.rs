@@ -1,0 +1,47 @@
+//! For commands that need the central server, such as `login` and `invite`: they wait here for the connection that the node keeps
+//! in the background, and turn the server's errors into failures for the user.
+
+use std::time::Duration;
+
+use central::{Client, ClientError};
+use messages::{Code, Failure};
+
+use crate::run::Handle;
+
+/// Interval between two checks for a connection, while a command waits for one.
+const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Waits for a connection with the central, for at most `timeout`.
+/// Fails: `unreachable`, with the reason why the last attempt failed.
+pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Client, Failure> {
+    let deadline = tokio::time::Instant::now() + timeout;
+    loop {
+        match handle.with(|node| (node.central.client.clone(), node.central.connect_error.clone())).await? {
+            (Some(client), _) if !client.is_closed() => return Ok(client),
+            (_, error) if tokio::time::Instant::now() >= deadline => {
+                let message = error.unwrap_or_else(|| "the central server has not answered yet".into());
+                let hint =
+                    "is the central server running? /status shows its address; your albums work without it";
+                return Err(Failure::new(Code::Unreachable, message, hint));
+            }
+            _ => tokio::time::sleep(CLIENT_CHECK_INTERVAL).await,
+        }
+    }
+}
+
+/// The failure to show to the user if the central has refused something, or cannot be reached.
+pub fn client_failure(error: ClientError) -> Failure {
+    let ClientError::Refused(refusal) = error else {
+        return Failure::new(Code::Unreachable, error.to_string(), "try again; your albums work without it");
+    };
+    let code = match refusal.code {
+        central::proto::Code::Auth => Code::Auth,
+        central::proto::Code::NotFound => Code::NotFound,
+        central::proto::Code::Denied | central::proto::Code::Revoked => Code::Denied,
+        central::proto::Code::Exists => Code::Exists,
+        central::proto::Code::Usage => Code::Usage,
+        central::proto::Code::Busy => Code::Busy,
+        central::proto::Code::Internal => Code::Internal,
+    };
+    Failure { retry_after_ms: refusal.retry_after_ms, ..Failure::new(code, refusal.message, refusal.hint) }
+}

@@ -1,0 +1,54 @@
+//! Learns from the central server which devices the members of an album have and where they are, and dials them. The node asks
+//! at each update of its session; the central also reports single devices by itself.
+
+use central::proto::PeerEntry;
+use central::{Client, ClientError};
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, UserId};
+
+use crate::run::{Handle, Node};
+
+/// Asks the central where the members of an album are, and dials them.
+pub async fn find_members(handle: &Handle, client: &Client, album: AlbumId) -> Result<(), ClientError> {
+    match client.album_peers(&album).await {
+        Ok(peers) => drop(handle.with(move |node| learn_members(node, album, peers)).await),
+        // The central's list may not have this user yet. Then it gives no addresses, and that is no error.
+        Err(ClientError::Refused(refusal)) => tracing::debug!("members of {}: {refusal}", album.hex()),
+        Err(error) => return Err(error),
+    }
+    Ok(())
+}
+
+/// Remembers the devices that the central names as members of an album, and dials those that may connect.
+///
+/// The central may lie, so the album itself decides who may connect (`node.gate`). Only while the album has not arrived is the
+/// central's word enough. A device that is let in so can bring the album's signed history, and can read nothing.
+pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
+    let has_arrived = has_arrived(node.engine.album(&album), node.user().as_ref());
+    let is_awaited = node.entered_albums.contains(&album) && !has_arrived;
+    for peer in peers {
+        if !peer.cert.is_valid() || peer.cert.user() != peer.user {
+            node.note_refusal("central_peer", None, 1, "a device that its user did not certify");
+            continue;
+        }
+        if Some(peer.cert.device) == node.device() {
+            continue;
+        }
+        // Devices that may not connect are not remembered, as a central that lies could name them without end.
+        let is_expected = is_awaited && node.gate.expect_device(peer.cert.device, album);
+        if !is_expected && !node.gate.admits(&peer.cert) {
+            continue;
+        }
+        let addresses = peer.addresses.iter().filter_map(|address| address.parse().ok()).collect();
+        let name = Some(peer.name).filter(|name| !name.is_empty());
+        node.learn_device(peer.cert.device, peer.cert, name, addresses);
+    }
+    node.dial_known_devices();
+}
+
+/// Whether enough of the album is here to tell this user's role in it. The album's first change alone names only the owner. If
+/// that were enough, only the owner's devices would be let in, and those may be offline for good.
+pub(super) fn has_arrived(album: Option<&Album>, me: Option<&UserId>) -> bool {
+    album.zip(me).is_some_and(|(album, me)| album.role_of(me) > Role::None)
+}

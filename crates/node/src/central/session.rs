@@ -1,0 +1,146 @@
+//! What the node does on one connection with its central, the server at which members find each other.
+//!
+//! [`serve_connection`] runs an *update* ([`update_session`]) at once, then regularly, on request, and after each message that the
+//! central sends by itself. An update logs this device in if needed (that begins a *session*), tells the central this node's
+//! addresses and the members of its albums, and asks which albums the user may enter and where their members are.
+
+use std::time::Duration;
+
+use central::proto::PeerEntry;
+use central::{Client, ClientError, Push};
+use crdt::Album;
+use messages::News;
+
+use super::album_lists::{fetch_listed_albums, note_listed_albums, send_member_lists};
+use super::connecting::note_central_fault;
+use super::member_devices::{find_members, learn_members};
+use super::own_devices::compare_devices;
+use crate::code::{answer, own_codes};
+use crate::run::{Handle, Node};
+use crate::{news, reach};
+
+/// How often to ask for the lists even if the central has not reported a change.
+pub(crate) const UPDATE_INTERVAL: Duration = Duration::from_secs(20);
+/// How long to wait after an update has failed on a connection that still works.
+const UPDATE_RETRY_WAIT: Duration = Duration::from_secs(1);
+
+/// Serves one connection until it is lost; returns why it was lost.
+pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String {
+    let Some(mut pushes) = client.pushes() else {
+        return "no pushes".into();
+    };
+    let Ok(update_request) = handle.with(|node| node.central.update_request.clone()).await else {
+        return "calotype is shutting down here".into();
+    };
+    let mut until_update = Duration::ZERO;
+    let mut in_session = false;
+    loop {
+        tokio::select! {
+            reason = client.closed() => return reason,
+            () = tokio::time::sleep(until_update) => {}
+            () = update_request.notified() => {}
+            Some(push) = pushes.recv() => handle_push(handle, client, push).await,
+        }
+        let updated = update_session(handle, client, &mut in_session).await;
+        let session_error = match &updated {
+            Err(ClientError::Refused(failure)) if !in_session => Some(failure.message.clone()),
+            _ => None,
+        };
+        // It can fail only if the node is ending.
+        let _ = handle.with(move |node| node.central.session_error = session_error).await;
+        match updated {
+            Ok(()) => until_update = UPDATE_INTERVAL,
+            Err(ClientError::Refused(failure)) => {
+                tracing::warn!("central: {failure}");
+                if let Some(revocation) = failure.revocation {
+                    // It can fail only if the node is ending.
+                    let _ = handle.with(move |node| node.learn_own_revocation(&revocation)).await;
+                }
+                until_update = UPDATE_INTERVAL;
+            }
+            Err(error) => {
+                note_central_fault(handle, &error).await;
+                if client.is_closed() {
+                    return error.to_string();
+                }
+                tracing::debug!("central: {error}");
+                until_update = UPDATE_RETRY_WAIT;
+            }
+        }
+    }
+}
+
+/// Brings the central and this node up to date with each other. `in_session` says whether this device is logged in on this
+/// connection; if not, it logs in first. Does nothing while the user is logged out.
+async fn update_session(handle: &Handle, client: &Client, in_session: &mut bool) -> Result<(), ClientError> {
+    let identity = handle.with(|node| if node.signed_in { node.identity() } else { None }).await;
+    let Ok(Some(identity)) = identity else {
+        *in_session = false;
+        return Ok(());
+    };
+    let is_new_session = !*in_session;
+    if is_new_session {
+        // If the central has lost its database, it accepts the name again from a device that proves its key.
+        client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await?;
+        *in_session = true;
+        let possible_relay = client.clone();
+        let noted = handle.with(|node| {
+            answer::forget_expired_seats(node);
+            node.use_if_relay(possible_relay);
+        });
+        let _ = noted.await;
+    }
+    // Asks who has used this home's invitation codes. If that fails, only news are missing.
+    let _ = own_codes::update_states(handle, client).await;
+    announce_address(handle, client).await?;
+    if is_new_session {
+        compare_devices(handle, client).await?;
+    }
+    send_member_lists(handle, client, &identity).await?;
+    let (listed_albums, unsigned_count) = fetch_listed_albums(client, &identity.certificate.user()).await?;
+    let entered_albums = handle.with(move |node| {
+        note_listed_albums(node, listed_albums, unsigned_count);
+        node.entered_albums.iter().copied().collect::<Vec<_>>()
+    });
+    for album in entered_albums.await.unwrap_or_default() {
+        find_members(handle, client, album).await?;
+    }
+    Ok(())
+}
+
+/// Tells the central at which addresses this device can be reached, and what it calls itself.
+pub(crate) async fn announce_address(handle: &Handle, client: &Client) -> Result<(), ClientError> {
+    let own_device =
+        handle.with(|node| Some((node.net.as_ref()?.local_addr(), node.config.device_name.clone())));
+    if let Some((address, label)) = own_device.await.ok().flatten() {
+        client.announce_as(&reach::reachable_addresses(address), &label).await?;
+    }
+    Ok(())
+}
+
+/// Handles a message that a central sends without being asked (a *push*).
+pub(crate) async fn handle_push(handle: &Handle, client: &Client, push: Push) {
+    let Some(push) = answer::handle_code_push(handle, client, push).await else {
+        return;
+    };
+    let client = client.clone();
+    let apply_push = move |node: &mut Node| match push {
+        Push::Relay { cert, ticket } => node.answer_relay_call(&client, &cert, ticket),
+        Push::Album { album, name, by, removed } => {
+            let is_here = node.engine.album(&album).is_some_and(Album::has_genesis);
+            if removed {
+                node.central.listed_albums.retain(|listed| listed.album != album);
+                node.note_uninvited(album, name, by);
+            } else if !is_here {
+                news::report(node, Some(name), News::Invited { owner: by.clone(), by });
+            }
+        }
+        Push::Peer { album, cert, addresses } => {
+            let entry = PeerEntry { name: String::new(), user: cert.user(), cert, addresses, seen_ms: None };
+            learn_members(node, album, vec![entry]);
+        }
+        // These are about codes, and were handled above.
+        Push::Knock { .. } | Push::Mail { .. } | Push::Mailbox { .. } => {}
+    };
+    let _ = handle.with(apply_push).await;
+}

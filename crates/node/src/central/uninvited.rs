@@ -1,0 +1,59 @@
+//! Remembers the albums from which this user was removed (*uninvited*) according to the central server.
+//!
+//! The album's own record of the removal may never arrive, since members no longer send anything to a removed one. So the
+//! central's word is stored and shown to the user. But the central may lie: its word never changes the user's role here, and a
+//! connected member who still answers about the album counts more.
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::AlbumId;
+use messages::News;
+
+use crate::news;
+use crate::news::ToldMembership;
+use crate::run::Node;
+
+/// The part of the home's database that holds removals which only the central has reported.
+const UNINVITED: &str = "uninvited";
+
+impl Node {
+    /// Who removed this user from an album, according to the central. `None` also if a connected member still answers about it.
+    pub fn uninvited(&self, album: &Album) -> Option<&str> {
+        let id = album.id();
+        let by = self.central.uninvited.get(&id)?;
+        (!self.engine.is_answered(&id)).then_some(by)
+    }
+
+    /// Notes that the central reports a removal, and tells the user once.
+    pub(super) fn note_uninvited(&mut self, album: AlbumId, name: String, by: String) {
+        let album_here = self.engine.album(&album).filter(|album| album.has_genesis());
+        // The album itself says so already.
+        let is_known = album_here.is_some_and(|album| self.my_role(album) == Role::None);
+        if is_known || self.central.uninvited.contains_key(&album) {
+            return;
+        }
+        self.put(UNINVITED, &album.0, by.clone().into_bytes());
+        self.central.uninvited.insert(album, by.clone());
+        self.told_membership.insert(album, ToldMembership::Removed);
+        news::report(self, Some(name), News::Uninvited { by });
+    }
+
+    /// Forgets what the central reported, because it is not true, or because the album says it now. Returns whether the
+    /// user had been told.
+    pub fn forget_uninvited(&mut self, album: &AlbumId) -> bool {
+        let was_told = self.central.uninvited.remove(album).is_some();
+        if was_told {
+            self.delete(UNINVITED, &album.0);
+        }
+        was_told
+    }
+
+    pub fn load_uninvited(&mut self) -> Result<(), store::ReadError> {
+        for (key, by) in self.db().scan(UNINVITED, b"")? {
+            if let (Ok(album), Ok(by)) = (key.try_into(), String::from_utf8(by)) {
+                self.central.uninvited.insert(AlbumId(album), by);
+            }
+        }
+        Ok(())
+    }
+}

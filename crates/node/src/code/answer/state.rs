@@ -1,0 +1,113 @@
+//! What the node keeps in memory about invitation codes ([`Codes`]), between the messages of an exchange.
+//!
+//! An *exchange* is the four messages by which a joiner, who typed a code, and a device that answers prove to each other that they
+//! have the same code. The central server passes them on as *mail*. The node may be on either side: it answers in `answer.rs` and
+//! `device.rs`, and its commands `join` and `link` are joiners.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use central::proto::{End, ExchangeId};
+use crdt::id::{Digest, InviteId};
+use crdt::keys::Certificate;
+use tokio::sync::{broadcast, oneshot};
+
+use super::seat_notes::SeatNote;
+use crate::code::device::{ApprovalOutcome, DeviceApproval};
+use crate::code::exchange::Responder;
+use crate::code::invite::Invite;
+use crate::code::visiting::InviterHost;
+
+/// Largest number of exchanges that one node answers at the same time; a new one replaces the oldest.
+const EXCHANGES_MAX: usize = 64;
+/// Number of messages that are kept for a joining command that is slow to read them.
+const MAIL_KEPT: usize = 64;
+
+/// What the node remembers of codes: as the side that answers, and as the side that joins.
+pub struct Codes {
+    /// The exchanges that this node answers.
+    exchanges: BTreeMap<ExchangeId, AnsweredExchange>,
+    /// The ids of `exchanges`, the oldest first.
+    exchange_order: Vec<ExchangeId>,
+    /// Passes messages to the commands that join.
+    pub mail: broadcast::Sender<Mail>,
+    /// Notes on guesses at a code that have just come, until they are on disk.
+    pub(crate) unsaved_notes: BTreeMap<InviteId, SeatNote>,
+    /// Seats (the places of a code, one for each person) by which two people were let in, and that the user was told about.
+    pub reported_doubles: BTreeSet<InviteId>,
+    /// The number of a code that was just found open at the central in use.
+    pub located_number: Option<u32>,
+    /// Where a code was just found across the internet.
+    pub located_host: Option<InviterHost>,
+    /// The code by which another machine becomes a device of this account.
+    pub device_approval: Option<DeviceApproval>,
+    /// Brings the outcome of `device_approval` to the command that waits for it.
+    pub approval_outcome: Option<oneshot::Receiver<ApprovalOutcome>>,
+}
+
+impl Default for Codes {
+    fn default() -> Self {
+        Self {
+            exchanges: BTreeMap::new(),
+            exchange_order: Vec::new(),
+            mail: broadcast::channel(MAIL_KEPT).0,
+            unsaved_notes: BTreeMap::new(),
+            reported_doubles: BTreeSet::new(),
+            located_number: None,
+            located_host: None,
+            device_approval: None,
+            approval_outcome: None,
+        }
+    }
+}
+
+impl Codes {
+    pub(super) fn add_exchange(&mut self, id: ExchangeId, exchange: AnsweredExchange) {
+        self.exchange_order.retain(|other| *other != id);
+        if self.exchange_order.len() >= EXCHANGES_MAX {
+            self.exchanges.remove(&self.exchange_order.remove(0));
+        }
+        self.exchange_order.push(id);
+        self.exchanges.insert(id, exchange);
+    }
+
+    pub fn take_exchange(&mut self, id: &ExchangeId) -> Option<AnsweredExchange> {
+        self.exchange_order.retain(|other| other != id);
+        self.exchanges.remove(id)
+    }
+
+    /// Whether this node answers in an exchange.
+    pub fn is_answering(&self, id: &ExchangeId) -> bool {
+        self.exchanges.contains_key(id)
+            || self.device_approval.as_ref().is_some_and(|approval| approval.is_answering(id))
+    }
+
+    /// Returns `true` if this node has to answer the message. If not, passes it to the commands that join.
+    pub(super) fn route_mail(&self, mail: Mail) -> bool {
+        let is_answering = self.is_answering(&mail.exchange);
+        if !is_answering {
+            // Fails only when no command joins.
+            let _ = self.mail.send(mail);
+        }
+        is_answering
+    }
+}
+
+/// An exchange that this node answers, between its second and its third message.
+pub struct AnsweredExchange {
+    pub responder: Responder,
+    pub invite: Invite,
+    /// The place in the invite that this joiner takes.
+    pub(super) seat: InviteId,
+    /// The device that signed the invite.
+    pub inviter: Certificate,
+    /// The central's key, as the joiner was told.
+    pub(super) central: Digest,
+}
+
+/// A message of an exchange, for the command that joins.
+#[derive(Debug, Clone)]
+pub struct Mail {
+    pub exchange: ExchangeId,
+    pub body: Vec<u8>,
+    pub end: Option<End>,
+}

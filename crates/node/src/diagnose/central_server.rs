@@ -1,0 +1,122 @@
+//! The checks of the command `doctor` that concern the *central*, the server that has the accounts and tells members each
+//! other's addresses, and *relays*, the centrals that pass data on between members.
+//!
+//! Each check reads the [`Facts`] that the command has collected, and adds a passed check or a finding to the report.
+//! `find(check, kind, about)` names a finding for scripts; `explain(what, why, next)` gives its three texts for people.
+
+use super::Diagnosis;
+use super::facts::{CentralCheck, Facts, NameOwner, RelayCheck};
+
+/// From this difference on, `doctor` reports that a clock is wrong, in milliseconds. No decision depends on clocks, but
+/// chat and images are shown with the times of their authors.
+pub const CLOCK_APART_MS: u64 = 120_000;
+
+pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
+    match &facts.central {
+        CentralCheck::NotAsked => {}
+        CentralCheck::Connected { address, server, ahead_ms, session_error, name_owner } => {
+            report.pass("central", format!("{server} at {address}"));
+            check_account_at_central(address, *name_owner, session_error.as_deref(), report);
+            if let Some(ahead_ms) = ahead_ms {
+                check_clock(*ahead_ms, report);
+            }
+        }
+        CentralCheck::Unreachable { address, why } => report.find("central", "away", Some(address)).explain(
+            format!("the central server at {address} cannot be reached"),
+            why.clone(),
+            "is it running, and is its port open? Your albums work without it",
+        ),
+        CentralCheck::KeyChanged { address } => report.find("key", "central", Some(address)).explain(
+            format!("the central server at {address} has another key than before"),
+            "it was set up anew, or somebody else answers at its address",
+            "ask whoever runs it for the six words of its key, then type /central trust WORDS",
+        ),
+        CentralCheck::NotUnderstood { address, why } => {
+            report.find("version", "central", Some(address)).explain(
+                format!("the central server at {address} is not understood"),
+                why.clone(),
+                "install the same version on both machines",
+            )
+        }
+    }
+    if facts.unsigned_count > 0 {
+        report.find("key", "unsigned", None).explain(
+            "the central server sent false data",
+            format!(
+                "{} lists or addresses without a valid signature were refused; no honest server sends them",
+                facts.unsigned_count
+            ),
+            "ask whoever runs it; your albums do not depend on it",
+        );
+    }
+    if !facts.copy_addresses.is_empty() {
+        let addresses = facts.copy_addresses.join(", ");
+        report.find("copy", "two-homes", Some(&addresses)).explain(
+            format!("a copy of this home is running at {addresses}"),
+            "other members connect with only one of the two",
+            "end one of them; /approveDevice adds a second machine the right way",
+        );
+    }
+}
+
+/// Checks whether the central at `address` knows this user and lets this device in.
+fn check_account_at_central(
+    address: &str,
+    name_owner: NameOwner,
+    session_error: Option<&str>,
+    report: &mut Diagnosis,
+) {
+    match (name_owner, session_error) {
+        (NameOwner::SomebodyElse, _) => report.find("key", "another-account", Some(address)).explain(
+            "the central server has another account with your name",
+            "it lost its accounts and somebody else took the name, or it lies",
+            "ask whoever runs it; in your albums you are still you",
+        ),
+        (NameOwner::Nobody, _) => report.find("key", "no-account", Some(address)).explain(
+            "the central server has no account with your name",
+            "it knows you by another name, or it lies",
+            "ask whoever runs it; in your albums you are still you",
+        ),
+        (NameOwner::ThisUser, Some(why)) => {
+            report.find("central", "no-session", Some(address)).explain(
+                "the central server does not let this device in",
+                why,
+                "/login NAME asks for the password and tells more",
+            );
+        }
+        (NameOwner::ThisUser, None) => {}
+    }
+}
+
+/// `ahead_ms` says how far the central's clock is ahead of this machine's.
+fn check_clock(ahead_ms: i64, report: &mut Diagnosis) {
+    if ahead_ms.unsigned_abs() < CLOCK_APART_MS {
+        return report.pass("clock", "this machine's clock agrees with the central server's".into());
+    }
+    let minutes = ahead_ms.unsigned_abs() / 60_000;
+    let own_clock_is = if ahead_ms > 0 { "behind" } else { "ahead" };
+    report.find("clock", "apart", None).explain(
+        format!("this machine's clock is {minutes} minutes {own_clock_is} of the central server's"),
+        format!(
+            "one of the two is wrong, and what you do may show others a time that is {minutes} minutes off"
+        ),
+        "let the machine set its clock by itself (network time, NTP)",
+    );
+}
+
+pub(super) fn check_relays(facts: &Facts, report: &mut Diagnosis) {
+    let Some(RelayCheck { in_use, unavailable }) = &facts.relays else { return };
+    for address in in_use {
+        report.pass(
+            "relay",
+            format!("{address} passes data on between members who cannot reach each other directly"),
+        );
+    }
+    for (address, why) in unavailable {
+        report.find("relay", "away", Some(address)).explain(
+            format!("{address}, which is named as a further server, does not help now"),
+            why.clone(),
+            "is it running, and is its port open? Other connections go on",
+        );
+    }
+}

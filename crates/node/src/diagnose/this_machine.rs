@@ -1,0 +1,144 @@
+//! The checks of the command `doctor` that concern this machine: the account, the disk, and whether others can connect to it.
+//!
+//! Each check reads the [`Facts`] that the command has collected, and adds a passed check or a finding to the report.
+//! `find(check, kind, about)` names a finding for scripts; `explain(what, why, next)` gives its three texts for people.
+
+use net::DialError;
+
+use super::Diagnosis;
+use super::facts::{AccountState, Contact, DiskSpace, Facts, Member};
+
+/// `doctor` warns if the home's disk has fewer free bytes than this.
+pub const DISK_FREE_MIN: u64 = 64 * 1024 * 1024;
+/// Files that a node may need to have open: five for each of a hundred connections, and the rest.
+pub const FILES_MIN: u64 = 640;
+
+pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
+    match &facts.account {
+        AccountState::LoggedIn(name) => report.pass("account", format!("logged in as {name}")),
+        AccountState::LoggedOut(name) => report.find("account", "logged-out", Some(name)).explain(
+            format!("{name} is logged out"),
+            "other members are connected only while you are logged in",
+            format!("/login {name}"),
+        ),
+        AccountState::NoAccount => {
+            let (why, next) = match &facts.local_centrals {
+                Some(centrals) if centrals.answering.is_empty() && centrals.silent.is_empty() => (
+                    "an account is what the other members know you by; no central server is heard in the local network",
+                    "/register NAME, or with a code and the address of its server: /join CODE@HOST:PORT",
+                ),
+                _ => ("an account is what the other members know you by", "/register NAME"),
+            };
+            report.find("account", "nobody", None).explain("you have no account here yet", why, next);
+        }
+    }
+    let Some(local_centrals) = &facts.local_centrals else { return };
+    for address in &local_centrals.answering {
+        report.pass(
+            "central",
+            format!("a central server in the local network answers at {address}; /join CODE finds it"),
+        );
+    }
+    for address in &local_centrals.silent {
+        report.find("central", "shut", Some(&address.to_string())).explain(
+            format!("a central server announces itself at {address}, and nobody answers there"),
+            "a firewall on that machine drops what is sent to it",
+            format!("open TCP port {} there, then join again with the same code", address.port()),
+        );
+    }
+}
+
+/// Checks the disk, and how many files may be open.
+pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
+    if let Some(DiskSpace { free_bytes, wanted_bytes }) = facts.disk {
+        match free_bytes < DISK_FREE_MIN.max(wanted_bytes) {
+            true => report.find("disk", "full", None).explain(
+                format!("the disk has {} left", terminal::bytes(free_bytes)),
+                match wanted_bytes {
+                    0 => "images from other members need room".into(),
+                    _ => format!("{} of images are still to be downloaded", terminal::bytes(wanted_bytes)),
+                },
+                "free some space; nothing that is here gets lost",
+            ),
+            false => report.pass("disk", "there is room on the disk".into()),
+        }
+    }
+    match facts.open_files_max {
+        Some(files_max) if files_max < FILES_MIN => report.find("files", "few", None).explain(
+            format!("calotype may have only {files_max} files open at once"),
+            format!("an album with a hundred members online needs about {FILES_MIN}"),
+            format!("raise the limit before starting: ulimit -n {FILES_MIN}"),
+        ),
+        Some(_) => report.pass("files", "enough files can be open at once".into()),
+        None => {}
+    }
+}
+
+/// Checks whether others can connect to the addresses of this machine.
+pub(super) fn check_own_addresses(facts: &Facts, report: &mut Diagnosis) {
+    let Some(listen_address) = facts.listen_address else {
+        return;
+    };
+    let is_on_other_machine = |member: &Member| match &member.contact {
+        Contact::DialsFailed(dials) => dials.iter().any(|(address, _)| !address.ip().is_loopback()),
+        _ => false,
+    };
+    match listen_address.ip().is_loopback() && facts.members.iter().any(is_on_other_machine) {
+        true => report.find("listen", "loopback", Some(&listen_address.to_string())).explain(
+            "other machines cannot connect to this one",
+            format!("calotype listens on {listen_address} here, an address for this machine alone"),
+            "/invite changes that, unless lan = false; or start calotype with --listen 0.0.0.0:0",
+        ),
+        false => report.pass("listen", format!("listening on {listen_address}")),
+    }
+    for (address, dialled) in &facts.own_addresses {
+        let Err(error) = dialled else {
+            report.pass("port", format!("{address} leads here"));
+            continue;
+        };
+        let (what, why) = match error {
+            DialError::Refused => ("is refused", "nothing listens there, or a firewall rejects it"),
+            DialError::Another(_) => ("leads to another program", "it did not prove this device's key"),
+            _ => ("does not answer", "a firewall of this machine drops what is sent there"),
+        };
+        report.find("port", "own", Some(&address.to_string())).explain(
+            format!("this machine's own address {address} {what}"),
+            format!("{why} ({error}); it is the address that other members are given"),
+            format!("open TCP port {} in this machine's firewall", address.port()),
+        );
+    }
+}
+
+/// Checks whether people who have a code can connect to this machine.
+pub(super) fn check_guests(facts: &Facts, report: &mut Diagnosis) {
+    let Some(access) = &facts.guest_check else { return };
+    let code = access.code;
+    if let Some(why) = &access.closed_because {
+        return report.find("central", "loopback", Some(&code.to_string())).explain(
+            format!("the code {code} works on this machine only"),
+            why.clone(),
+            "allow connections from the network (lan = true, without --no-lan and --listen), start calotype again and make a new code with /invite",
+        );
+    }
+    if !access.has_network {
+        return report.find("listen", "no-network", Some(&code.to_string())).explain(
+            format!("this machine is not in a network, and the code {code} waits for a guest"),
+            "a guest on another machine needs a network that leads here",
+            "connect this machine to a network; the code stays good for its day",
+        );
+    }
+    let ports = access.ports.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ");
+    match access.firewall {
+        Some(firewall) => report.find("port", "firewall", Some(firewall.name())).explain(
+            format!(
+                "the firewall {} is on, and nobody from another machine has connected yet",
+                firewall.name()
+            ),
+            format!("it may keep out whoever has the code {code}: they connect to the TCP ports {ports}"),
+            firewall.command_to_open(&access.ports),
+        ),
+        None => {
+            report.pass("port", format!("machines in the local network can connect to the TCP ports {ports}"))
+        }
+    }
+}

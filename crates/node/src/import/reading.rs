@@ -1,0 +1,153 @@
+//! The second step of an import: reads a group of files into memory, removes the location from them if the user wants that, and
+//! hashes them. By the hash it sorts out the files that the album has already. The others go on to `checking`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use codec::CodecError;
+use crdt::id::BlobHash;
+use decoder::explain;
+use decoder::explain::ExplainedError as _;
+use messages::Code;
+
+use super::file_state::{FileState, still_copied};
+use super::{FailedFile, Import, KnownFile, failed_file, file_failure, hash_of};
+use crate::blobs::blocking;
+use crate::run::Node;
+
+/// How many files are read and stored as one group. The disk is synced once for each group, so large groups take less
+/// time.
+pub const GROUP_FILES: usize = 256;
+/// Bytes after which a group takes no further file. Three groups are in memory at the same time: one is being read, one
+/// checked, one stored.
+pub const GROUP_BYTES: usize = 24 << 20;
+
+/// A file that was read.
+pub enum ReadFile {
+    Known(KnownFile),
+    New(Box<UncheckedFile>),
+}
+
+/// A file that was read but not decoded yet.
+pub struct UncheckedFile {
+    pub(super) path: PathBuf,
+    pub(super) name: String,
+    pub(super) hash: BlobHash,
+    pub(super) bytes: Vec<u8>,
+    /// The file's state before it was read.
+    pub(super) state_before: FileState,
+    /// This and `unread` go into the `CheckedFile` as they are.
+    pub(super) stripped: bool,
+    pub(super) unread: Vec<String>,
+}
+
+impl Import {
+    /// Reads a group of files, beginning with the one at position `first` of `paths`. It has at least one file.
+    pub async fn read_group(
+        self: Arc<Self>,
+        paths: Arc<[PathBuf]>,
+        first: usize,
+    ) -> Vec<Result<ReadFile, FailedFile>> {
+        let (import, paths_to_read) = (Arc::clone(&self), Arc::clone(&paths));
+        let results = blocking(move || {
+            let (mut results, mut group_bytes) = (Vec::new(), 0);
+            for path in paths_to_read[first..].iter().take(GROUP_FILES) {
+                let state = FileState::of(path);
+                let result = import.read_file(path, state.clone());
+                group_bytes += result.as_ref().map_or(0, |file| file.bytes.len());
+                results.push((state, result));
+                if group_bytes > GROUP_BYTES {
+                    break;
+                }
+            }
+            results
+        });
+        let mut files = Vec::new();
+        for (path, (state, result)) in paths[first..].iter().zip(results.await) {
+            files.push(match result {
+                Ok(file) => Ok(file),
+                Err(error) => {
+                    let is_still_copied = error.may_be_copied && state.is_incomplete_copy(path).await;
+                    Err(if is_still_copied { still_copied(path) } else { error.failed })
+                }
+            });
+        }
+        self.find_known_files(files).await
+    }
+
+    fn read_file(&self, path: &Path, state_before: FileState) -> Result<UncheckedFile, ReadError> {
+        let name = self.name.clone().map_or_else(|| name_of(path), Ok)?;
+        let limits = self.handle.decoder.limits().codec;
+        let failed = |failure| file_failure(path, failure);
+        let mut bytes = explain::read_file(path, limits.file_bytes_max).map_err(failed)?;
+        let (mut stripped, mut unread) = (false, Vec::new());
+        if self.strip_gps {
+            let without_location = codec::strip_location(&bytes, &limits).map_err(|error| ReadError {
+                may_be_copied: matches!(error, CodecError::Damaged { .. }),
+                failed: failed(error.failure()),
+            })?;
+            stripped = without_location.bytes.is_some();
+            bytes = without_location.bytes.unwrap_or(bytes);
+            unread = [without_location.unread, without_location.texts].concat();
+        }
+        let hash = hash_of(&bytes);
+        Ok(UncheckedFile { path: path.into(), name, hash, bytes, state_before, stripped, unread })
+    }
+
+    /// Finds out which files the album has already, with their bytes stored here. Damaged bytes do not count, so that adding
+    /// the file again repairs them.
+    async fn find_known_files(
+        &self,
+        files: Vec<Result<UncheckedFile, FailedFile>>,
+    ) -> Vec<Result<ReadFile, FailedFile>> {
+        let new_file = |file| ReadFile::New(Box::new(file));
+        let hashes: Vec<BlobHash> = files.iter().flatten().map(|file| file.hash).collect();
+        let album = self.album;
+        let find_names = move |node: &mut Node| {
+            let album = node.engine.album(&album)?;
+            let name = |hash: BlobHash| Some((hash, album.images_of_blob(&hash).into_iter().next()?.name));
+            Some(hashes.into_iter().filter_map(name).collect::<BTreeMap<_, _>>())
+        };
+        let names = match self.name {
+            None => self.handle.with(find_names).await.ok().flatten().unwrap_or_default(),
+            Some(_) => BTreeMap::new(),
+        };
+        if names.is_empty() {
+            return files.into_iter().map(|file| file.map(new_file)).collect();
+        }
+        let blobs = self.handle.blobs.clone();
+        let keep_undamaged =
+            move || names.into_iter().filter(|(hash, _)| blobs.read(&hash.0).is_ok()).collect();
+        let known_names: BTreeMap<BlobHash, String> = blocking(keep_undamaged).await;
+        let blobs = known_names.keys().copied().collect();
+        self.handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
+        let sort_file = |file: UncheckedFile| match known_names.get(&file.hash) {
+            Some(name) => ReadFile::Known(KnownFile { path: file.path, hash: file.hash, name: name.clone() }),
+            None => new_file(file),
+        };
+        files.into_iter().map(|file| file.map(sort_file)).collect()
+    }
+}
+
+/// Why a file was not read.
+struct ReadError {
+    failed: FailedFile,
+    /// Whether the file may still be being copied, and so be complete later.
+    may_be_copied: bool,
+}
+
+impl From<FailedFile> for ReadError {
+    fn from(failed: FailedFile) -> ReadError {
+        ReadError { failed, may_be_copied: false }
+    }
+}
+
+fn name_of(path: &Path) -> Result<String, FailedFile> {
+    let message = match path.file_name().and_then(|name| name.to_str()).map(crdt::name::image_name) {
+        Some(Ok(name)) => return Ok(name),
+        Some(Err(error)) => format!("cannot be an image's name: {error}"),
+        None => "the file's name is not text".to_owned(),
+    };
+    Err(failed_file(path, Code::Usage, message, "give it another name: /addImage FILE --as NAME"))
+}

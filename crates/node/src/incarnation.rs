@@ -1,0 +1,33 @@
+//! Notices at a start that the node's database is a copy, for example one that was restored from a backup.
+//!
+//! A device numbers the changes that it makes to albums. A copy would go on from an old number, and use numbers twice. So each
+//! change also carries an *incarnation*, a random id that a copy draws anew. To notice a copy, the database stores where it was
+//! when the incarnation was drawn: the machine's id, and the file's disk and inode.
+
+use crdt::id::Incarnation;
+use decoder::explain::ExplainedError as _;
+use messages::Failure;
+use store::{Db, Write};
+
+use crate::{explain_read_error, random_bytes};
+
+/// Reads this device's incarnation. It draws and stores a new one at the first start, and if the database is a copy: if the
+/// machine or the file is another one than when the incarnation was drawn.
+pub(crate) fn load_incarnation(db: &Db) -> Result<Incarnation, Failure> {
+    let (disk, inode) = db.identity();
+    let machine_id = std::fs::read_to_string("/etc/machine-id").unwrap_or_default();
+    let file_identity = format!("{} {disk} {inode}", machine_id.trim()).into_bytes();
+    let stored = db.get("node", b"incarnation").map_err(explain_read_error)?;
+    let stored_identity = db.get("node", b"place").map_err(explain_read_error)?;
+    let is_same_file = stored_identity.is_some_and(|stored| stored == file_identity);
+    if let Some(bytes) = stored.and_then(|bytes| bytes.try_into().ok()).filter(|_| is_same_file) {
+        return Ok(Incarnation(bytes));
+    }
+    let bytes: [u8; 16] = random_bytes();
+    let writes = vec![
+        Write::Put { space: "node", key: b"incarnation".to_vec(), value: bytes.to_vec() },
+        Write::Put { space: "node", key: b"place".to_vec(), value: file_identity },
+    ];
+    db.commit_wait(writes).map_err(|error| error.failure())?;
+    Ok(Incarnation(bytes))
+}

@@ -1,0 +1,186 @@
+//! Turns the changes to an album into news, such as "bob added lake.jpg". The node's loop calls [`report_changes`] with each batch
+//! of changes, once that is on the disk.
+//!
+//! An album is a set of *facts*: images, ratings, chat lines and so on. [`Change::Live`] says that a fact has come into force,
+//! [`Change::Dead`] that it was removed. Changes of roles are worded in `roles`, and changes that do not count in `held`.
+
+use std::collections::BTreeSet;
+
+use crdt::fact::Fact;
+use crdt::id::{AlbumId, UserId};
+use crdt::{Album, Change, FactId};
+use messages::News;
+
+use super::held::report_held;
+use super::report;
+use super::roles::{OwnMembership, RoleChange, ToldMembership};
+use crate::code::answer;
+use crate::run::Node;
+
+/// How many changes that arrive together are reported one by one. Of the others people are told the number; but each
+/// change of a role is reported.
+const REPORTED_CHANGES_MAX: usize = 2000;
+
+/// Reports changes to an album that are durable. `by_me` tells whether a command on this device made them.
+pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: bool) {
+    if changes.iter().any(|change| matches!(change, Change::Role { .. })) {
+        // The central server gets the new member list.
+        node.central.request_update();
+        // A new member may have come by a place in an invitation code that somebody else has used too.
+        answer::warn_of_doubled_seats(node, id);
+    }
+    let me = node.user();
+    let is_my_role = |change: &Change| matches!(change, Change::Role { user, .. } if Some(*user) == me);
+    // The central may have reported the user's removal already. From now on the album's own word counts.
+    let central_had_told = changes.iter().any(is_my_role) && node.forget_uninvited(&id);
+    let Some(album) = node.engine.album(&id) else {
+        return;
+    };
+    let album_name = album.name().to_owned();
+    let told = node.told_membership.get(&id).copied();
+    let central_is_ahead = central_had_told || told == Some(ToldMembership::Welcomed);
+    let mut own_membership = OwnMembership { told, central_is_ahead };
+    let authors = authors_of(node, album, changes, by_me);
+    let (mut reported_count, mut unreported_count) = (0, 0);
+    for change in changes {
+        let news = match change {
+            Change::Live { .. } | Change::Dead { .. } if reported_count >= REPORTED_CHANGES_MAX => {
+                unreported_count += u64::from(is_news(album, change));
+                None
+            }
+            Change::Live { id } => news_of_fact(node, album, id),
+            Change::Dead { id } => news_of_removed_fact(node, album, id, authors.clone()),
+            Change::Role { user, before, after } => {
+                let change = RoleChange {
+                    user: node.name_of(user),
+                    before: *before,
+                    after: *after,
+                    by: authors.clone(),
+                };
+                if Some(*user) == me {
+                    own_membership.news_of(change)
+                } else {
+                    Some(change.news_of_other_member())
+                }
+            }
+            Change::Held { .. } | Change::Valid { .. } | Change::Renamed { .. } => None,
+        };
+        if let Some(news) = news {
+            reported_count += 1;
+            report(node, Some(album_name.clone()), news);
+        }
+    }
+    if unreported_count > 0 {
+        report(node, Some(album_name), News::MoreChanges { count: unreported_count, by: authors });
+    }
+    report_held(node, album, changes);
+    if let Some(told) = own_membership.told {
+        node.told_membership.insert(id, told);
+    }
+}
+
+/// Whether people are told of such a change. This is quicker than making the news, for changes that are only counted.
+fn is_news(album: &Album, change: &Change) -> bool {
+    let fact = |id| album.fact(id).map(|element| element.fact);
+    match change {
+        Change::Live { id } => {
+            matches!(fact(id), Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. }))
+        }
+        Change::Dead { id } => matches!(fact(id), Some(Fact::Image(_))),
+        _ => false,
+    }
+}
+
+/// The news that a fact has come into force; `None` if people are not told of facts of this kind.
+fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
+    let by = node.name_of(&album.user_of_actor(&id.actor)?);
+    match album.fact(id)?.fact {
+        Fact::Image(image) => {
+            let view = album.image(id)?;
+            Some(News::ImageAdded {
+                name: view.name,
+                hash: image.hash.hex(),
+                author: by,
+                version_of: image.version.as_ref().map(|version| version.source.hex()),
+                recipe: image.version.as_ref().map(|version| version.recipe.clone()),
+            })
+        }
+        Fact::Rating { image, stars, .. } => {
+            let view = album.images_of_blob(&image).into_iter().next()?;
+            Some(News::Rated {
+                author: node.name_of(&view.user),
+                name: view.name,
+                hash: image.hex(),
+                by,
+                stars: Some(stars),
+                mean: album.rating(&image).and_then(|rating| rating.mean()),
+            })
+        }
+        Fact::Chat { text, .. } => Some(News::Chat { user: by, text }),
+        _ => None,
+    }
+}
+
+/// The news that `by` removed an image; `None` for other facts.
+fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> Option<News> {
+    let Fact::Image(image) = album.fact(id)?.fact else {
+        return None;
+    };
+    let author = node.name_of(&album.user_of_actor(&id.actor)?);
+    Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })
+}
+
+/// The names of those who made these changes: this user, or the authors of the signed changes (*ops*) that have just become valid.
+fn authors_of(node: &Node, album: &Album, changes: &[Change], by_me: bool) -> String {
+    if by_me {
+        return node.user().map(|me| node.name_of(&me)).unwrap_or_default();
+    }
+    let authors = changes.iter().filter_map(|change| match change {
+        Change::Valid { header } => album.author_of(header),
+        _ => None,
+    });
+    let authors: BTreeSet<UserId> = authors.collect();
+    let mut names: Vec<String> = authors.iter().map(|user| node.name_of(user)).collect();
+    names.sort();
+    names.dedup();
+    names.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use crdt::fact::Role;
+
+    use super::*;
+    use crate::disk_failure_tests::{say, start};
+    use crate::run::Input;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn of_too_many_changes_the_rest_is_counted_and_roles_are_told() {
+        let dir = tempfile::tempdir().unwrap();
+        let (handle, running) = start(dir.path());
+        let made = handle.with(|node| {
+            let (album, token) = node.engine.create("trip", 1).unwrap();
+            (album, node.durable(token))
+        });
+        let (album, durable) = made.await.unwrap();
+        durable.await.unwrap().unwrap();
+        let said = handle.with(move |node| say(node, album, "one")).await.unwrap();
+        said.await.unwrap().unwrap();
+        // All in one turn of the loop, so that no other news come between.
+        let told = handle.with(move |node| {
+            let id = node.engine.album(&album).unwrap().chat().next().unwrap().id;
+            let mut changes = vec![Change::Live { id }; REPORTED_CHANGES_MAX + 3];
+            changes.push(Change::Role { user: UserId([5; 32]), before: Role::None, after: Role::Viewer });
+            let mut notices = node.handle.notices();
+            report_changes(node, album, &changes, true);
+            std::iter::from_fn(|| notices.try_recv().ok()).map(|notice| notice.news).collect::<Vec<_>>()
+        });
+        let told = told.await.unwrap();
+        let chat_count = told.iter().filter(|news| matches!(news, News::Chat { .. })).count();
+        assert_eq!(chat_count, REPORTED_CHANGES_MAX);
+        assert!(told.iter().any(|news| matches!(news, News::MemberAdded { .. })));
+        assert_eq!(told.last(), Some(&News::MoreChanges { count: 3, by: "alice".into() }));
+        handle.send(Input::Stop);
+        running.await.unwrap().unwrap();
+    }
+}

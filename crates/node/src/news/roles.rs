@@ -1,0 +1,75 @@
+//! Words the news that a member's role in an album has changed, for `album_changes`.
+//!
+//! The user's own membership needs care. Both the central server and the album itself report that the user was removed or let in,
+//! at different times. The user should hear each thing once, and the last news should be how things are. So the node remembers
+//! what it has told ([`ToldMembership`]).
+
+use crdt::fact::Role;
+use messages::News;
+
+/// A member's role has changed. [`Role::None`] stands for "no member".
+pub(super) struct RoleChange {
+    /// The member's name.
+    pub(super) user: String,
+    pub(super) before: Role,
+    pub(super) after: Role,
+    /// The names of those who changed it.
+    pub(super) by: String,
+}
+
+impl RoleChange {
+    pub(super) fn news_of_other_member(self) -> News {
+        let RoleChange { user, before, after, by } = self;
+        match (before, after) {
+            (Role::None, _) => News::MemberAdded { user, role: after.to_string(), by },
+            (_, Role::None) => News::MemberRemoved { user, by },
+            _ => {
+                News::RoleChanged { user, role: after.to_string(), was: before.to_string(), by, mine: false }
+            }
+        }
+    }
+}
+
+/// Decides what to tell of changes to the user's own role in one album.
+pub(super) struct OwnMembership {
+    /// What the user was told last; `None` if nothing is noted for this album.
+    pub(super) told: Option<ToldMembership>,
+    /// Whether the central has reported a removal already, or a welcome that is newer than any removal that arrives now.
+    pub(super) central_is_ahead: bool,
+}
+
+impl OwnMembership {
+    pub(super) fn news_of(&mut self, change: RoleChange) -> Option<News> {
+        let RoleChange { user, before, after, by } = change;
+        match (before, after) {
+            (_, Role::None) if self.central_is_ahead => None,
+            (_, Role::None) => {
+                self.told = Some(ToldMembership::Removed);
+                Some(News::Uninvited { by })
+            }
+            // To become a member is news here only after a removal.
+            (Role::None, _) => {
+                let was_told_of_removal = self.told == Some(ToldMembership::Removed);
+                self.told = Some(ToldMembership::Nothing);
+                was_told_of_removal.then(|| News::Invited { owner: by.clone(), by })
+            }
+            _ => Some(News::RoleChanged {
+                user,
+                role: after.to_string(),
+                was: before.to_string(),
+                by,
+                mine: true,
+            }),
+        }
+    }
+}
+
+/// What the user was told last about their own membership in an album.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ToldMembership {
+    /// The album says that the user is a member, and nothing later was told.
+    Nothing,
+    Removed,
+    /// The central said that the user was let in. The album's changes, also those of an earlier removal, are still to come.
+    Welcomed,
+}

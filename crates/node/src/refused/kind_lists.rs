@@ -1,0 +1,34 @@
+//! Lists the *kinds* of refusals, and says how serious each is. A kind is a word for why this node refused something that another
+//! program sent: `op_signature`, for example, is a change to an album (an *op*) with a false signature. docs/errors.md explains
+//! each kind. `refused.rs` counts them, and acts on these lists.
+
+/// All kinds of refusals.
+pub fn kinds() -> impl Iterator<Item = &'static str> {
+    let op_kinds = crdt::op::Refusal::KINDS;
+    let kinds = [&op_kinds[..], &engine::REFUSED_KINDS, &net::REFUSED_KINDS, &BLOB_KINDS, &CENTRAL_KINDS];
+    kinds.concat().into_iter()
+}
+
+/// Kinds that concern the transfer of images.
+const BLOB_KINDS: [&str; 1] = ["blob_wrong"];
+/// Kinds that concern the central.
+pub(super) const CENTRAL_KINDS: [&str; 5] =
+    ["central_key", "central_protocol", "central_list", "central_peer", "central_code"];
+
+/// Kinds that no honest program makes or passes on, whatever its version. Too many of them end a connection.
+pub(super) const FAULTS: [&str; 16] = [
+    "op_root", "op_album", "op_actor", "op_certificate", "op_signature", "op_root_actor", "op_prev",
+    "op_lamport", "op_removes_unseen", "op_removes_member", "op_accepts_unseen", "op_stranger",
+    "gossip_form", "answer_form", "answer_misplaced", "answer_too_long",
+];
+
+/// Kinds that honest devices also cause, because they hear of a new member at different times. That happens whenever
+/// two devices start one after the other.
+pub(super) const EXPECTED: [&str; 2] = ["unknown_key", "request_denied"];
+/// Up to this many of them from one device are no reason for a warning.
+pub(super) const EXPECTED_MAX: u64 = 9;
+
+/// Whether a kind is worth a warning in the log after it came this often.
+pub(super) fn is_worth_warning(kind: &str, count: u64) -> bool {
+    count > EXPECTED_MAX || !EXPECTED.contains(&kind)
+}

@@ -1,0 +1,146 @@
+//! Joins the node's loop to the network layer (`net`), from a login ([`Node::connect_bus`]) to the logout
+//! ([`Node::disconnect_bus`]).
+//!
+//! `net` keeps a *link*, an authenticated connection, with each peer. It reports new and ended links, requests, and *live
+//! messages* (gossip), which bring a change to all members of an album at once. [`Node::on_net`] passes each event to the part of
+//! the node that it concerns. Live messages of this node leave through [`Node::publish`].
+
+use std::collections::BTreeSet;
+
+use crdt::id::{AlbumId, PublicKey};
+use engine::{CallId, Event};
+use net::Net;
+use tokio::sync::mpsc;
+
+use super::Node;
+use crate::stage::Stages;
+use crate::{news, version_audit};
+
+/// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
+/// they said.
+const UNSENT_MESSAGES_MAX: usize = 4096;
+
+impl Node {
+    /// Called at a login, when `net` listens: from now on the node uses it, and sends the engine's live messages.
+    pub fn connect_bus(&mut self, net: Net) {
+        let (publisher, mut unsent_messages) = mpsc::channel::<(AlbumId, Vec<u8>)>(UNSENT_MESSAGES_MAX);
+        let bus = net.clone();
+        tokio::spawn(async move {
+            while let Some((album, payload)) = unsent_messages.recv().await {
+                if let Err(error) = bus.publish(album, payload).await {
+                    tracing::debug!("publish: {error}");
+                }
+            }
+        });
+        self.publisher = Some(publisher);
+        self.net = Some(net);
+        self.subscribed_albums.clear();
+        self.access_changed();
+    }
+
+    /// Handles one event of `net`. What concerns albums goes on to the engine.
+    pub(super) fn on_net(&mut self, event: net::Event) {
+        match event {
+            net::Event::LinkUp { peer, certificate, address, dialled, hello } => {
+                self.refusals.reset_faults(peer);
+                self.small_blobs.on_link_up(&peer);
+                self.learn_device(peer, certificate.clone(), None, Vec::new());
+                self.learn_hello(peer, &hello);
+                let is_found_there = dialled && self.is_direct(&peer, address);
+                self.note_link(peer, is_found_there.then_some(address));
+                if self.copied_homes.is_link_news(&peer) {
+                    news::report_link_up(self, peer, &certificate);
+                }
+                self.feed(Event::LinkUp { peer, certificate });
+            }
+            net::Event::LinkDown { peer, reason } => {
+                let end = self.copied_homes.note_link_end(peer, &reason, self.now());
+                news::report_link_end(self, peer, end, reason);
+                // If the device had dialled this node, nobody here is dialling it yet.
+                self.dial_known_devices();
+                self.forget_link(peer);
+                version_audit::retry_waiting_versions(self);
+            }
+            net::Event::Refused { kind, peer, detail } if net::REFUSED_KINDS.contains(&kind) => {
+                self.note_refusal(kind, peer, 1, &detail);
+            }
+            // The other side refused, or two connections were opened at once. The log of `net` has the details.
+            net::Event::Refused { .. } => {}
+            net::Event::Gossip { topic, from, payload } if ::stage::is_stage(&payload) => {
+                // The message belongs to a stage, a live vote on a filter.
+                self.take_stage_message(topic, from, payload);
+            }
+            net::Event::Gossip { topic, from, payload } => {
+                self.feed(Event::Gossip { album: topic, from, payload })
+            }
+            net::Event::Request { peer, body, reply } if ::together::is_rows_request(&body) => {
+                // A member asks this machine to compute a part of a picture.
+                self.serve_rows(peer, &body, reply);
+            }
+            net::Event::Request { peer, body, reply } => {
+                self.last_call += 1;
+                let call = CallId(self.last_call);
+                self.pending_calls.insert(call, reply);
+                self.feed(Event::Called { call, peer, body });
+            }
+        }
+    }
+
+    /// Forgets what holds only as long as a device is linked.
+    fn forget_link(&mut self, peer: PublicKey) {
+        self.note_link(peer, None);
+        self.response_times.remove(&peer);
+        self.known_helpers.remove_linked(&peer);
+        self.remove_from_stages(peer);
+        self.feed(Event::LinkDown { peer });
+    }
+
+    /// Sends a live message to the members of an album.
+    pub(crate) fn publish(&self, album: AlbumId, payload: Vec<u8>) {
+        if self.publisher.as_ref().is_some_and(|publisher| publisher.try_send((album, payload)).is_err()) {
+            tracing::warn!("gossip queue full; anti-entropy will mend it");
+        }
+    }
+
+    /// Called when members may have changed: renews the rules on who may connect (the gate), subscribes to the live messages of
+    /// the albums that are here, and dials known devices.
+    pub fn access_changed(&mut self) {
+        self.gate.set_access(self.engine.access());
+        self.update_names();
+        self.update_stage_members();
+        let albums_here: BTreeSet<AlbumId> = self.engine.albums().map(crdt::Album::id).collect();
+        if let Some(net) = &self.net {
+            for album in albums_here.difference(&self.subscribed_albums) {
+                net.subscribe(*album);
+            }
+            for album in self.subscribed_albums.difference(&albums_here) {
+                net.unsubscribe(*album);
+            }
+            net.recheck();
+        }
+        self.subscribed_albums = if self.net.is_some() { albums_here } else { BTreeSet::new() };
+        self.central.request_update();
+        self.dial_known_devices();
+    }
+
+    /// Called at a logout: stops sending live messages, forgets all links, and returns `net` for the caller to shut down. If `net`
+    /// has just reported the end of a link, this node hears of that once more.
+    pub fn disconnect_bus(&mut self) -> Option<Net> {
+        self.publisher = None;
+        self.stages = Stages::default();
+        self.subscribed_albums.clear();
+        for (peer, _) in self.engine.linked().collect::<Vec<_>>() {
+            self.forget_link(peer);
+        }
+        if let Some(net) = &self.net {
+            self.refusals.add_ended_guard(&net.counters());
+            self.counter_baseline.add_ended_guard(net.carried());
+        }
+        self.net.take()
+    }
+
+    /// The channel to which `net` sends its events.
+    pub fn net_events(&self) -> mpsc::Sender<net::Event> {
+        self.net_events.clone()
+    }
+}

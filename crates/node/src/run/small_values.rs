@@ -1,0 +1,41 @@
+//! Stores the node's small values, such as the last port or a known device, in its database.
+//!
+//! A value has a key within a *space*, which is a named part of the database like `"node"` or `"devices"`. These methods run on
+//! the node's loop, so they only queue the write; a failure goes to the log.
+
+use std::sync::Arc;
+
+use store::{CommitError, Db, Write};
+
+use super::Node;
+
+impl Node {
+    /// The database, for reading.
+    pub fn db(&self) -> &Arc<Db> {
+        &self.db
+    }
+
+    /// Stores a small value. It is on the disk before any change to an album that is written later.
+    pub fn put(&self, space: &'static str, key: &[u8], value: Vec<u8>) {
+        self.write_later("keep a setting", vec![Write::Put { space, key: key.to_vec(), value }]);
+    }
+
+    /// As `put`, for data that is stored as JSON.
+    pub fn put_json(&self, space: &'static str, key: &[u8], value: &impl serde::Serialize) {
+        self.put(space, key, serde_json::to_vec(value).expect("plain data has a JSON text"));
+    }
+
+    pub fn delete(&self, space: &'static str, key: &[u8]) {
+        self.write_later("drop a setting", vec![Write::Delete { space, key: key.to_vec() }]);
+    }
+
+    /// Writes without waiting. If that fails, the log says "cannot", then `purpose`.
+    pub(crate) fn write_later(&self, purpose: &'static str, writes: Vec<Write>) {
+        let log_error = move |result: Result<(), CommitError>| {
+            if let Err(error) = result {
+                tracing::error!("cannot {purpose}: {error}");
+            }
+        };
+        self.db.commit(writes, Box::new(log_error));
+    }
+}

@@ -1,0 +1,218 @@
+//! [`Node`], the whole state of a running node, and how it is built.
+//!
+//! The loop in `run.rs` owns the one `Node`; everybody else sends closures to it through a [`Handle`]. Most fields belong to
+//! one module of this crate, which defines their type and adds its own methods to `Node`.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crdt::id::{AlbumId, Incarnation, PublicKey};
+use crdt::keys::Revocation;
+use engine::{CallId, Engine, Token};
+use messages::Failure;
+use net::{Net, Responder};
+use store::{Blobs, Db, Home};
+use tokio::sync::{broadcast, mpsc, oneshot};
+
+use super::{Handle, Input};
+use crate::account::Account;
+use crate::activity::RunningCommands;
+use crate::address_book::KnownDevice;
+use crate::central::CentralState;
+use crate::checkpoint::Checkpoints;
+use crate::code::answer::Codes;
+use crate::copied_home::CopiedHomes;
+use crate::display_names::NameOwners;
+use crate::gate::Gate;
+use crate::internet::Internet;
+use crate::news::ToldMembership;
+use crate::refused::Refusals;
+use crate::small_blobs::SmallBlobs;
+use crate::stage::Stages;
+use crate::together::{HelperService, KnownHelpers, StageResults};
+use crate::traffic_counters::{BlobTraffic, CounterBaseline};
+use crate::verify_version::Findings;
+use crate::version_audit::Audit;
+use crate::{Config, Sockets};
+
+/// How many messages from peers may wait for the loop. When the queue is full, the tasks that read them wait.
+const PEER_INPUTS_MAX: usize = 64;
+/// How many notices a slow watcher may fall behind before it misses some.
+const NOTICES_KEPT: usize = 4096;
+
+/// Everything that a node has. Only its loop accesses it.
+pub struct Node {
+    /// The folder with the account, the database and the images. The node holds its lock.
+    pub home: Home,
+    pub config: Config,
+    /// The address on which to accept connections from the local network, once somebody was invited.
+    pub lan_address: Option<IpAddr>,
+    /// Holds the albums, and decides what to store, send and fetch. It does no input or output itself.
+    pub engine: Engine,
+    pub account: Option<Account>,
+    pub signed_in: bool,
+    /// A random id that goes into every op (signed change to an album) written here. A restored copy of the home draws a new
+    /// one, so that it never uses the number of an op twice.
+    pub incarnation: Incarnation,
+    pub(super) is_incarnation_on_disk: bool,
+    /// The album that commands mean if they name none.
+    pub current_album: Option<AlbumId>,
+    /// Albums that were entered, even if nothing of them has arrived yet.
+    pub entered_albums: BTreeSet<AlbumId>,
+    /// Has all connections with peers; `None` while nobody is logged in.
+    pub net: Option<Net>,
+    /// Decides which devices may connect, and which albums they may read.
+    pub gate: Arc<Gate>,
+    /// The devices of members that this node has met or heard of.
+    pub known_devices: BTreeMap<PublicKey, KnownDevice>,
+    /// Which user is shown by the plain name, if several have the same name.
+    pub name_owners: NameOwners,
+    /// By device, the messages with which users' root keys have revoked them.
+    pub revocations: BTreeMap<PublicKey, Revocation>,
+    pub blocked_devices: BTreeSet<PublicKey>,
+    /// For each linked peer, how long its last answers took to begin.
+    pub response_times: BTreeMap<PublicKey, VecDeque<Duration>>,
+    /// Notices when a copy of a home runs beside it. Then links only replace each other, which is no news.
+    pub(super) copied_homes: CopiedHomes,
+    /// What the user was told last about their own membership in each album.
+    pub told_membership: BTreeMap<AlbumId, ToldMembership>,
+    /// For each album, how many of its ops had arrived when a person at a prompt last looked.
+    pub seen_op_counts: BTreeMap<AlbumId, u64>,
+    /// For each checked version (an image made from another one with filters), whether it is what its author states.
+    pub findings: Findings,
+    /// Which versions are still to be checked in spare time.
+    pub audit: Audit,
+    /// The connection with the central server, and what that server has said.
+    pub central: CentralState,
+    /// The exchanges under way with people who typed an invitation code.
+    pub codes: Codes,
+    /// The DHT, by which members are found across the internet.
+    pub internet: Internet,
+    /// Counts what this node has refused from others.
+    pub refusals: Refusals,
+    /// Tracks the snapshots of albums that make a start faster.
+    pub checkpoints: Checkpoints,
+    /// For each album the *stage*, where members choose a filter together by vote.
+    pub stages: Stages,
+    /// The results of stages, which members who share work make together.
+    pub stage_results: StageResults,
+    /// The devices that make parts of images for this one.
+    pub known_helpers: KnownHelpers,
+    /// Makes parts of images for other members.
+    pub helper_service: Arc<HelperService>,
+    /// The state of the counters when `/net` began to count.
+    pub counter_baseline: CounterBaseline,
+    pub handle: Handle,
+    pub(super) db: Arc<Db>,
+    pub(super) started_at: Instant,
+    /// Takes the live messages that are to be sent to an album's members.
+    pub(super) publisher: Option<mpsc::Sender<(AlbumId, Vec<u8>)>>,
+    /// Takes the events of `net`, such as a new link.
+    pub(super) net_events: mpsc::Sender<net::Event>,
+    /// Takes what peers send. Unlike the queue of `handle`, it has a limit.
+    pub(crate) peer_inputs: mpsc::Sender<Input>,
+    /// Who waits to hear that a write of the engine's is on the disk.
+    pub(super) pending_writes: BTreeMap<Token, Vec<oneshot::Sender<Result<(), Failure>>>>,
+    /// The previews and small images that are still to be fetched.
+    pub(crate) small_blobs: SmallBlobs,
+    /// Requests of peers that the engine has not answered yet.
+    pub(super) pending_calls: BTreeMap<CallId, Responder>,
+    /// The number in the newest [`CallId`].
+    pub(super) last_call: u64,
+    /// Albums whose live messages this node receives.
+    pub(super) subscribed_albums: BTreeSet<AlbumId>,
+    /// The sockets by which the prompt, commands and the gallery reach this node.
+    pub(crate) sockets: Sockets,
+    /// An error after which the loop ends.
+    pub(super) fatal_failure: Option<Failure>,
+}
+
+/// The receiving ends of the loop's queues.
+pub struct InputQueues {
+    pub(super) inputs: mpsc::UnboundedReceiver<Input>,
+    pub(super) peer_inputs: mpsc::Receiver<Input>,
+    pub(super) net_events: mpsc::Receiver<net::Event>,
+}
+
+/// What a node is built from.
+pub struct NodeParts {
+    pub home: Home,
+    pub db: Db,
+    pub blobs: Blobs,
+    pub config: Config,
+    pub account: Option<Account>,
+    pub incarnation: Incarnation,
+    /// Random bytes for the engine's own random choices.
+    pub seed: [u8; 32],
+}
+
+impl Node {
+    /// Builds a node. Nothing runs yet.
+    pub fn new(parts: NodeParts) -> (Self, InputQueues) {
+        let (inputs_sender, inputs) = mpsc::unbounded_channel();
+        let (peer_inputs_sender, peer_inputs) = mpsc::channel(PEER_INPUTS_MAX);
+        let (net_events_sender, net_events) = mpsc::channel(PEER_INPUTS_MAX);
+        let (notices, _) = broadcast::channel(NOTICES_KEPT);
+        let NodeParts { home, db, blobs, config, account, incarnation, seed } = parts;
+        let handle = Handle {
+            inputs: inputs_sender,
+            notices,
+            blobs,
+            decoder: config.decoder.clone(),
+            blob_traffic: BlobTraffic::default(),
+            running_commands: RunningCommands::default(),
+        };
+        let engine_config =
+            engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };
+        let node = Self {
+            home,
+            config,
+            lan_address: None,
+            engine: Engine::new(engine_config, seed),
+            account,
+            signed_in: false,
+            incarnation,
+            is_incarnation_on_disk: true,
+            current_album: None,
+            entered_albums: BTreeSet::new(),
+            net: None,
+            gate: Arc::new(Gate::default()),
+            known_devices: BTreeMap::new(),
+            name_owners: NameOwners::new(),
+            revocations: BTreeMap::new(),
+            blocked_devices: BTreeSet::new(),
+            response_times: BTreeMap::new(),
+            copied_homes: CopiedHomes::default(),
+            told_membership: BTreeMap::new(),
+            seen_op_counts: BTreeMap::new(),
+            findings: Findings::default(),
+            audit: Audit::default(),
+            central: CentralState::default(),
+            codes: Codes::default(),
+            internet: Internet::new(Vec::new()),
+            refusals: Refusals::default(),
+            checkpoints: Checkpoints::default(),
+            stages: Stages::default(),
+            stage_results: StageResults::default(),
+            known_helpers: KnownHelpers::default(),
+            helper_service: Arc::default(),
+            counter_baseline: CounterBaseline::default(),
+            handle,
+            db: Arc::new(db),
+            started_at: Instant::now(),
+            publisher: None,
+            net_events: net_events_sender,
+            peer_inputs: peer_inputs_sender,
+            pending_writes: BTreeMap::new(),
+            small_blobs: SmallBlobs::default(),
+            pending_calls: BTreeMap::new(),
+            last_call: 0,
+            subscribed_albums: BTreeSet::new(),
+            sockets: Sockets::default(),
+            fatal_failure: None,
+        };
+        (node, InputQueues { inputs, peer_inputs, net_events })
+    }
+}

@@ -1,0 +1,173 @@
+//! Writes the ops of albums to the database, and reads them back. An *op* is one signed change to an album.
+//!
+//! A write goes like this. The engine asks for it and names it by a [`Token`]. [`Node::persist`] hands the ops to the
+//! database, without waiting. The result comes back to the loop in [`Node::on_persisted`], which tells the engine and the
+//! commands that wait ([`Node::durable`]).
+//!
+//! A device numbers its ops, and must never use a number twice. So its ops also carry an *incarnation*: a random id that the
+//! device draws anew whenever it may have lost ops of its own.
+
+use std::sync::Arc;
+
+use crdt::id::{AlbumId, Incarnation};
+use crdt::op::Op;
+use decoder::explain::ExplainedError as _;
+use engine::{Event, Me, Token};
+use messages::{Code, Failure};
+use store::{CommitError, Write};
+use tokio::sync::oneshot;
+
+use super::Node;
+use super::clock::clock_ms;
+use crate::{news, random_bytes};
+
+/// The result of a write that is under way. Await it before anything is acknowledged.
+pub type Durable = oneshot::Receiver<Result<(), Failure>>;
+
+impl Node {
+    /// Writes ops of an album to the disk. [`Node::on_persisted`] is called with the result.
+    pub(super) fn persist(&mut self, token: Token, album: AlbumId, ops: &[Arc<Op>]) {
+        let (incarnation_callback, incarnation_write) = match self.is_incarnation_on_disk {
+            true => (None, None),
+            false => (Some(self.incarnation_callback()), Some(self.incarnation_write())),
+        };
+        let handle = self.handle.clone();
+        let on_written = move |result: Result<(), CommitError>| {
+            if let Some(incarnation_callback) = incarnation_callback {
+                incarnation_callback(result.clone());
+            }
+            handle.enqueue(move |node| node.on_persisted(token, album, result));
+        };
+        let op_writes = ops.iter().map(|op| write_of(album, op));
+        let batch: Vec<Write> =
+            incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
+        // Ops without facts add nothing to the album. The user must be able to remove images on a full disk, so such ops
+        // of this device may use the store's reserve.
+        let own_actor = self.engine.me().map(|me| me.author.actor());
+        if ops.iter().all(|op| op.facts.is_empty() && Some(op.header.actor) == own_actor) {
+            self.db.commit_urgent(batch, Box::new(on_written));
+        } else {
+            self.db.commit(batch, Box::new(on_written));
+        }
+    }
+
+    /// Called when a write of the engine's has ended: tells the engine, and whoever waits for the write.
+    fn on_persisted(&mut self, token: Token, album: AlbumId, result: Result<(), CommitError>) {
+        let waiters = self.pending_writes.remove(&token).unwrap_or_default();
+        let outcome = match result {
+            Ok(()) => {
+                self.feed(Event::Persisted { token });
+                self.checkpoint_if_due(album);
+                Ok(())
+            }
+            Err(error @ CommitError::Stopped { .. }) => {
+                let failure = error.failure_of("cannot write the home");
+                self.fatal_failure = Some(failure.clone());
+                Err(failure)
+            }
+            Err(error) => {
+                self.feed(Event::NotPersisted { token, album });
+                Err(error.failure())
+            }
+        };
+        for waiter in waiters {
+            let _ = waiter.send(outcome.clone());
+        }
+    }
+
+    /// Reports when a write of the engine's is on the disk. Call it in the same closure as the edit that returned
+    /// `token`: later the write may have ended, and then nobody reports it any more.
+    pub fn durable(&mut self, token: Token) -> Durable {
+        let (sender, durable) = oneshot::channel();
+        self.pending_writes.entry(token).or_default().push(sender);
+        self.carry_out();
+        durable
+    }
+
+    /// Reads an album from the database into the engine: its checkpoint, if there is a good one, and the ops after that.
+    pub fn load_album(&mut self, album: AlbumId) -> Result<(), Failure> {
+        let (checkpoint, first_op) = self.read_checkpoint(album).unzip();
+        let mut ops = Vec::new();
+        let mut unreadable_count = 0;
+        let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
+            Some(Ok(op)) => ops.push(Arc::new(op)),
+            _ => unreadable_count += 1,
+        };
+        let loaded = self.db.ops(&album.0, first_op.unwrap_or(0), &mut decode_op).map_err(|error| {
+            let message = format!("cannot read album {}: {error}", album.hex());
+            Failure::new(Code::Damaged, message, "end calotype and run `calotype fsck`")
+        })?;
+        let damaged_count = loaded.missing() + unreadable_count;
+        if damaged_count > 0 {
+            let text = format!(
+                "{damaged_count} damaged entries of an album on disk were left out; other members will send them again, and \
+                 `calotype fsck` repairs the rest"
+            );
+            news::warn(self, text);
+            self.start_new_life();
+        }
+        self.feed(match checkpoint.map(Box::new) {
+            Some(start) => Event::Resumed { start, ops },
+            None => Event::Loaded { album, ops },
+        });
+        // After a failed write the store refuses the album's ops. The engine now knows exactly those that are stored,
+        // so the store may accept further ones.
+        self.db.readmit(&album.0);
+        Ok(())
+    }
+
+    /// Makes this device go on with a new incarnation, as a restored copy does. Ops are missing, and they may be its own last
+    /// ones. With the old incarnation it would use their numbers again.
+    pub(crate) fn start_new_life(&mut self) {
+        self.adopt_incarnation(Incarnation(random_bytes()));
+        if let (Some(account), Some(me)) = (&self.account, self.engine.me()) {
+            self.engine.sign_in(Some(Me { author: account.author(self.incarnation), name: me.name.clone() }));
+        }
+    }
+
+    /// Makes `incarnation` the one of the next ops, and stores it. If a restart lost it, the numbers of ops would be used twice.
+    /// So [`Node::persist`] stores it with every op, until one of these writes has succeeded. The write here is urgent: on a
+    /// full disk it may use the store's reserve.
+    pub(super) fn adopt_incarnation(&mut self, incarnation: Incarnation) {
+        self.incarnation = incarnation;
+        self.is_incarnation_on_disk = false;
+        let write = self.incarnation_write();
+        self.db.commit_urgent(vec![write], Box::new(self.incarnation_callback()));
+    }
+
+    fn incarnation_write(&self) -> Write {
+        Write::Put { space: "node", key: b"incarnation".to_vec(), value: self.incarnation.0.to_vec() }
+    }
+
+    /// The function to call with the result of a batch that contains the incarnation.
+    fn incarnation_callback(&self) -> impl FnOnce(Result<(), CommitError>) + Send + use<> {
+        let (handle, written) = (self.handle.clone(), self.incarnation);
+        move |result| match result {
+            // The node may have drawn yet another incarnation meanwhile.
+            Ok(()) => handle.enqueue(move |node| node.is_incarnation_on_disk |= node.incarnation == written),
+            Err(error) => tracing::warn!("who this device is will be kept with its next op: {error}"),
+        }
+    }
+}
+
+/// The write that stores an op.
+pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
+    Write::Op { album: album.0, hash: op.hash.0, bytes: op.bytes().as_bytes().to_vec() }
+}
+
+/// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
+/// and what an undo writes again has its old one.
+fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
+    let arrival_time = clock_ms().to_le_bytes().to_vec();
+    let may_need_arrival_time = |op: &&Arc<Op>| {
+        let is_removal = op.facts.is_empty() && !op.header.removes.is_empty();
+        // `batch` marks undos. It also marks the later ops of a long command, which would not need the time.
+        is_removal || op.header.batch.is_some()
+    };
+    let write = |op: &Arc<Op>| Write::Put {
+        space: "seen",
+        key: [album.0, op.hash.0].concat(),
+        value: arrival_time.clone(),
+    };
+    ops.iter().filter(may_need_arrival_time).map(write).collect()
+}

@@ -1,0 +1,106 @@
+//! Logs the account of this node's home folder in, at a start or for a command such as `login`.
+//!
+//! [`sign_in`] first lets the engine write changes to albums in the account's name. Then it starts the network layer ([`Net`]),
+//! which needs the account's keys, and connects with the known members. The password was checked before, if one was needed. A
+//! command that has made or received an account stores it first, with [`Node::keep_account`].
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use engine::Me;
+use messages::{Code, Failure};
+use net::{Net, StartError};
+
+use crate::account::Account;
+use crate::run::{Handle, Node};
+use crate::{ANY_PORT, devices};
+
+/// Logs the home's account in. Does nothing if there is no account.
+pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
+    let network_parts = handle.with(|node| {
+        let account = node.account.as_ref()?;
+        let me = Me { author: account.author(node.incarnation), name: account.name.clone() };
+        node.engine.sign_in(Some(me));
+        node.signed_in = true;
+        node.delete("node", b"logged-out");
+        if node.net.is_some() {
+            node.central.request_update();
+            return None;
+        }
+        let config_for = |listen| net::Config {
+            listen,
+            ipc_dir: node.sockets.folder().join("bus"),
+            keys: account.device(),
+            certificate: account.certificate.clone(),
+            hello: devices::encode_hello(&node.config.device_name, node.config.share_work),
+        };
+        let configs: Vec<net::Config> = node.addresses_to_try().into_iter().map(config_for).collect();
+        Some((configs, node.gate.clone(), node.net_events()))
+    });
+    // There is no account, or the network layer runs already.
+    let Some((configs, gate, events)) = network_parts.await? else {
+        return Ok(());
+    };
+    // There is one configuration for each address to try. The first on which the node can listen is taken.
+    let mut listen_error = None;
+    for config in configs {
+        match Net::start(config, gate.clone(), events.clone()).await {
+            Ok(net) => return handle.with(move |node| node.go_online(net)).await,
+            Err(error @ StartError::Listen { .. }) => listen_error = Some(error),
+            Err(error) => {
+                return Err(Failure::new(Code::Internal, error.to_string(), "check the runtime folder"));
+            }
+        }
+    }
+    let message = listen_error.map(|error| error.to_string()).unwrap_or_default();
+    Err(Failure::new(Code::Busy, message, "choose another address with --listen ADDR:PORT"))
+}
+
+impl Node {
+    /// The addresses to try to listen on, the best first: the configured one; else the one of the last start; else any
+    /// port.
+    pub(crate) fn addresses_to_try(&self) -> Vec<SocketAddr> {
+        if let Some(address) = self.config.listen {
+            return vec![address];
+        }
+        let lan_address = match self.config.central.is_on_this_machine() {
+            true => self.lan_address_if_opened(),
+            false => self.lan_address_if_allowed(),
+        };
+        let ip = lan_address.unwrap_or(Ipv4Addr::LOCALHOST.into());
+        let last_port = self.db().get("node", b"port").ok().flatten();
+        let last_port = last_port.and_then(|bytes| bytes.try_into().ok()).map(u16::from_be_bytes);
+        last_port.into_iter().chain([ANY_PORT]).map(|port| SocketAddr::new(ip, port)).collect()
+    }
+
+    /// Called when `net` listens: tells it who is blocked, and begins to connect with members.
+    fn go_online(&mut self, net: Net) {
+        self.put("node", b"port", net.local_addr().port().to_be_bytes().to_vec());
+        let known_devices = self.known_devices.iter();
+        let blocked = known_devices.filter(|(device, known)| self.is_blocked(device, known));
+        for device in blocked.map(|(device, _)| device).chain(&self.blocked_devices) {
+            net.block(*device);
+        }
+        self.open_internet(&net);
+        self.connect_bus(net);
+        self.use_relays();
+        self.dial_known_devices();
+    }
+
+    /// The account with a note that it is at the central in use, so that the next start goes there.
+    pub fn confirmed_here(&self, mut account: Account) -> Account {
+        account.confirmed = true;
+        account.central = Some(self.config.central.name().to_owned());
+        if self.config.keeps_device_name {
+            account.device_name = Some(self.config.device_name.clone());
+        }
+        account
+    }
+
+    /// Stores an account that is at the central in use, and uses it from now on.
+    pub fn keep_account(&mut self, account: Account) -> Result<(), Failure> {
+        let account = self.confirmed_here(account);
+        account.save(&self.home)?;
+        self.account = Some(account);
+        Ok(())
+    }
+}

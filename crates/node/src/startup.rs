@@ -1,0 +1,225 @@
+//! Starts a node in this process, and ends it.
+//!
+//! [`start_with`] opens the *home* (the folder with the account, the database and the images), builds the node, and starts its
+//! loop and its background tasks. It returns a [`RunningNode`], which holds these tasks until [`RunningNode::stop`] ends them
+//! in order. The type `R` says which requests the node's control socket takes.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use decoder::explain::ExplainedError as _;
+use messages::{Code, Failure};
+use net::Net;
+use store::{Blobs, Db, Home};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio_util::task::TaskTracker;
+
+use crate::account::Account;
+use crate::central_choice::settle_centrals;
+use crate::config::{Config, StartChoices};
+use crate::control::{Requests, Sockets};
+use crate::incarnation::load_incarnation;
+use crate::internet::Internet;
+use crate::run::{Handle, Input, Node, NodeParts};
+use crate::signing_in::sign_in;
+use crate::watchdog::{Heartbeat, Watchdog};
+use crate::{
+    blobs, central, code, control, explain_home_error, lan, more_centrals, networks, random_bytes,
+    socket_folders, version_audit, watchdog,
+};
+
+/// When the node is told to end, how long running requests may still take.
+const LAST_REQUESTS_TIMEOUT: Duration = Duration::from_secs(2);
+/// After that, the longest time that the node may take to end. Both together are below the 5 s that
+/// [`RunningNode::stop`] promises.
+const NODE_END_TIMEOUT: Duration = Duration::from_millis(2500);
+
+/// Opens the home and starts the node; returns once it can serve.
+/// Fails: `usage` (the home is a file), `busy` (another node, with its pid), `denied` (not this user's home), `disk_full`,
+/// `damaged`. A central that cannot be reached is no failure, since a node works without one.
+pub async fn start<R: Requests>(config: Config) -> Result<RunningNode, Failure> {
+    start_with::<R>(config, StartChoices::default()).await
+}
+
+/// As [`start`], with what the user chose for this start.
+pub async fn start_with<R: Requests>(
+    mut config: Config,
+    choices: StartChoices,
+) -> Result<RunningNode, Failure> {
+    // 1. Open what is on the disk.
+    let home = open_home(config.home.clone(), config.lock_wait).await?;
+    let (db, recovered) =
+        Db::open(&home).map_err(|error| error.failure_of("cannot open the home's database"))?;
+    tracing::debug!(wal_bytes = recovered.wal_bytes, "database open");
+    let blob_store = Blobs::open(&home);
+    let account = Account::load(&home)?;
+    let incarnation = load_incarnation(&db)?;
+    let (sockets, new_listeners) = Sockets::open(home.path()).map_err(|error| {
+        let hint = "check the owner and permissions of that folder, or of $XDG_RUNTIME_DIR";
+        Failure::new(Code::Denied, format!("cannot make the control socket in {error}"), hint)
+    })?;
+    let control_socket = socket_folders::control_socket_in(&sockets.folder());
+
+    // 2. Build the node.
+    let watchdog_pace = config.watchdog;
+    let unused_central = settle_centrals(&db, &mut config, account.as_ref(), choices)?;
+    let is_logged_out = db.get("node", b"logged-out").ok().flatten().is_some();
+    let seed = random_bytes();
+    let parts = NodeParts { home, db, blobs: blob_store, config, account, incarnation, seed };
+    let (mut node, input_queues) = Node::new(parts);
+    node.lan_address = choices.lan_address;
+    if node.lan_address_if_allowed().is_some() {
+        node.internet = Internet::new(node.config.internet.clone());
+    }
+    node.sockets = sockets.clone();
+    node.open_albums()?;
+    let handle = node.handle.clone();
+    let signs_in = node.account.as_ref().is_some_and(|account| account.confirmed) && !is_logged_out;
+
+    // 3. Start its loop, and the watchdog over it.
+    let (result_sender, loop_result) = watch::channel(None);
+    let (runtime_beat, loop_beat) = (Heartbeat::default(), Heartbeat::default());
+    let loop_beat_to_end = loop_beat.clone();
+    let node_task = tokio::spawn(async move {
+        let result = node.run(input_queues).await;
+        loop_beat_to_end.end();
+        let _ = result_sender.send(Some(result));
+    });
+    let watched = vec![("the runtime", runtime_beat.clone()), ("the node", loop_beat.clone())];
+    let watchdog = Watchdog::start(watchdog_pace, watched, watchdog::end_process).map_err(|error| {
+        let message = format!("no thread for the watchdog: {error}");
+        Failure::new(Code::Internal, message, "end other programs and try again")
+    })?;
+    let beating = give_signs_of_life(handle.clone(), watchdog_pace.period, runtime_beat, loop_beat.clone());
+    let beating = tokio::spawn(beating);
+
+    // 4. Log in, and start the tasks that bring the node work.
+    if signs_in {
+        sign_in(&handle).await?;
+    }
+    handle.with(Node::check_unread_ops).await?;
+    let requests = TaskTracker::new();
+    let serving = control::serve::<R>(sockets.clone(), new_listeners, handle.clone(), requests.clone());
+    let serving = tokio::spawn(serving);
+    let version_audit = tokio::spawn(version_audit::run(handle.clone()));
+    let central = tokio::spawn(central::run(handle.clone()));
+    let lan = tokio::spawn(lan::run(handle.clone()));
+    let more_centrals = tokio::spawn(more_centrals::run(handle.clone()));
+    let hosting = tokio::spawn(code::hosting::run(handle.clone()));
+    let networks = tokio::spawn(networks::watch(handle.clone()));
+    let peer_address = handle.with(|node| node.net.as_ref().map(Net::local_addr)).await?;
+    Ok(RunningNode {
+        control_socket,
+        sockets,
+        peer_address,
+        unused_central,
+        handle,
+        loop_result,
+        requests,
+        node_task,
+        needed_tasks: [central, beating],
+        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks],
+        loop_beat,
+        _watchdog: watchdog,
+    })
+}
+
+/// Opens the home folder and takes its lock. If another process has the lock, waits at most `lock_wait`.
+async fn open_home(path: PathBuf, lock_wait: Duration) -> Result<Home, Failure> {
+    if path.exists() && !path.is_dir() {
+        let message = format!("the home {} is a file, not a folder", path.display());
+        return Err(Failure::new(Code::Usage, message, "name a folder with --home, or move the file away"));
+    }
+    let home = blobs::blocking(move || Home::open(&path, lock_wait)).await;
+    home.map_err(|error| explain_home_error(&error))
+}
+
+/// Reports to the watchdog that the runtime and the node's loop still work.
+async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Heartbeat, loop_beat: Heartbeat) {
+    loop {
+        runtime_beat.beat();
+        let loop_beat = loop_beat.clone();
+        handle.enqueue(move |_| loop_beat.beat());
+        tokio::time::sleep(period).await;
+    }
+}
+
+/// A node that runs in this process and can be reached through its control socket.
+pub struct RunningNode {
+    control_socket: PathBuf,
+    sockets: Sockets,
+    /// The address for peers as it was at the start.
+    peer_address: Option<SocketAddr>,
+    unused_central: Option<String>,
+    handle: Handle,
+    /// The result of the node's loop, once it has ended.
+    loop_result: watch::Receiver<Option<Result<(), Failure>>>,
+    /// Counts the requests that are being carried out.
+    requests: TaskTracker,
+    node_task: JoinHandle<()>,
+    /// Tasks that the node needs until it has ended.
+    needed_tasks: [JoinHandle<()>; 2],
+    /// Tasks that bring the node new work. They are stopped first.
+    input_tasks: [JoinHandle<()>; 6],
+    /// By this the node's loop shows the watchdog that it does not hang.
+    loop_beat: Heartbeat,
+    _watchdog: Watchdog,
+}
+
+impl RunningNode {
+    pub fn handle(&self) -> &Handle {
+        &self.handle
+    }
+
+    /// The path of the control socket as it was when the node started.
+    pub fn control_socket(&self) -> &Path {
+        &self.control_socket
+    }
+
+    /// The central where this home's account is, `HOST:PORT` or `embedded`, if the node was told to use another one.
+    pub fn unused_central(&self) -> Option<&str> {
+        self.unused_central.as_deref()
+    }
+
+    /// The control sockets. Whoever misses one can have it made anew.
+    pub fn sockets(&self) -> Sockets {
+        self.sockets.clone()
+    }
+
+    /// The address on which this node accepts connections, once somebody is logged in.
+    pub async fn peer_address(&self) -> Option<SocketAddr> {
+        self.handle.with(|node| node.net.as_ref().map(Net::local_addr)).await.unwrap_or(self.peer_address)
+    }
+
+    /// Completes when the node has ended by itself, because of a shutdown request or a fatal disk error.
+    pub async fn wait_for_end(&self) -> Result<(), Failure> {
+        let mut loop_result = self.loop_result.clone();
+        match loop_result.wait_for(Option::is_some).await {
+            Ok(result) => result.clone().unwrap_or(Ok(())),
+            Err(_) => Err(Failure::new(Code::Internal, "the node's loop broke off", "please report this")),
+        }
+    }
+
+    /// Ends the node in an orderly way, within 5 s.
+    pub async fn stop(self) {
+        // No new requests are taken. Running ones may finish, as far as there is time.
+        self.input_tasks.iter().for_each(JoinHandle::abort);
+        self.sockets.close();
+        self.requests.close();
+        if tokio::time::timeout(LAST_REQUESTS_TIMEOUT, self.requests.wait()).await.is_err() {
+            tracing::warn!("requests were cut off");
+        }
+        // From here on the node takes nothing in, so it no longer reports to the watchdog. The time to end has a limit
+        // of its own, below.
+        self.loop_beat.end();
+        self.handle.send(Input::Stop);
+        if tokio::time::timeout(NODE_END_TIMEOUT, self.node_task).await.is_err() {
+            tracing::warn!("the node did not end in time");
+            // Commands should not look for the node while it ends.
+            self.sockets.remove();
+        }
+        self.needed_tasks.iter().for_each(JoinHandle::abort);
+    }
+}

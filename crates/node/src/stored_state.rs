@@ -1,0 +1,122 @@
+//! Fills a new node with what earlier runs have stored ([`Node::open_albums`]), before its loop starts.
+//!
+//! Besides the albums, the database has small values by key, in named parts called *spaces*. A value that cannot be parsed is
+//! skipped; an error of the database itself stops the start. The last two methods store the user's choice of albums for the
+//! next start.
+
+use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
+use crdt::keys::Revocation;
+use engine::Event;
+use messages::{Code, Failure};
+
+use crate::explain_read_error;
+use crate::run::Node;
+
+impl Node {
+    /// Reads all that earlier runs have stored.
+    pub(crate) fn open_albums(&mut self) -> Result<(), Failure> {
+        self.list_image_files()?;
+        self.load_entered_albums()?;
+        self.load_blocked()?;
+        self.load_seen_op_counts()?;
+        self.load_uninvited().map_err(explain_read_error)?;
+        for (key, value) in self.read_space("verified")? {
+            self.findings.load(key, &value);
+        }
+        self.load_devices()?;
+        self.load_album_contents()?;
+        let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
+        self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
+        Ok(())
+    }
+
+    /// Tells the engine of which images the bytes (*blobs*) are here.
+    fn list_image_files(&mut self) -> Result<(), Failure> {
+        let blobs = self.handle.blobs.list().map_err(|error| {
+            Failure::new(Code::Damaged, format!("cannot list the image bytes: {error}"), "check the disk")
+        })?;
+        let blobs = blobs.into_iter().map(|(hash, _)| BlobHash(hash)).collect();
+        self.feed(Event::BlobsHere { blobs });
+        Ok(())
+    }
+
+    /// The albums that the user has entered, even if nothing of them has arrived yet.
+    fn load_entered_albums(&mut self) -> Result<(), Failure> {
+        for (key, _) in self.read_space("entered")? {
+            if let Ok(id) = key.try_into().map(AlbumId) {
+                self.entered_albums.insert(id);
+                self.engine.open(self.now(), id);
+            }
+        }
+        Ok(())
+    }
+
+    /// The devices and users that this user has blocked.
+    fn load_blocked(&mut self) -> Result<(), Failure> {
+        let blocked = self.read_space("blocked")?.into_iter();
+        self.blocked_devices = blocked.filter_map(|(key, _)| key.try_into().ok().map(PublicKey)).collect();
+        for (key, _) in self.read_space("blocked-users")? {
+            if let Ok(user) = key.try_into().map(UserId) {
+                self.gate.set_user_blocked(user, true);
+            }
+        }
+        Ok(())
+    }
+
+    /// For each album, how many of its changes (*ops*) had arrived when the user last looked.
+    fn load_seen_op_counts(&mut self) -> Result<(), Failure> {
+        // This space also has the arrival times of single ops. Their keys are longer than an album's id, so they are skipped.
+        let seen_op_counts = self.read_space("seen")?.into_iter().filter_map(|(key, value)| {
+            Some((AlbumId(key.try_into().ok()?), u64::from_be_bytes(value.try_into().ok()?)))
+        });
+        self.seen_op_counts = seen_op_counts.collect();
+        Ok(())
+    }
+
+    /// The members' devices with their addresses, and the devices that were revoked.
+    fn load_devices(&mut self) -> Result<(), Failure> {
+        let known_devices = self.read_space("devices")?.into_iter().filter_map(|(key, value)| {
+            Some((PublicKey(key.try_into().ok()?), serde_json::from_slice(&value).ok()?))
+        });
+        self.known_devices = known_devices.collect();
+        for (_, value) in self.read_space("revoked")? {
+            if let Some(revocation) = serde_json::from_slice(&value).ok().filter(Revocation::is_valid) {
+                self.enforce_revocation(revocation);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads each stored album into the engine. Snapshot files (*checkpoints*) of albums that are not stored are deleted.
+    fn load_album_contents(&mut self) -> Result<(), Failure> {
+        let albums = self.db().albums().map_err(explain_read_error)?;
+        if let Err(error) = self.home.keep_checkpoints_of(&albums) {
+            tracing::info!("checkpoints of other albums stay: {error}");
+        }
+        for id in albums {
+            self.load_album(AlbumId(id))?;
+        }
+        Ok(())
+    }
+
+    fn read_space(&self, space: &'static str) -> Result<Vec<store::KeyValue>, Failure> {
+        self.db().scan(space, b"").map_err(explain_read_error)
+    }
+
+    /// Makes this the current album, and lets the node connect with its members, also after a restart.
+    pub fn enter_album(&mut self, album: AlbumId) {
+        self.entered_albums.insert(album);
+        self.put("entered", &album.0, Vec::new());
+        self.set_current(Some(album));
+        self.access_changed();
+    }
+
+    /// Sets the album that commands mean if they name none.
+    pub fn set_current(&mut self, album: Option<AlbumId>) {
+        self.current_album = album;
+        match album {
+            Some(album) => self.put("node", b"album", album.0.to_vec()),
+            None => self.delete("node", b"album"),
+        }
+    }
+}
