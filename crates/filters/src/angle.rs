@@ -3,12 +3,14 @@
 //! The result is large enough for the whole rotated picture. Its empty corners are transparent if the picture has
 //! alpha, else white like paper: adding alpha would turn the version of a JPEG into another kind of file.
 //!
-//! With c and s the cosine and sine in 40 bits after the point, a result pixel whose centre is (p, q) from
-//! the centre of the result comes from (p·c + q·s, q·c − p·s) from the centre of the source, rounded to 1/4096
-//! of a pixel. The four source pixels around that position are weighted by their distance, and the sum is rounded
-//! half up. Pixels outside the source count as empty. With alpha, a colour also weighs as much as its alpha.
-//! Positions are computed from global coordinates. For sides of 1,000,000 pixels they err by less than 2⁻¹⁹ of a
-//! pixel before that rounding.
+//! [`Rotation`] works backwards, from each result pixel to the source:
+//! 1. With c and s the cosine and sine, the pixel whose centre is (p, q) from the centre of the result comes from
+//!    (p·c + q·s, q·c − p·s) from the centre of the source. This position is rounded to 1/4096 of a pixel.
+//! 2. The four source pixels around it are [mixed](mix): the nearer one is, the more it weighs. Pixels outside the source
+//!    count as empty.
+//!
+//! Each position is computed by itself, with c and s in 40 bits after the point. For sides of 1,000,000 pixels it errs by less
+//! than 2⁻¹⁹ of a pixel before the rounding.
 
 use std::fmt;
 use std::ops::Range;
@@ -17,6 +19,7 @@ use crate::decimal::Thousandths;
 use crate::error::FilterError;
 use crate::raster::Shape;
 use crate::sample::Sample;
+use crate::sine::{BITS, UNIT, sine_cosine};
 use crate::view::View;
 
 /// A full turn, in thousandths of a degree. It is also the largest angle that a recipe may have, either way.
@@ -29,8 +32,8 @@ pub struct Angle {
 }
 
 impl Angle {
-    /// From thousandths of a degree. The angle is kept within (−100°, 260°], so that its text is never longer than
-    /// the text it was read from: −160° is kept as 200°, which is one character shorter.
+    /// From thousandths of a degree. The angle is kept within (−100°, 260°], where each angle has its shortest text: `200`, not
+    /// `-160`. A recipe's canonical text must never be longer than the text that it was read from.
     pub(crate) fn new(thousandths: i32) -> Angle {
         let turned = thousandths.rem_euclid(FULL_TURN);
         let thousandths = if turned > 260_000 { turned - FULL_TURN } else { turned };
@@ -42,7 +45,8 @@ impl Angle {
         self.thousandths
     }
 
-    /// The shape of the whole rotated picture. An excess of less than 1/256 of a pixel gets no row or column.
+    /// The shape of the whole rotated picture. Its sides are rounded up, unless they exceed a whole number by no more
+    /// than 1/256 of a pixel.
     pub(crate) fn shape(self, source: Shape) -> Result<Shape, FilterError> {
         let (sine, cosine) = sine_cosine(self.thousandths);
         let (width, height) = (i64::from(source.width), i64::from(source.height));
@@ -63,39 +67,8 @@ impl fmt::Display for Angle {
     }
 }
 
-/// Bits after the point of sine and cosine.
-const BITS: u32 = 40;
-/// The number 1 with [`BITS`] bits after the point.
-const UNIT: i64 = 1 << BITS;
 /// Bits after the point of a position in the source.
 const POSITION_BITS: u32 = 12;
-
-/// Sine and cosine of an angle in thousandths of a degree, with [`BITS`] bits after the point.
-///
-/// The Taylor series are summed with 60 bits after the point. For a right angle, the terms after the twelfth sum to
-/// less than 2⁻⁶⁰, so both results are rounded correctly.
-fn sine_cosine(thousandths: i32) -> (i64, i64) {
-    const ONE: i128 = 1 << 60;
-    /// ⌊2⁶⁰ · π⌋.
-    const PI: i128 = 3_622_009_729_038_561_421;
-    let x = (i128::from(thousandths.rem_euclid(90_000)) * PI + 90_000) / 180_000;
-    let square = (x * x) >> 60;
-    // Horner from the last term: 1 − x²/(n(n + 1))·(1 − …).
-    let series = |first: i128| {
-        (0..12).rev().fold(ONE, |rest, i| {
-            let n = first + 2 * i;
-            ONE - ((square * rest) >> 60) / (n * (n + 1))
-        })
-    };
-    let round = |value: i128| ((value + (1 << (59 - BITS))) >> (60 - BITS)) as i64;
-    let (sine, cosine) = (round((x * series(2)) >> 60), round(series(1)));
-    match thousandths.div_euclid(90_000).rem_euclid(4) {
-        0 => (sine, cosine),
-        1 => (cosine, -sine),
-        2 => (-sine, -cosine),
-        _ => (-cosine, sine),
-    }
-}
 
 /// A rotation by one angle, prepared for one picture.
 pub(crate) struct Rotation {
@@ -114,10 +87,11 @@ impl Rotation {
 
     /// Column and row of the source that the result pixel (x, y) comes from, times 2^[`POSITION_BITS`].
     fn position(&self, x: u32, y: u32) -> (i64, i64) {
-        // p and q of the module's head, doubled, because then they are whole numbers. Sums stay below 3 · 2⁶⁰.
+        // The distances from the centre of the result, doubled, because then they are whole numbers. Sums stay below 3 · 2⁶⁰.
         let p = 2 * i64::from(x) + 1 - i64::from(self.result.width);
         let q = 2 * i64::from(y) + 1 - i64::from(self.result.height);
-        // From the doubled distance to the centre of a side to the distance to its first pixel.
+        // Moves the origin from the centre of the source to its first pixel. The shift then undoes the doubling, and rounds from
+        // `BITS` to `POSITION_BITS` bits after the point.
         let from_first_pixel = |from_centre: i64, side: u32| {
             let doubled = from_centre + ((i64::from(side) - 1) << BITS);
             (doubled + (1 << (BITS - POSITION_BITS))) >> (BITS + 1 - POSITION_BITS)
@@ -136,10 +110,12 @@ impl Rotation {
         let all = ends.iter().flatten().map(|row| row >> POSITION_BITS);
         let inside = |row: i64| row.clamp(0, i64::from(self.source.height)) as u32;
         let first = all.clone().min().map_or(0, inside);
-        let last = all.max().map_or(0, |row| inside(row + 2));
-        first..last.max(first)
+        // A position also reads the row below its own, and the end of a range lies one further.
+        let end = all.max().map_or(0, |row| inside(row + 2));
+        first..end.max(first)
     }
 
+    /// Makes the result rows `rows`.
     pub fn apply<T: Sample>(&self, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         if self.cosine == UNIT {
             // An angle of 0 copies the picture, invisible colours included.
@@ -168,9 +144,8 @@ impl Rotation {
             for (x, result) in (0..).zip(results) {
                 let (source_x, source_y) = self.position(x, y);
                 let (left, top) = (source_x >> POSITION_BITS, source_y >> POSITION_BITS);
-                let fraction = |position: i64| (position & ((1 << POSITION_BITS) - 1)) as u64;
-                let (u, v) = (fraction(source_x), fraction(source_y));
-                let (rest_u, rest_v) = ((1 << POSITION_BITS) - u, (1 << POSITION_BITS) - v);
+                let weights = bilinear_weights(source_x, source_y);
+                // Away from the border, all four pixels exist and need no check of their own.
                 let four = if (0..width - 1).contains(&left) && (0..height - 1).contains(&top) {
                     let (above, below) =
                         (&row(top)[left as usize..][..2], &row(top + 1)[left as usize..][..2]);
@@ -179,13 +154,23 @@ impl Rotation {
                     [(left, top), (left + 1, top), (left, top + 1), (left + 1, top + 1)]
                         .map(|(x, y)| pixel(x, y))
                 };
-                *result = mix(four, [rest_u * rest_v, u * rest_v, rest_u * v, u * v]);
+                *result = mix(four, weights);
             }
         }
     }
 }
 
-/// The mean of four pixels. The sum of their weights is 2²⁴, so all sums stay below 2⁵⁶, also those weighted by alpha.
+/// The weights of the four pixels around a position: upper left, upper right, lower left, lower right. They sum to 2²⁴.
+#[inline(always)]
+fn bilinear_weights(source_x: i64, source_y: i64) -> [u64; 4] {
+    let fraction = |position: i64| (position & ((1 << POSITION_BITS) - 1)) as u64;
+    let (right, lower) = (fraction(source_x), fraction(source_y));
+    let (left, upper) = ((1 << POSITION_BITS) - right, (1 << POSITION_BITS) - lower);
+    [left * upper, right * upper, left * lower, right * lower]
+}
+
+/// The weighted mean of four pixels, rounded half up. If they have alpha (`N` is even), a colour also weighs as much as its
+/// alpha. The weights sum to 2²⁴, so all sums stay below 2⁵⁶.
 fn mix<T: Sample, const N: usize>(four: [&[T; N]; 4], mut weights: [u64; 4]) -> [T; N] {
     const SHIFT: u32 = 2 * POSITION_BITS;
     let sum = |weights: &[u64; 4], i: usize| -> u64 {
@@ -226,19 +211,6 @@ mod tests {
         let mut out = vec![T::default(); shape.row_len() * shape.height as usize];
         Rotation::new(angle, source, shape).apply(&View::new(source, 0, samples), 0..shape.height, &mut out);
         (shape, out)
-    }
-
-    #[test]
-    fn sines_are_right_to_forty_bits() {
-        for thousandths in (-360_000..=360_000).step_by(11) {
-            let (sine, cosine) = sine_cosine(thousandths);
-            let angle = f64::from(thousandths).to_radians() / 1000.0;
-            let near = |found: i64, expected: f64| (found as f64 / UNIT as f64 - expected).abs() < 1e-12;
-            assert!(near(sine, angle.sin()) && near(cosine, angle.cos()), "{thousandths}");
-        }
-        assert_eq!(sine_cosine(0), (0, UNIT));
-        assert_eq!(sine_cosine(30_000).0, UNIT / 2);
-        assert_eq!(sine_cosine(-90_000), (-UNIT, 0));
     }
 
     #[test]

@@ -3,6 +3,9 @@
 //! The points are values of the luma (the Y of [YCrCb](crate::ycrcb)). At most CLIP percent of the visible pixels are
 //! darker than the black point, and at most CLIP percent lighter than the white point, as with ImageMagick's
 //! `-contrast-stretch`. All channels get the same curve, so colours keep their cast. Alpha is kept.
+//!
+//! A first pass, the *survey*, counts the histogram of the lumas. [`table`] finds the two points in it and gives the new value
+//! for each sample; the second pass looks the samples up there.
 
 use crate::filter::*;
 use crate::histogram::Histogram;

@@ -3,6 +3,10 @@
 //! A network of the crate [`painting`] looks at a small copy of the picture and says how much each part of it belongs
 //! to a person. This mask is interpolated linearly to full size. It says for each pixel how much of the original and how
 //! much of the filtered picture goes into the result. If there is nobody in the picture, all of it is filtered.
+//!
+//! There are two passes. The first, the *survey*, makes the small copy (a *sketch*), and with it whatever the inner filter must
+//! know of the whole picture. Its results are kept in [`BackdropTables`]. The second pass runs the inner filter on each band of
+//! rows, and mixes.
 
 use painting::PersonMask;
 
@@ -95,7 +99,7 @@ impl Filter for Backdrop {
         }
     }
 
-    /// Always returns true, because the person may have moved. The inner filter may keep its tables.
+    /// For the next frame of a clip. Always reports a change, because the person may have moved.
     fn update_tables(&self, survey: &Survey, tables: &mut Option<Box<BackdropTables>>) -> bool {
         if let (Survey::Backdrop(inner_survey, sketch), Some(tables)) = (survey, tables) {
             if let Some(inner_survey) = &**inner_survey {
@@ -138,12 +142,13 @@ impl Filter for Backdrop {
             Step::from(self.0).shape(source.shape).map_or(channels, |filtered| filtered.channels);
         let mut filtered = vec![T::default(); rows.len() * width as usize * filtered_channels.count()];
         inner_filter.make_band(source, rows.clone(), memory, &mut filtered);
-        let result_count = out.len() / rows.len() / width as usize;
+        let samples_per_result_pixel = out.len() / rows.len() / width as usize;
         let original_pixels = source.rows(rows.clone()).chunks_exact(channels.count());
         let filtered_pixels = filtered.chunks_exact(filtered_channels.count());
         let mask = rows.flat_map(|y| person.row(y));
         let pixels = original_pixels.zip(filtered_pixels).zip(mask);
-        for (out, ((original, filtered), mask)) in out.chunks_exact_mut(result_count).zip(pixels) {
+        for (out, ((original, filtered), mask)) in out.chunks_exact_mut(samples_per_result_pixel).zip(pixels)
+        {
             let original = Pixel { channels, samples: original };
             mix(original, Pixel { channels: filtered_channels, samples: filtered }, mask, out);
         }
@@ -163,7 +168,7 @@ fn mix<T: Sample>(original: Pixel<T>, filtered: Pixel<T>, mask: u32, out: &mut [
     let colors = out.len() - usize::from(original.channels.has_alpha());
     for (i, out) in out.iter_mut().enumerate() {
         let [original, filtered] = [original, filtered].map(|Pixel { channels, samples }| {
-            // A gray pixel has one sample for all colours.
+            // A gray pixel has one sample for all colours. After the colours comes alpha.
             let channel = if i < colors { i.min(channels.colors() - 1) } else { channels.colors() };
             Into::<u64>::into(samples[channel])
         });

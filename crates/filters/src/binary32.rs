@@ -20,9 +20,11 @@ impl Binary32 {
     /// `numerator as f32 / denominator as f32`, for numbers of at least 1.
     pub fn quotient(numerator: u32, denominator: u32) -> Binary32 {
         let (a, b) = (Binary32::nearest(numerator.into(), 0), Binary32::nearest(denominator.into(), 0));
+        // 24 + 40 bits fill a u64, and give a quotient of at least 40 bits. With the bit that is appended below, it is 2⁴¹ times
+        // too large.
         let scaled = a.mantissa << 40;
-        // The last bit says whether there was a remainder. It is far below the bits that are kept, and makes a
-        // quotient just above a tie differ from the tie.
+        // The appended bit says whether there was a remainder. Without it, a quotient just above the middle between two floats
+        // would look like a tie, and might be rounded down.
         let quotient = (scaled / b.mantissa) << 1 | u64::from(scaled % b.mantissa > 0);
         Binary32::nearest(quotient, a.exponent - b.exponent - 41)
     }
@@ -42,6 +44,7 @@ impl Binary32 {
 
     /// The float nearest to `value` · 2^`exponent`, for `value ≥ 1`.
     fn nearest(value: u64, exponent: i32) -> Binary32 {
+        // By how many bits the value is longer than a mantissa.
         let excess = value.ilog2() as i32 + 1 - MANTISSA_BITS;
         if excess <= 0 {
             return Binary32 { mantissa: value << -excess, exponent: exponent + excess };

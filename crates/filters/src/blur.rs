@@ -1,14 +1,19 @@
-//! `blur:SIGMA`: Gaussian blur, rows first, then columns.
+//! `blur:SIGMA`: Gaussian blur. `sharpen` and `pencil` use it too, through [`apply`].
 //!
-//! k is the kernel of [`gaussian`](crate::gaussian) and W the sum of its weights. The first pass makes *mid samples*,
-//! with F bits after the point: 7 for 8-bit samples, 15 for 16-bit ones. Both passes round half up. Along the row,
-//! mid = ⌊(Σ k·sample·2^F + W/2) / W⌋; then, along the column, result = ⌊(Σ k·mid + W·2^(F−1)) / (W·2^F)⌋.
-//! Borders are [mirrored](reflect). Pictures with alpha are blurred [premultiplied](crate::premultiply), alpha as well.
-//! Any way to compute these sums gives the same bytes.
+//! The result is made a band of rows at a time, in two passes:
+//! 1. Along each row. This gives *mid samples*, which have F bits after the point: 7 for 8-bit samples, 15 for 16-bit ones.
+//! 2. Down the columns of the mid samples, which gives samples again.
+//!
+//! The [`Kernel`] has the weights k, whose sum is W. For a small σ it is a list of weights, or *taps*, which [`convolve()`]
+//! applies; for a large σ it is three [`boxes`]. Both passes round half up: mid = ⌊(Σ k·sample·2^F + W/2) / W⌋, and
+//! result = ⌊(Σ k·mid + W·2^(F−1)) / (W·2^F)⌋. Any way to compute these sums gives the same bytes.
+//!
+//! Borders are [mirrored](reflect). In pictures with alpha the colours are [multiplied by alpha](crate::premultiply) first,
+//! and alpha is blurred as well.
 
-use std::ops::{AddAssign, Mul, Range};
-
+use crate::blur_sample::BlurSample;
 use crate::boxes;
+use crate::convolve::convolve;
 use crate::filter::*;
 use crate::gaussian::Kernel;
 use crate::limits::{SIGMA_MAX, SIGMA_MIN};
@@ -67,119 +72,6 @@ impl Filter for Blur {
     }
 }
 
-/// A sample, with the types and operations that the two passes need for it.
-pub(crate) trait BlurSample: Sample {
-    /// A result of the first pass: a sample with F bits after the point, minus [`BlurSample::BIAS`].
-    type MidSample: Copy + Default + Send + Into<i64> + Into<Self::Sum>;
-    /// Holds 32768 times a mid sample with its bias.
-    type Sum: Copy + Default + From<i16> + Mul<Output = Self::Sum> + AddAssign;
-    /// F: the bits after the point of a mid sample.
-    const FRACTION_BITS: u32;
-    /// What is subtracted from a mid sample: half of its range if the sum of two then fits 16 bits, else 0.
-    const BIAS: i64;
-    /// The mid sample for a number that is known to fit.
-    fn mid_sample(value: i64) -> Self::MidSample;
-    /// The number that a mid sample stands for, without the bias.
-    #[inline(always)]
-    fn number(mid: Self::MidSample) -> i64 {
-        Into::<i64>::into(mid) + Self::BIAS
-    }
-    /// The sum of two samples that have the same weight.
-    fn pair(a: Self, b: Self) -> i32;
-    /// The sum of two mid samples that have the same weight.
-    fn mid_sample_pair(a: Self::MidSample, b: Self::MidSample) -> Self::Sum;
-    /// Turns a sum of samples, weighted by a sampled kernel, into a mid sample.
-    fn narrow_to_mid_sample(sum: i32) -> Self::MidSample;
-    /// Turns a sum of mid samples, weighted by a sampled kernel, into a sample.
-    fn narrow_to_sample(sum: Self::Sum) -> Self;
-}
-
-impl BlurSample for u8 {
-    type MidSample = i16;
-    type Sum = i32;
-    const FRACTION_BITS: u32 = 7;
-    // Half of 255 << 7. With it, a pair fits 16 signed bits, and its product with a tap is one instruction.
-    const BIAS: i64 = 16_320;
-    #[inline(always)]
-    fn mid_sample(value: i64) -> i16 {
-        (value - Self::BIAS) as i16
-    }
-    #[inline(always)]
-    fn pair(a: u8, b: u8) -> i32 {
-        i32::from(i16::from(a) + i16::from(b))
-    }
-    #[inline(always)]
-    fn mid_sample_pair(a: i16, b: i16) -> i32 {
-        i32::from(a.wrapping_add(b))
-    }
-    #[inline(always)]
-    fn narrow_to_mid_sample(sum: i32) -> i16 {
-        (((sum + 128) >> 8) - Self::BIAS as i32) as i16
-    }
-    #[inline(always)]
-    fn narrow_to_sample(sum: i32) -> u8 {
-        ((sum + ((Self::BIAS as i32) << 15) + (1 << 21)) >> 22) as u8
-    }
-}
-
-impl BlurSample for u16 {
-    type MidSample = u32;
-    type Sum = i64;
-    const FRACTION_BITS: u32 = 15;
-    const BIAS: i64 = 0;
-    #[inline(always)]
-    fn mid_sample(value: i64) -> u32 {
-        value as u32
-    }
-    #[inline(always)]
-    fn pair(a: u16, b: u16) -> i32 {
-        i32::from(a) + i32::from(b)
-    }
-    #[inline(always)]
-    fn mid_sample_pair(a: u32, b: u32) -> i64 {
-        i64::from(a) + i64::from(b)
-    }
-    #[inline(always)]
-    fn narrow_to_mid_sample(sum: i32) -> u32 {
-        sum as u32
-    }
-    #[inline(always)]
-    fn narrow_to_sample(sum: i64) -> u16 {
-        ((sum + (1 << 29)) >> 30) as u16
-    }
-}
-
-/// What a step keeps from one band of a picture to the next, so as not to compute it again.
-#[derive(Default)]
-pub(crate) struct Memory<T: BlurSample> {
-    /// Used by `style`.
-    pub painter: Option<painting::Painter>,
-    // Used by a blur: the rows that the first pass made, of plain or of premultiplied samples.
-    plain: FirstPassRows<T>,
-    premultiplied: FirstPassRows<u16>,
-}
-
-/// Rows that the first pass made, and buffers for making more.
-struct FirstPassRows<D: BlurSample> {
-    /// The rows of the picture that `mid_samples` holds.
-    held_rows: Range<u32>,
-    mid_samples: Vec<D::MidSample>,
-    /// One source row with the reflected pixels at both ends.
-    padded: Vec<D>,
-    box_sums: boxes::RowSums,
-}
-
-impl<D: BlurSample> Default for FirstPassRows<D> {
-    fn default() -> FirstPassRows<D> {
-        FirstPassRows {
-            held_rows: 0..0,
-            mid_samples: Vec::new(),
-            padded: Vec::new(),
-            box_sums: boxes::RowSums::default(),
-        }
-    }
-}
-
 /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
 #[inline(always)]
 pub(crate) fn apply<T: BlurSample>(
@@ -204,59 +96,132 @@ pub(crate) fn apply<T: BlurSample>(
     }
 }
 
-/// Both passes. `load_row` copies a source row, premultiplied if need be.
+/// Both passes. The picture has samples of type `T`, and they are blurred as `D`: `load_row` copies a source row, and
+/// premultiplies it if need be.
 #[inline(always)]
 fn blur_band<T: Sample, D: BlurSample>(
     kernel: &Kernel,
     source: &View<T>,
     rows: Range<u32>,
     load_row: impl Fn(&[T], &mut [D]),
-    memory: &mut FirstPassRows<D>,
+    first_pass: &mut FirstPassRows<D>,
     band: &mut [D],
 ) {
-    let shape = source.shape;
-    let (count, len, radius) = (shape.channels.count(), shape.row_len(), kernel.radius() as usize);
-    let halo = i64::from(rows.start) - radius as i64..i64::from(rows.end) + radius as i64;
-    // The halo may be far higher than the picture. The first pass visits each row of the picture once; rows outside
-    // are taken from them by reflection.
-    let needed_rows = halo.start.max(0) as u32..halo.end.min(i64::from(shape.height)) as u32;
-    let FirstPassRows { held_rows, mid_samples, padded, box_sums } = memory;
-    if held_rows.contains(&needed_rows.start) && held_rows.end <= needed_rows.end {
-        mid_samples.drain(..(needed_rows.start - held_rows.start) as usize * len);
-    } else {
-        mid_samples.clear();
-        held_rows.end = needed_rows.start;
-    }
-    padded.resize(len + 2 * radius * count, D::default());
-    for y in held_rows.end..needed_rows.end {
-        load_row(source.row(y), &mut padded[radius * count..][..len]);
-        for x in (0..radius).chain(radius + shape.width as usize..2 * radius + shape.width as usize) {
-            let from = radius + reflect(x as i64 - radius as i64, shape.width) as usize;
-            padded.copy_within(from * count..(from + 1) * count, x * count);
-        }
-        let start = mid_samples.len();
-        mid_samples.resize(start + len, D::MidSample::default());
-        let mid_row = &mut mid_samples[start..];
-        match kernel {
-            Kernel::Sampled(taps) if taps[0] == SINGLE_TAP => {
-                for (mid, sample) in mid_row.iter_mut().zip(&padded[radius * count..]) {
-                    *mid = D::mid_sample(i64::from(sample.signed()) << D::FRACTION_BITS);
-                }
-            }
-            Kernel::Sampled(taps) => {
-                let under_tap = |tap: usize| &padded[tap * count..];
-                convolve(taps, under_tap, mid_row, Sample::signed, D::pair, D::narrow_to_mid_sample);
-            }
-            Kernel::Boxes(widths) => boxes::blur_row(*widths, count, padded, box_sums, mid_row),
+    let (height, len, radius) = (source.shape.height, source.shape.row_len(), i64::from(kernel.radius()));
+    // The kernel may reach far beyond the picture. The first pass visits only rows that exist, each once; the others are
+    // mirror images of these.
+    let reached_rows = i64::from(rows.start) - radius..i64::from(rows.end) + radius;
+    let needed_rows = reached_rows.start.max(0) as u32..reached_rows.end.min(i64::from(height)) as u32;
+    first_pass.hold_rows(needed_rows, kernel, source, load_row);
+    let mid_rows: Vec<&[D::MidSample]> =
+        reached_rows.map(|y| first_pass.row(reflect(y, height), len)).collect();
+    blur_columns(kernel, len, &mid_rows, band);
+}
+
+/// Rows that the first pass made, and buffers for making more. The next band needs many of these rows again.
+pub(crate) struct FirstPassRows<D: BlurSample> {
+    /// The rows of the picture that `mid_samples` holds.
+    held_rows: Range<u32>,
+    mid_samples: Vec<D::MidSample>,
+    /// One source row, with as many mirrored pixels at both ends as the kernel reaches.
+    padded: Vec<D>,
+    box_sums: boxes::RowSums,
+}
+
+impl<D: BlurSample> Default for FirstPassRows<D> {
+    fn default() -> FirstPassRows<D> {
+        FirstPassRows {
+            held_rows: 0..0,
+            mid_samples: Vec::new(),
+            padded: Vec::new(),
+            box_sums: boxes::RowSums::default(),
         }
     }
-    *held_rows = needed_rows;
-    let held_row = |y| (reflect(y, shape.height) - held_rows.start) as usize;
-    let mid_rows: Vec<&[D::MidSample]> = halo.map(|y| &mid_samples[held_row(y) * len..][..len]).collect();
+}
+
+impl<D: BlurSample> FirstPassRows<D> {
+    /// Afterwards it holds exactly `needed_rows`. It keeps those that it has already, and runs the first pass on the others.
+    #[inline(always)]
+    fn hold_rows<T: Sample>(
+        &mut self,
+        needed_rows: Range<u32>,
+        kernel: &Kernel,
+        source: &View<T>,
+        load_row: impl Fn(&[T], &mut [D]),
+    ) {
+        let shape = source.shape;
+        let (count, len, radius) = (shape.channels.count(), shape.row_len(), kernel.radius() as usize);
+        let FirstPassRows { held_rows, mid_samples, padded, box_sums } = self;
+        let first_missing_row = if held_rows.contains(&needed_rows.start) && held_rows.end <= needed_rows.end
+        {
+            mid_samples.drain(..(needed_rows.start - held_rows.start) as usize * len);
+            held_rows.end
+        } else {
+            mid_samples.clear();
+            needed_rows.start
+        };
+        padded.resize(len + 2 * radius * count, D::default());
+        for y in first_missing_row..needed_rows.end {
+            load_row(source.row(y), &mut padded[radius * count..][..len]);
+            mirror_ends(padded, shape.width, count, radius);
+            let start = mid_samples.len();
+            mid_samples.resize(start + len, D::MidSample::default());
+            blur_row(kernel, count, padded, box_sums, &mut mid_samples[start..]);
+        }
+        *held_rows = needed_rows;
+    }
+
+    /// The `len` mid samples of row `y`, which must be held.
+    #[inline(always)]
+    fn row(&self, y: u32, len: usize) -> &[D::MidSample] {
+        &self.mid_samples[(y - self.held_rows.start) as usize * len..][..len]
+    }
+}
+
+/// Fills the `radius` pixels at both ends of `padded` from the `width` pixels between them: `c b | a b c d | c b`. A pixel
+/// has `count` samples.
+#[inline(always)]
+fn mirror_ends<D: Copy>(padded: &mut [D], width: u32, count: usize, radius: usize) {
+    for x in (0..radius).chain(radius + width as usize..2 * radius + width as usize) {
+        let from = radius + reflect(x as i64 - radius as i64, width) as usize;
+        padded.copy_within(from * count..(from + 1) * count, x * count);
+    }
+}
+
+/// The centre weight of a kernel whose σ is so small that all other weights are 0. Such a kernel changes nothing. It is
+/// handled apart, because [`convolve()`] multiplies by weights of type `i16`, which cannot hold 2¹⁵.
+const SINGLE_TAP: u16 = 1 << 15;
+
+/// The first pass, for one row with mirrored ends. A pixel has `count` samples.
+#[inline(always)]
+fn blur_row<D: BlurSample>(
+    kernel: &Kernel,
+    count: usize,
+    padded: &[D],
+    box_sums: &mut boxes::RowSums,
+    mid_row: &mut [D::MidSample],
+) {
     match kernel {
-        // This kernel changes nothing: a mid sample is the sample with zeros after the point.
         Kernel::Sampled(taps) if taps[0] == SINGLE_TAP => {
-            for (row, mid_row) in band.chunks_exact_mut(len).zip(&mid_rows[radius..]) {
+            for (mid, sample) in mid_row.iter_mut().zip(&padded[kernel.radius() as usize * count..]) {
+                *mid = D::mid_sample(i64::from(sample.signed()) << D::FRACTION_BITS);
+            }
+        }
+        Kernel::Sampled(taps) => {
+            let under_tap = |tap: usize| &padded[tap * count..];
+            convolve(taps, under_tap, mid_row, Sample::signed, D::pair, D::narrow_to_mid_sample);
+        }
+        Kernel::Boxes(widths) => boxes::blur_row(*widths, count, padded, box_sums, mid_row),
+    }
+}
+
+/// The second pass. `mid_rows` are the rows of `band`, and those that the kernel reaches above and below them. A row has
+/// `len` samples.
+#[inline(always)]
+fn blur_columns<D: BlurSample>(kernel: &Kernel, len: usize, mid_rows: &[&[D::MidSample]], band: &mut [D]) {
+    match kernel {
+        Kernel::Sampled(taps) if taps[0] == SINGLE_TAP => {
+            for (row, mid_row) in band.chunks_exact_mut(len).zip(&mid_rows[kernel.radius() as usize..]) {
                 for (sample, mid) in row.iter_mut().zip(*mid_row) {
                     *sample = D::saturate(D::number(*mid) >> D::FRACTION_BITS);
                 }
@@ -268,61 +233,7 @@ fn blur_band<T: Sample, D: BlurSample>(
                 convolve(taps, under_tap, row, Into::into, D::mid_sample_pair, D::narrow_to_sample);
             }
         }
-        Kernel::Boxes(widths) => boxes::blur_columns(*widths, len, &mid_rows, band),
-    }
-}
-
-/// The tap of a kernel that has only one: 2¹⁵. An `i16` cannot hold it, so such a kernel is handled apart.
-const SINGLE_TAP: u16 = 1 << 15;
-
-/// Samples worked on at once: so few that their sums stay in registers.
-const LANES: usize = 64;
-
-/// `out[i]` = Σ taps[|j|] · under_tap(radius + j)[i] for |j| ≤ radius, narrowed. `under_tap(k)` has the samples that tap k
-/// of the kernel, counted from its first one, lies on. `pair` adds two of them that have the same tap, `one` widens one.
-#[inline(always)]
-fn convolve<'a, S: Copy + 'a, A, O: Copy>(
-    taps: &[u16],
-    under_tap: impl Fn(usize) -> &'a [S],
-    out: &mut [O],
-    one: impl Fn(S) -> A + Copy,
-    pair: impl Fn(S, S) -> A + Copy,
-    narrow: impl Fn(A) -> O + Copy,
-) where
-    A: Copy + Default + From<i16> + Mul<Output = A> + AddAssign,
-{
-    let radius = taps.len() - 1;
-    let len = out.len();
-    let mut start = 0;
-    while start + LANES <= len {
-        let lanes = |tap: usize| -> &'a [S; LANES] {
-            let lanes = under_tap(tap)[start..].first_chunk();
-            lanes.expect("it is as long as out")
-        };
-        let mut sums = [A::default(); LANES];
-        let centre = lanes(radius);
-        for (sum, sample) in sums.iter_mut().zip(centre) {
-            *sum = A::from(taps[0] as i16) * one(*sample);
-        }
-        for (j, tap) in taps.iter().enumerate().skip(1) {
-            let (before, after) = (lanes(radius - j), lanes(radius + j));
-            let tap = A::from(*tap as i16);
-            for i in 0..LANES {
-                sums[i] += tap * pair(before[i], after[i]);
-            }
-        }
-        for (to, sum) in out[start..start + LANES].iter_mut().zip(sums) {
-            *to = narrow(sum);
-        }
-        // The last lanes may overlap the ones before. The samples in both are computed twice, with the same result.
-        start = if start + LANES < len && start + 2 * LANES > len { len - LANES } else { start + LANES };
-    }
-    for (i, to) in out.iter_mut().enumerate().skip(start) {
-        let mut sum = A::from(taps[0] as i16) * one(under_tap(radius)[i]);
-        for (j, tap) in taps.iter().enumerate().skip(1) {
-            sum += A::from(*tap as i16) * pair(under_tap(radius - j)[i], under_tap(radius + j)[i]);
-        }
-        *to = narrow(sum);
+        Kernel::Boxes(widths) => boxes::blur_columns(*widths, len, mid_rows, band),
     }
 }
 

@@ -1,13 +1,21 @@
 //! `box:R`: the mean of the (2R + 1)² pixels around each.
 //!
-//! With n = (2R + 1)², each channel is ⌊(Σ sample + (n − 1)/2) / n⌋: one rounding for the whole square. OpenCV's
-//! `blur` gives the same: it rounds halves to even, but there are none, as n is odd. Sums of integers are exact, so the
-//! running sums below give the same bytes wherever they begin. Borders are [mirrored](reflect). Pictures with alpha are
-//! mixed [premultiplied](crate::premultiply), alpha as well.
+//! With n = (2R + 1)², each channel is ⌊(Σ sample + (n − 1)/2) / n⌋: one rounding for the whole square. OpenCV's `blur` gives
+//! the same: it rounds halves to even, but there are none, as n is odd. Borders are [mirrored](reflect). In pictures with alpha
+//! the colours are [multiplied by alpha](crate::premultiply) first, and alpha is averaged as well.
+//!
+//! The time does not grow with R, because each sum is made from the one before it:
+//! 1. [`slide_square`] keeps, for each column, the sum of the 2R + 1 rows around the result row. For the next row it adds the
+//!    row that enters below and subtracts the one that leaves above.
+//! 2. [`make_mean_row`] does the same from left to right with these column sums, which gives the sum of each square.
+//!
+//! Sums of integers are exact, so the bytes are the same wherever the sliding began. In the type parameters, `T` is a sample of
+//! the picture, `D` a sample as it is added up (`u16` if premultiplied, else `T`), `S` a sum, and `N` the samples of a pixel.
 
-use crate::boxes::{Reciprocal, Word};
+use crate::divide::{Divisor, Reciprocal};
 use crate::filter::*;
 use crate::premultiply::{premultiply, unpremultiply};
+use crate::running_sum::RunningSum;
 
 /// Largest R, in pixels.
 const RADIUS_MAX: u32 = 500;
@@ -79,8 +87,8 @@ fn premultiplied<'a, T: Sample, const N: usize>(row: &[T], buffer: &'a mut [u16]
     buffer
 }
 
-/// The means for the result rows `rows`. `load_row` returns a source row as it is, or writes a premultiplied copy into
-/// the buffer that it is given and returns that.
+/// Makes the means for the result rows `rows`, with sums of 32 bits if they fit. `load_row` returns a source row as it is,
+/// or writes a premultiplied copy into the buffer that it is given and returns that.
 #[inline(always)]
 fn make_means<T: Sample, D: Sample, const N: usize>(
     radius: u32,
@@ -117,26 +125,27 @@ fn slide_large_square<T: Sample, D: Sample, const N: usize>(
 
 /// Slides a square over each row of pixels of `N` samples. `mean` turns the sum of a square into its mean.
 #[inline(always)]
-fn slide_square<W: Word, T: Sample, D: Sample, const N: usize>(
+fn slide_square<S: RunningSum, T: Sample, D: Sample, const N: usize>(
     radius: u32,
     source: &View<T>,
     rows: Range<u32>,
     load_row: impl for<'a> Fn(&'a [T], &'a mut [D]) -> &'a [D],
-    mean: impl Fn(W) -> D,
+    mean: impl Fn(S) -> D,
     out: &mut [D],
 ) {
     let (shape, reach) = (source.shape, i64::from(radius));
     let (width, len, radius) = (shape.width as usize, shape.row_len(), radius as usize);
     let row = |y: i64| source.row(reflect(y, shape.height));
     let [mut buffer, mut second_buffer] = [0; 2].map(|_| vec![D::default(); len]);
-    // For each sample of a row, the sum over the 2R + 1 rows around it. At both ends there are R reflected pixels, and
-    // at the very end a pixel that is read but not used.
-    let mut column_sums = vec![[W::default(); N]; width + 2 * radius + 1];
+    // For each column, the sums over the 2R + 1 rows around the result row:
+    //     | R mirrored columns | the picture's columns | R mirrored columns | 1 spare |
+    // The spare one enters the square after the last pixel of a row, and so changes no result.
+    let mut column_sums = vec![[S::default(); N]; width + 2 * radius + 1];
     let first = i64::from(rows.start);
     for y in first - reach..=first + reach {
         let entering_row = load_row(row(y), &mut buffer);
         for (sum, sample) in column_sums[radius..].as_flattened_mut().iter_mut().zip(entering_row) {
-            *sum = sum.plus(to_word(*sample));
+            *sum = sum.plus(to_sum(*sample));
         }
     }
     for (y, out) in (first..).zip(out.chunks_exact_mut(len)) {
@@ -145,9 +154,10 @@ fn slide_square<W: Word, T: Sample, D: Sample, const N: usize>(
             let leaving_row = load_row(row(y - reach - 1), &mut second_buffer);
             let sums = column_sums[radius..].as_flattened_mut().iter_mut();
             for ((sum, entering), leaving) in sums.zip(entering_row).zip(leaving_row) {
-                *sum = sum.plus(to_word::<D, W>(*entering).minus(to_word(*leaving)));
+                *sum = sum.plus(to_sum::<D, S>(*entering).minus(to_sum(*leaving)));
             }
         }
+        // Fills in the mirrored columns.
         for x in (0..radius).chain(radius + width..2 * radius + width) {
             column_sums[x] = column_sums[radius + reflect(x as i64 - reach, shape.width) as usize];
         }
@@ -156,8 +166,8 @@ fn slide_square<W: Word, T: Sample, D: Sample, const N: usize>(
 }
 
 #[inline(always)]
-fn to_word<D: Sample, W: Word>(sample: D) -> W {
-    W::wrapped(i64::from(sample.signed()))
+fn to_sum<D: Sample, S: RunningSum>(sample: D) -> S {
+    S::wrapped(i64::from(sample.signed()))
 }
 
 /// Pixels handled together: their sums are made one after the other, then all are divided at once by vector code.
@@ -165,30 +175,31 @@ const PIXELS_AT_ONCE: usize = 256;
 
 /// The means of one row of pixels of `N` samples, from the sums of its columns.
 #[inline(always)]
-fn make_mean_row<W: Word, D: Sample, const N: usize>(
+fn make_mean_row<S: RunningSum, D: Sample, const N: usize>(
     radius: usize,
-    column_sums: &[[W; N]],
-    mean: &impl Fn(W) -> D,
+    column_sums: &[[S; N]],
+    mean: &impl Fn(S) -> D,
     out: &mut [D],
 ) {
     let (first_columns, entering_columns) = column_sums.split_at(2 * radius + 1);
-    let mut square_sum = [W::default(); N];
+    let mut square_sum = [S::default(); N];
     for column in first_columns {
         for i in 0..N {
             square_sum[i] = square_sum[i].plus(column[i]);
         }
     }
-    let mut sums = [[W::default(); N]; PIXELS_AT_ONCE];
+    let mut sums = [[S::default(); N]; PIXELS_AT_ONCE];
     let entering_chunks = entering_columns.chunks(PIXELS_AT_ONCE);
     let leaving_chunks = column_sums.chunks(PIXELS_AT_ONCE);
     for ((out, entering), leaving) in
         out.chunks_mut(PIXELS_AT_ONCE * N).zip(entering_chunks).zip(leaving_chunks)
     {
-        // `sums` first gets by how much the sum of the square changes from each pixel to the next, then that sum itself.
+        // First `sums` gets how much the square's sum changes from each pixel to the next.
         let changes = entering.as_flattened().iter().zip(leaving.as_flattened());
         for (sum, (entering, leaving)) in sums.as_flattened_mut().iter_mut().zip(changes) {
             *sum = entering.minus(*leaving);
         }
+        // Then each change is added to the square's sum, and replaced by what that sum was at its pixel.
         for sum in &mut sums[..entering.len()] {
             for i in 0..N {
                 (sum[i], square_sum[i]) = (square_sum[i], square_sum[i].plus(sum[i]));
@@ -197,25 +208,6 @@ fn make_mean_row<W: Word, D: Sample, const N: usize>(
         for (to, sum) in out.iter_mut().zip(sums.as_flattened()) {
             *to = mean(*sum);
         }
-    }
-}
-
-/// Divides by the number of pixels of a square. It multiplies by the inverse, which is faster and still exact.
-pub(crate) struct Divisor {
-    n: u64,
-    /// ⌊2⁶⁴ / n⌋ + 1.
-    inverse: u128,
-}
-
-impl Divisor {
-    pub fn new(n: u64) -> Divisor {
-        Divisor { n, inverse: (1_u128 << 64) / u128::from(n) + 1 }
-    }
-
-    /// `sum / n` rounded half up. The inverse is too large by at most 1, so the quotient is too large by at most
-    /// sum / 2⁶⁴. An error would show from 1/n on, and sum · n stays below 2³⁷ · 2²⁰.
-    pub fn mean(&self, sum: u64) -> u64 {
-        ((u128::from(sum + self.n / 2) * self.inverse) >> 64) as u64
     }
 }
 

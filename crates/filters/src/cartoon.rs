@@ -1,18 +1,15 @@
 //! `cartoon[:R]`: flat colours and dark lines.
 //!
-//! 1. Smoothing that keeps edges: a bilateral filter (C. Tomasi and R. Manduchi, 1998), rows first and rounded
-//!    to a sample, then columns (T. Pham and L. van Vliet, "Separable Bilateral Filtering for Fast Video
-//!    Preprocessing", 2005). A neighbour i pixels away whose colour differs by d, the most that any of its
-//!    channels differs, weighs (R + 1 − |i|)·max(0, 40 − d), with d in steps of 8 bits: triangles where the
-//!    originals have Gaussians, which makes it exact. In the second pass it also weighs as much as its alpha.
-//! 2. Posterising as in H. Winnemöller, S. Olsen and B. Gooch, "Real-Time Video Abstraction" (2006): the
+//! 1. The picture is smoothed in a way that keeps edges: each pixel becomes the mean of those neighbours that have a similar
+//!    colour. This is a bilateral filter (C. Tomasi and R. Manduchi, 1998), done along the rows and then down the columns
+//!    (T. Pham and L. van Vliet, "Separable Bilateral Filtering for Fast Video Preprocessing", 2005).
+//! 2. It is posterised as in H. Winnemöller, S. Olsen and B. Gooch, "Real-Time Video Abstraction" (2006): the
 //!    [luma](crate::grayscale) moves to the nearest of 10 levels, and all channels move by as much, saturated.
-//! 3. Lines: where the Sobel gradient of the smoothed luma (times alpha), |gx| + |gy| as in
-//!    [`edges`](crate::edges), is above 60 the colour fades, until it is black at 180.
+//! 3. Lines are drawn where the smoothed luma changes quickly: where its Sobel gradient is above 60 the colour fades, until
+//!    it is black at 180.
 //!
-//! All roundings are half up. Alpha is kept. A pixel gets the colour 0 if all weights of its second pass are 0, since it
-//! and the neighbours like it are invisible.
-//! Borders are [mirrored](reflect).
+//! Such numbers are *steps of 8 bits*, on the scale 0 to 255; `T::STEP` scales them to 16-bit samples. All roundings are half
+//! up. Alpha is kept. Borders are [mirrored](reflect).
 
 use crate::filter::*;
 use crate::grayscale::luma;
@@ -93,46 +90,19 @@ const fn colors(n: usize) -> usize {
     if n % 2 == 1 { n } else { n - 1 }
 }
 
+/// [`apply`] for pixels of `N` samples.
 fn draw_cartoon<T: Sample, const N: usize>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
     let shape = source.shape;
-    let width = shape.width as usize;
-    let rows_around = |halo: u32| rows.start.saturating_sub(halo)..(rows.end + halo).min(shape.height);
-    // First pass: all rows that are needed, smoothed horizontally.
-    let half_smooth_rows = rows_around(reach(radius));
-    let mut half_smooth = Vec::with_capacity(half_smooth_rows.len() * width);
-    let columns: Vec<usize> = (-i64::from(radius)..i64::from(shape.width) + i64::from(radius))
-        .map(|x| reflect(x, shape.width) as usize)
-        .collect();
-    for y in half_smooth_rows.clone() {
-        let row = source.row(y).as_chunks::<N>().0;
-        for (x, centre) in row.iter().enumerate() {
-            let neighbours = columns[x..][..2 * radius as usize + 1].iter().map(|x| &row[*x]);
-            half_smooth.push(mean_of_similar(radius, centre, neighbours, |_| 1));
-        }
-    }
-    // Second pass: the rows that the gradients need, smoothed vertically as well.
-    let smooth_rows = rows_around(1);
-    let mut smooth = Vec::with_capacity(smooth_rows.len() * width);
-    for y in smooth_rows.clone() {
-        let row = |y: i64| {
-            let start = (reflect(y, shape.height) - half_smooth_rows.start) as usize * width;
-            &half_smooth[start..][..width]
-        };
-        let neighbours: Vec<&[[T; N]]> =
-            (i64::from(y) - i64::from(radius)..=i64::from(y) + i64::from(radius)).map(row).collect();
-        for (x, centre) in neighbours[radius as usize].iter().enumerate() {
-            let weight = |pixel: &[T; N]| {
-                if N.is_multiple_of(2) { pixel[N - 1].into() } else { 1 }
-            };
-            smooth.push(mean_of_similar(radius, centre, neighbours.iter().map(|row| &row[x]), weight));
-        }
-    }
-    let lumas: Vec<i32> = smooth.iter().map(visible_luma).collect();
+    let rows_around = |more: u32| rows.start.saturating_sub(more)..(rows.end + more).min(shape.height);
+    // The gradient needs one smooth row above and below the result, and smoothing these needs `radius` more.
+    let half_smooth = smooth_along_rows::<T, N>(radius, source, rows_around(reach(radius)));
+    let smooth = smooth_down_columns(radius, &half_smooth, rows_around(1));
+    let lumas: Vec<i32> = smooth.pixels.iter().map(visible_luma).collect();
+    let lumas = Strip { shape, first_row: smooth.first_row, pixels: lumas };
     let (results, _) = out.as_chunks_mut::<N>();
-    for (y, results) in rows.zip(results.chunks_exact_mut(width)) {
-        let row_start = |y: i64| (reflect(y, shape.height) - smooth_rows.start) as usize * width;
-        let three_rows = [-1, 0, 1].map(|j| &lumas[row_start(i64::from(y) + j)..][..width]);
-        let smooth_row = &smooth[row_start(i64::from(y))..][..width];
+    for (y, results) in rows.zip(results.chunks_exact_mut(shape.width as usize)) {
+        let three_rows = [-1, 0, 1].map(|j| lumas.row(i64::from(y) + j));
+        let smooth_row = smooth.row(i64::from(y));
         for (x, result) in results.iter_mut().enumerate() {
             let three_columns = [-1, 0, 1].map(|i| reflect(x as i64 + i, shape.width) as usize);
             *result = posterize_and_ink(&smooth_row[x], gradient(three_rows, three_columns));
@@ -140,8 +110,73 @@ fn draw_cartoon<T: Sample, const N: usize>(radius: u32, source: &View<T>, rows: 
     }
 }
 
+/// Some rows of an intermediate picture, from `first_row` on.
+struct Strip<P> {
+    /// Of the whole picture.
+    shape: Shape,
+    first_row: u32,
+    pixels: Vec<P>,
+}
+
+impl<P> Strip<P> {
+    /// Row `y` of the picture, or its mirror image if it is outside.
+    #[inline(always)]
+    fn row(&self, y: i64) -> &[P] {
+        let width = self.shape.width as usize;
+        &self.pixels[(reflect(y, self.shape.height) - self.first_row) as usize * width..][..width]
+    }
+}
+
+/// The first pass of the smoothing, for the rows `rows`.
+#[inline(always)]
+fn smooth_along_rows<T: Sample, const N: usize>(
+    radius: u32,
+    source: &View<T>,
+    rows: Range<u32>,
+) -> Strip<[T; N]> {
+    let shape = source.shape;
+    let mut pixels = Vec::with_capacity(rows.len() * shape.width as usize);
+    // The columns from −radius on, mirrored into the picture.
+    let columns: Vec<usize> = (-i64::from(radius)..i64::from(shape.width) + i64::from(radius))
+        .map(|x| reflect(x, shape.width) as usize)
+        .collect();
+    for y in rows.clone() {
+        let row = source.row(y).as_chunks::<N>().0;
+        for (x, centre) in row.iter().enumerate() {
+            let neighbours = columns[x..][..2 * radius as usize + 1].iter().map(|x| &row[*x]);
+            pixels.push(mean_of_similar(radius, centre, neighbours, |_| 1));
+        }
+    }
+    Strip { shape, first_row: rows.start, pixels }
+}
+
+/// The second pass of the smoothing, for the rows `rows`. Here a neighbour also weighs as much as its alpha.
+#[inline(always)]
+fn smooth_down_columns<T: Sample, const N: usize>(
+    radius: u32,
+    half_smooth: &Strip<[T; N]>,
+    rows: Range<u32>,
+) -> Strip<[T; N]> {
+    let shape = half_smooth.shape;
+    let mut pixels = Vec::with_capacity(rows.len() * shape.width as usize);
+    for y in rows.clone() {
+        let rows_around = i64::from(y) - i64::from(radius)..=i64::from(y) + i64::from(radius);
+        let neighbours: Vec<&[[T; N]]> = rows_around.map(|y| half_smooth.row(y)).collect();
+        for (x, centre) in neighbours[radius as usize].iter().enumerate() {
+            let weight = |pixel: &[T; N]| {
+                if N.is_multiple_of(2) { pixel[N - 1].into() } else { 1 }
+            };
+            pixels.push(mean_of_similar(radius, centre, neighbours.iter().map(|row| &row[x]), weight));
+        }
+    }
+    Strip { shape, first_row: rows.start, pixels }
+}
+
 /// The mean of those pixels of `neighbours` that resemble `centre`. `neighbours` has the pixels from −radius to radius.
-/// `weight` gives a further factor for the weight of a pixel. The alpha of `centre` is kept.
+///
+/// A neighbour i pixels away weighs (R + 1 − |i|) · max(0, 40 − d) · `weight(neighbour)`, where d is the most that any of its
+/// colours differs. These are triangles where the papers have Gaussians, so that integers are exact. If all weights are 0,
+/// because all similar pixels are invisible, the colour is 0. The alpha of `centre` is kept.
 fn mean_of_similar<'a, T: Sample, const N: usize>(
     radius: u32,
     centre: &[T; N],
@@ -195,6 +230,7 @@ fn gradient([above, centre, below]: [&[i32]; 3], [left, middle, right]: [usize; 
 /// The pixel posterised, and darkened if there is a line.
 fn posterize_and_ink<T: Sample, const N: usize>(pixel: &[T; N], gradient: i32) -> [T; N] {
     let luma: u32 = luma_of(pixel).into();
+    // The nearest level, and its luma. (2a + b) / 2b is a / b, rounded half up.
     let level = (2 * luma * (LEVELS - 1) + T::MAX) / (2 * T::MAX);
     let level_luma = (2 * level * T::MAX + (LEVELS - 1)) / (2 * (LEVELS - 1));
     let [line, black] = [LINE_GRADIENT, BLACK_GRADIENT].map(|steps| i64::from(steps * T::STEP));

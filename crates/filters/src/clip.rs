@@ -1,21 +1,27 @@
 //! Applies a recipe to the frames of a clip (an animation or a video), one after the other.
 //!
-//! The last frame and its result are kept. Of the next frame, only the rows that a change can affect are computed again; a frame
-//! equal to the last one costs hardly anything. Each frame gets the result that it would get as a single picture, except from `style`,
-//! which keeps one look for similar frames ([`painting::ClipLook`]).
+//! The last frame and its result are kept, and only the rows that a change can affect are computed again. For each frame:
+//! 1. [`update_frame`] finds the rows that differ from the last frame.
+//! 2. [`dependent_rows`] finds the result rows that depend on these, and they are made again.
+//!
+//! The steps run in *chains*: steps that pass rows on to each other. A step that needs its whole source first, such as
+//! `equalize`, begins a new chain. Each chain keeps its result, and the rows that it made again are the changed rows of the next.
+//!
+//! Each frame gets the result that it would get as a single picture. The exception is `style`, which paints similar frames with
+//! the same settings, so that the clip does not flicker ([`painting::ClipLook`]).
 
 use std::ops::{ControlFlow, Range};
 
-use crate::chain;
 use crate::error::FilterError;
 use crate::plan::Plan;
 use crate::raster::{Raster, Samples};
 use crate::recipe::{Progress, Recipe};
+use crate::{chain, survey_pass};
 
 /// Filters a clip frame by frame.
 pub struct ClipFilter {
     recipe: Recipe,
-    /// Height of a band; `None` leaves the choice to the steps.
+    /// How many rows go through the steps at a time (a *band*); `None` leaves the choice to the steps.
     band_rows: Option<u32>,
     /// The last frame, not filtered.
     last_frame: Option<Raster>,
@@ -40,8 +46,8 @@ impl ClipFilter {
         ClipFilter { band_rows: Some(rows), ..ClipFilter::new(recipe) }
     }
 
-    /// Applies the recipe to the next frame. After an error, the next frame is computed from scratch. `progress` counts only rows that
-    /// are computed, so for a frame that hardly changed it ends far below the total.
+    /// Applies the recipe to the next frame. After an error, the next frame is computed from scratch. `progress` counts only
+    /// rows that are computed, so for a frame that hardly changed it ends far below the total.
     ///
     /// # Errors
     /// As [`Recipe::apply`].
@@ -60,15 +66,7 @@ impl ClipFilter {
                 changed_rows
             }
             None => {
-                self.chains.clear();
-                frame.check()?;
-                for plan in self.recipe.plans(frame.shape(), frame.samples.bits())? {
-                    match self.chains.last_mut() {
-                        Some(chain) if plan.can_stream() => chain.plans.push(plan),
-                        _ => self.chains.push(CachedChain { plans: vec![plan], result: None }),
-                    }
-                }
-                self.last_frame = Some(frame.clone());
+                self.start_over(frame)?;
                 all_rows(frame.height)
             }
         };
@@ -79,6 +77,20 @@ impl ClipFilter {
         outcome?;
         let result = self.chains.last().and_then(|chain| chain.result.as_ref());
         Ok(result.expect("a recipe has at least one step"))
+    }
+
+    /// Forgets all results, and prepares the chains for frames of this size and depth.
+    fn start_over(&mut self, frame: &Raster) -> Result<(), FilterError> {
+        self.chains.clear();
+        frame.check()?;
+        for plan in self.recipe.plans(frame.shape(), frame.samples.bits())? {
+            match self.chains.last_mut() {
+                Some(chain) if plan.can_stream() => chain.plans.push(plan),
+                _ => self.chains.push(CachedChain { plans: vec![plan], result: None }),
+            }
+        }
+        self.last_frame = Some(frame.clone());
+        Ok(())
     }
 
     /// Brings the results of all chains up to date, where `changed_rows` of the frame differ from the one before.
@@ -116,9 +128,9 @@ impl CachedChain {
         band_rows: Option<u32>,
         report_rows: &mut dyn FnMut(u32) -> ControlFlow<()>,
     ) -> Result<Vec<Range<u32>>, FilterError> {
-        // The survey reports 0 rows, only so that the caller can cancel.
-        let survey = chain::survey_source(&self.plans[0], source, report_rows)?;
-        // The tables of `style` are the look of the clip, which seldom changes.
+        // The first step may need a survey of the whole frame, such as a histogram, to compute its tables from.
+        let survey = survey_pass::survey_source(&self.plans[0], source, report_rows)?;
+        // New tables change every row of the result. Only `style` often keeps those of the frame before.
         let has_new_tables = survey.is_some_and(|survey| self.plans[0].update_tables(&survey));
         let Some(result) = &mut self.result else {
             let result = chain::run(&self.plans, source, band_rows, report_rows)?;
@@ -143,9 +155,11 @@ fn all_rows(height: u32) -> Vec<Range<u32>> {
     std::iter::once(0..height).collect()
 }
 
-/// The rows of a chain's result that depend on a changed row of its source. `changed_rows` are in order and do not overlap, and neither
-/// do the returned ranges. Two of these become one where the gap between them is at most the chain's halo: a range of its own would have
-/// to read that many rows around it again.
+/// The rows of a chain's result that depend on a changed row of its source. `changed_rows` are in order and do not overlap, and
+/// neither do the returned ranges.
+///
+/// Two ranges become one if the gap between them is at most the chain's *halo*, the rows that a result row looks up and down:
+/// a range of its own would have to read that many rows around it again.
 fn dependent_rows(plans: &[Plan], changed_rows: &[Range<u32>]) -> Vec<Range<u32>> {
     let gap_max = chain::halo(plans);
     let mut dependent_rows = Vec::new();
@@ -255,8 +269,8 @@ mod tests {
         assert_eq!(dependent("flip:v", &[0..1, 5..7]), [height - 7..height - 5, height - 1..height]);
     }
 
-    /// Painted frames keep the look of the first one. So rows far from a change stay as they are, and the others equal a painting of the
-    /// whole frame with that look, for any number of threads.
+    /// Painted frames keep the look of the first one. So rows far from a change stay as they are, and the others equal a
+    /// painting of the whole frame with that look, for any number of threads.
     #[test]
     fn a_painted_clip_keeps_its_look() {
         let recipe: Recipe = "style:starry".parse().unwrap();

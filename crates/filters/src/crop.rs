@@ -2,6 +2,19 @@
 
 use crate::filter::*;
 
+/// A rectangle, in pixels; both sides at least 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Crop {
+    /// Left edge.
+    pub x: u32,
+    /// Upper edge.
+    pub y: u32,
+    /// Pixels per row.
+    pub width: u32,
+    /// Rows.
+    pub height: u32,
+}
+
 impl Filter for Crop {
     const INFO: FilterInfo = FilterInfo {
         name: "crop",
@@ -42,19 +55,6 @@ impl Filter for Crop {
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         self.apply(source, rows, out);
     }
-}
-
-/// A rectangle, in pixels; both sides at least 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Crop {
-    /// Left edge.
-    pub x: u32,
-    /// Upper edge.
-    pub y: u32,
-    /// Pixels per row.
-    pub width: u32,
-    /// Rows.
-    pub height: u32,
 }
 
 impl Crop {

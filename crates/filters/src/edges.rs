@@ -54,16 +54,18 @@ pub(crate) fn apply<T: Sample>(source: &View<T>, rows: Range<u32>, out: &mut [T]
     // Three rows of luma, each with one reflected column at either side.
     let mut lumas = [0; 3].map(|_| vec![T::Wide::default(); width + 2]);
     let first = i64::from(rows.start) - 1;
-    // Each new row of luma replaces the oldest of the three. From the third one on, each completes a result row.
+    // Source row y is loaded in turn i, in place of the oldest of the three. From the third turn on, that completes the result
+    // row y − 1, which is row i − 2 of `out`.
     for (y, i) in (first..=i64::from(rows.end)).zip(0_usize..) {
         load_luma(source, y, &mut gray, &mut lumas[i % 3]);
         let Some(result_row) = i.checked_sub(2) else { continue };
         let three_rows = [i - 2, i - 1, i].map(|i| &lumas[i % 3][..]);
         let out = &mut out[result_row * gray.len()..][..gray.len()];
         if channels.has_alpha() {
+            // `gray` is free until the next row is loaded. It takes the magnitudes, which are then paired with alpha.
             gradient(three_rows, &mut gray[..width]);
-            let alpha = source.row(y as u32 - 1).chunks_exact(channels.count());
-            for ((to, magnitude), pixel) in out.as_chunks_mut().0.iter_mut().zip(&gray).zip(alpha) {
+            let source_pixels = source.row(y as u32 - 1).chunks_exact(channels.count());
+            for ((to, magnitude), pixel) in out.as_chunks_mut().0.iter_mut().zip(&gray).zip(source_pixels) {
                 *to = [*magnitude, pixel[channels.colors()]];
             }
         } else {

@@ -3,6 +3,9 @@
 //! In colour pictures only the luma (the Y of [YCrCb](crate::ycrcb)) is equalised; chroma and alpha are kept.
 //! OpenCV's function does not take 16-bit pictures. They are equalised by the same formula, with 65,536 bins and a full
 //! scale of 65,535. Wholly transparent pixels are not counted.
+//!
+//! A first pass, the *survey*, counts the histogram of the lumas. [`table`] turns it into the new luma for each old one, and the
+//! second pass looks the pixels up there. [`replace_luma`] offers that second pass alone, for a part of a picture.
 
 use crate::binary32::Binary32;
 use crate::error::FilterError;
@@ -121,8 +124,8 @@ for_several_instruction_sets! {
 #[inline(always)]
 pub(crate) fn apply<T: Sample>(channels: Channels, table: &[u16], source: &[T], out: &mut [T]) {
     if T::MAX == u32::from(u8::MAX) {
-        // The table is narrowed to bytes once. It is a slice, not an array: without bounds to check, the compiler would
-        // gather single bytes into vectors.
+        // The table is narrowed to bytes once. It is a `Vec` on purpose: with an array there would be no bounds to check, and
+        // the compiler would then vectorise the look-ups byte by byte.
         let bytes: Vec<T> = table.iter().map(|luma| T::clamp((*luma).into())).collect();
         ycrcb::map_luma(channels, source, out, |_, luma| bytes[luma.signed() as usize]);
     } else {

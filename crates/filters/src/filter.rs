@@ -1,17 +1,25 @@
 //! The trait that each filter implements in a file of its own. [`oil`](crate::oil) is a good example to start from;
 //! [`step`](crate::step) has the list of all filters.
+//!
+//! The methods are called in this order:
+//! 1. `from_parameters`, when a recipe is read.
+//! 2. `shape` and `make_tables`, once for a picture. *Tables* are whatever the filter computes once, such as a curve or a kernel.
+//! 3. Only for a filter that must see all pixels first: `new_survey`, and `complete_tables` when the *survey*, a histogram for
+//!    example, has seen every row.
+//! 4. `source_rows` and `make_band`, for each *band*: a few rows of the result.
+//!
+//! A filter's file imports all that it commonly needs with `use crate::filter::*`.
 
 pub(crate) use std::ops::Range;
 
-pub(crate) use crate::blur::Memory;
 pub(crate) use crate::catalog::{Choice, FilterInfo};
 pub(crate) use crate::decimal::Thousandths;
 pub(crate) use crate::error::{FilterError, RecipeError};
 pub(crate) use crate::golden::Golden;
+pub(crate) use crate::memory::Memory;
 pub(crate) use crate::parameters::Parameters;
-pub(crate) use crate::plan::Depth;
 pub(crate) use crate::raster::{Channels, Shape};
-pub(crate) use crate::sample::Sample;
+pub(crate) use crate::sample::{Depth, Sample};
 pub(crate) use crate::survey::Survey;
 pub(crate) use crate::view::{View, reflect};
 
@@ -25,8 +33,8 @@ pub(crate) use crate::view::{View, reflect};
 pub(crate) trait Filter: Copy {
     /// Its name in a recipe, and its texts for `/filters`.
     const INFO: FilterInfo;
-    /// For each of its kernels a recipe, with the hashes of what that makes of three kinds of test picture
-    /// ([`Golden`]). `cargo test -p filters` prints the hashes that differ.
+    /// For the self-test: recipes that use this filter, one for each of its algorithms, with the hashes of what they make of
+    /// three kinds of test picture ([`Golden`]). `cargo test -p filters` prints the hashes that differ.
     const GOLDEN: &'static [Golden];
     /// Whether `GOLDEN` is tested only when the filter is first used, because testing it at each start takes too long.
     const TESTED_LATE: bool = false;
@@ -51,7 +59,7 @@ pub(crate) trait Filter: Copy {
         Ok(source)
     }
 
-    /// The halo, in pixels: how far from its own position a result pixel looks.
+    /// How far from its own position a result pixel looks, in pixels.
     fn radius(&self) -> u32 {
         0
     }

@@ -3,6 +3,15 @@
 use crate::filter::*;
 use crate::view::copy_pixels;
 
+/// Which sides change places.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flip {
+    /// Left and right.
+    Horizontal,
+    /// Top and bottom.
+    Vertical,
+}
+
 impl Filter for Flip {
     const INFO: FilterInfo = FilterInfo {
         name: "flip",
@@ -43,15 +52,6 @@ impl Filter for Flip {
     fn make_band<T: Depth>(&self, _: &(), source: &View<T>, rows: Range<u32>, out: &mut [T]) {
         self.apply(source, rows, out);
     }
-}
-
-/// Which sides change places.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Flip {
-    /// Left and right.
-    Horizontal,
-    /// Top and bottom.
-    Vertical,
 }
 
 impl Flip {

@@ -1,4 +1,4 @@
-//! The Gaussian kernel, made of integers alone.
+//! The weights with which [`blur`](crate::blur) mixes neighbouring pixels: a Gaussian kernel, made of integers alone.
 //!
 //! Up to σ = 8 it is the sampled curve exp(−i²/2σ²) for |i| ≤ ⌈3σ⌉, as integer weights with the sum 32768.
 //!
@@ -7,8 +7,8 @@
 //! integer weights have the sum w₁·w₂·w₃: nothing is rounded between them. So running sums and a plain convolution
 //! agree to the last bit, and no result depends on where a running sum began.
 
-use crate::gamma::{FRACTION_BITS, exp_of_minus};
 use crate::limits::{SIGMA_MAX, SIGMA_MIN};
+use crate::powers::{FRACTION_BITS, exp_of_minus};
 
 /// Largest σ, in thousandths, for which the sampled curve is used.
 pub(crate) const SAMPLED_SIGMA_MAX: u32 = 8_000;
@@ -18,7 +18,7 @@ const SUM: u32 = 1 << 15;
 /// A symmetric kernel.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Kernel {
-    /// The weights from the centre outwards: `taps[i]` is for ±i.
+    /// The weights, or *taps*, from the centre outwards: `taps[i]` is for ±i.
     Sampled(Vec<u16>),
     /// Three odd box widths.
     Boxes([u32; 3]),
@@ -64,9 +64,11 @@ impl Kernel {
 fn sampled_taps(sigma: u32) -> Vec<u16> {
     let radius = u64::from(sigma * 3).div_ceil(1000);
     let square = u128::from(sigma) * u128::from(sigma);
+    // exp(−i²/2σ²). `square` is σ² times 1000², hence the factor 1000² / 2.
     let curve: Vec<u128> = (0..=u128::from(radius))
         .map(|i| exp_of_minus(((i * i * 500_000) << FRACTION_BITS) / square))
         .collect();
+    // Each value but the centre stands on both sides.
     let sum = 2 * curve.iter().sum::<u128>() - curve[0];
     let mut taps: Vec<u16> =
         curve.iter().map(|value| ((value * u128::from(SUM) + sum / 2) / sum) as u16).collect();

@@ -1,10 +1,12 @@
-//! A short self-test: compares the pixels that the kernels make here with the hashes that were recorded for
-//! [`PIXEL_ENGINE`](crate::PIXEL_ENGINE).
+//! A short self-test: applies each filter to a test picture, and compares the hash of the result with the one that the
+//! filter's file records (its *golden* hash). These hashes change only with [`PIXEL_ENGINE`](crate::PIXEL_ENGINE).
 //!
-//! On a processor, an emulator or a build that computes other pixels, the program would make versions that nobody else
-//! can reproduce, and would call the versions of others false. So each process runs this test once before it makes or
-//! checks versions. The test picture has odd sides, so that kernels meet whole blocks of pixels as well as incomplete
-//! ones. `tests/golden.rs` is the long form.
+//! An album holds *versions*: filtered pictures, which other members check by applying the same recipe. On a processor, an
+//! emulator or a build that computes other pixels, the program would make versions that nobody else can reproduce, and would call
+//! the versions of others false. So each process runs this test ([`differs`]) once before it makes or checks versions.
+//!
+//! The test picture has odd sides, so that filters meet whole blocks of pixels as well as incomplete ones. `tests/golden.rs` is
+//! the long form.
 
 use std::ops::ControlFlow;
 use std::sync::LazyLock;
@@ -28,31 +30,6 @@ pub(crate) const CHAIN: &[Golden] = &[(
     "grayscale+blur:2+resize:64+sharpen:0.5",
     [0xebdc_f62a_a931_a666, 0x51af_6e8f_8b1b_aa30, 0xfc1f_c9d6_6524_f0b6],
 )];
-
-/// How many recipes there are in all lists together.
-const fn count(lists: &[&[Golden]]) -> usize {
-    let (mut count, mut list) = (0, 0);
-    while list < lists.len() {
-        count += lists[list].len();
-        list += 1;
-    }
-    count
-}
-
-/// The recipes of all lists in one array. `N` must be their [`count`].
-const fn concatenated<const N: usize>(lists: &[&[Golden]]) -> [Golden; N] {
-    let mut all = [("", [0; 3]); N];
-    let (mut filled, mut list) = (0, 0);
-    while list < lists.len() {
-        let mut index = 0;
-        while index < lists[list].len() {
-            all[filled] = lists[list][index];
-            (filled, index) = (filled + 1, index + 1);
-        }
-        list += 1;
-    }
-    all
-}
 
 /// The kinds of test picture, in the order of the hashes: channels, and whether samples have 16 bits.
 const KINDS: [(Channels, bool); 3] = [(Channels::Rgb, false), (Channels::Rgba, false), (Channels::Rgb, true)];
@@ -110,6 +87,31 @@ fn hash_of_result(recipe: &str, source: &Raster) -> Option<u64> {
 /// The first eight bytes of a hash, as [`Golden`] has them.
 pub fn head(hash: &[u8; 32]) -> u64 {
     hash[..8].iter().fold(0, |head, byte| head << 8 | u64::from(*byte))
+}
+
+/// How many recipes there are in all lists together.
+const fn count(lists: &[&[Golden]]) -> usize {
+    let (mut count, mut list) = (0, 0);
+    while list < lists.len() {
+        count += lists[list].len();
+        list += 1;
+    }
+    count
+}
+
+/// The recipes of all lists in one array. `N` must be their [`count`].
+const fn concatenated<const N: usize>(lists: &[&[Golden]]) -> [Golden; N] {
+    let mut all = [("", [0; 3]); N];
+    let (mut filled, mut list) = (0, 0);
+    while list < lists.len() {
+        let mut index = 0;
+        while index < lists[list].len() {
+            all[filled] = lists[list][index];
+            (filled, index) = (filled + 1, index + 1);
+        }
+        list += 1;
+    }
+    all
 }
 
 #[cfg(test)]

@@ -9,12 +9,6 @@ use crate::raster::{Channels, Raster, Samples};
 use crate::sample::Sample;
 use crate::{autolevels, equalize, ycrcb};
 
-for_several_instruction_sets! {
-    fn count_part<T: Sample>(histogram: &mut Histogram, channels: Channels, samples: &[T]) {
-        histogram.add(channels, samples);
-    }
-}
-
 /// One count per value of a sample: 256 for 8-bit pictures, 65,536 for 16-bit ones.
 ///
 /// A pixel counts by its luma. That is the Y of OpenCV's YCrCb, (R·4899 + G·9617 + B·1868 + 8192) >> 14, or the sample
@@ -49,6 +43,7 @@ impl Histogram {
         Ok(histogram)
     }
 
+    /// Counts pixels.
     #[inline(always)]
     pub(crate) fn add<T: Sample>(&mut self, channels: Channels, samples: &[T]) {
         if channels == Channels::Rgb && T::MAX == u32::from(u8::MAX) {
@@ -61,8 +56,8 @@ impl Histogram {
         }
     }
 
-    /// Counts more 8-bit pixels of three colours. Neighbours often have the same luma, and the processor would have to
-    /// wait for one count before the next. So they are counted in four separate histograms.
+    /// The fast way for 8-bit RGB. Neighbours often have the same luma, and the processor would have to wait for one
+    /// count before the next. So they are counted in four separate histograms.
     #[inline(always)]
     fn add_colors<T: Sample>(&mut self, samples: &[T]) {
         let mut parts = [[0_u32; 256]; 4];
@@ -73,6 +68,7 @@ impl Histogram {
             let (fours, rest) = lumas.as_chunks::<4>();
             for four in fours {
                 for (part, luma) in parts.iter_mut().zip(four) {
+                    // `% 256` changes nothing, and saves the check of the bounds.
                     part[luma.signed() as usize % 256] += 1;
                 }
             }
@@ -132,6 +128,13 @@ impl Histogram {
 pub(crate) fn visible_luma<T: Sample>(channels: Channels, pixel: &[T]) -> Option<T> {
     let hidden = channels.has_alpha() && Into::<u32>::into(pixel[channels.colors()]) == 0;
     (!hidden).then(|| ycrcb::pixel_luma(channels, pixel))
+}
+
+for_several_instruction_sets! {
+    /// [`Histogram::add`], compiled for the processor it runs on.
+    fn count_part<T: Sample>(histogram: &mut Histogram, channels: Channels, samples: &[T]) {
+        histogram.add(channels, samples);
+    }
 }
 
 #[cfg(test)]

@@ -5,8 +5,19 @@
 //! right. With n pixels in a square, n² times its variance is n·Σ sample² − (Σ sample)², an integer. Its mean is
 //! rounded half up. Borders are [mirrored](reflect). Pictures with alpha are mixed
 //! [premultiplied](crate::premultiply), and alpha is one of the channels.
+//!
+//! ```text
+//! A A · B B      for R = 2: the squares A, B, C and D have 3 × 3 pixels,
+//! A A · B B      and share the row and the column of the pixel x
+//! · · x · ·
+//! C C · D D
+//! C C · D D
+//! ```
+//!
+//! A pixel's square B is the square A of the pixel R columns to its right, and so are D and C. So for each result row only two
+//! lists of squares are made ([`Squares`]): those that end in this row, and those that begin in it.
 
-use crate::box_mean::Divisor;
+use crate::divide::Divisor;
 use crate::filter::*;
 use crate::limits::PAINT_RADIUS_MAX;
 use crate::premultiply::{premultiply, unpremultiply};
@@ -71,6 +82,49 @@ fn paint_premultiplied<T: Sample, const N: usize>(
     let load_row = |row: &[T], to: &mut [u16]| premultiply(N, row, to);
     let store_row = |from: &[u16], to: &mut [T]| unpremultiply(N, from, to);
     paint_calmest::<T, u16, N>(radius, source, rows, out, load_row, store_row);
+}
+
+/// Paints with the mean of the calmest square, for pixels of `N` samples. `load_row` copies a source row to samples of type
+/// `D`, and premultiplies it if need be; `store_row` does the opposite with a finished row.
+fn paint_calmest<T: Sample, D: Sample, const N: usize>(
+    radius: u32,
+    source: &View<T>,
+    rows: Range<u32>,
+    out: &mut [T],
+    load_row: impl Fn(&[T], &mut [D]),
+    store_row: impl Fn(&[D], &mut [T]),
+) {
+    let shape = source.shape;
+    let (width, reach) = (shape.width as usize, radius as usize);
+    let divisor = Divisor::new((u64::from(radius) + 1).pow(2));
+    let mut loaded_row = vec![D::default(); width * N];
+    // Writes row `y` as the `Sums` of each single pixel.
+    let mut load_sums = |y: i64, row: &mut [Sums<N>]| {
+        load_row(source.row(reflect(y, shape.height)), &mut loaded_row);
+        let (pixels, _) = loaded_row.as_chunks::<N>();
+        row.iter_mut().zip(pixels).for_each(|(sums, pixel)| *sums = Sums::of(pixel));
+    };
+    let start = i64::from(rows.start);
+    let mut upper = Squares::new(radius, start - i64::from(radius), width, &mut load_sums);
+    let mut lower = Squares::new(radius, start, width, &mut load_sums);
+    let mut scratch = vec![Sums::ZERO; width];
+    let mut result_row = vec![D::default(); width * N];
+    for (y, out) in rows.clone().zip(out.chunks_exact_mut(width * N)) {
+        let (pixels, _) = result_row.as_chunks_mut::<N>();
+        for (x, pixel) in pixels.iter_mut().enumerate() {
+            // A, B, C and D. The square at index x has its right edge in column x.
+            let four_squares =
+                [&upper.squares[x], &upper.squares[x + reach], &lower.squares[x], &lower.squares[x + reach]];
+            let calmest =
+                four_squares.into_iter().min_by_key(|square| square.variance).expect("there are four");
+            *pixel = calmest.sums.samples.map(|sum| D::saturate(divisor.mean(sum) as i64));
+        }
+        store_row(&result_row, out);
+        if y + 1 < rows.end {
+            upper.move_down(radius, &mut scratch, &mut load_sums);
+            lower.move_down(radius, &mut scratch, &mut load_sums);
+        }
+    }
 }
 
 /// Sums over the pixels of a square, or of one column of it.
@@ -172,47 +226,6 @@ impl<const N: usize> Squares<N> {
             sums.add(column(left + reach));
             *square = Square { sums, variance: sums.scaled_variance(n) };
             sums.subtract(column(left));
-        }
-    }
-}
-
-/// Paints with the mean of the calmest square. `load_row` copies a source row and premultiplies it if need be;
-/// `store_row` does the opposite with a finished row.
-fn paint_calmest<T: Sample, D: Sample, const N: usize>(
-    radius: u32,
-    source: &View<T>,
-    rows: Range<u32>,
-    out: &mut [T],
-    load_row: impl Fn(&[T], &mut [D]),
-    store_row: impl Fn(&[D], &mut [T]),
-) {
-    let shape = source.shape;
-    let (width, reach) = (shape.width as usize, radius as usize);
-    let divisor = Divisor::new((u64::from(radius) + 1).pow(2));
-    let mut loaded_row = vec![D::default(); width * N];
-    let mut load_sums = |y: i64, row: &mut [Sums<N>]| {
-        load_row(source.row(reflect(y, shape.height)), &mut loaded_row);
-        let (pixels, _) = loaded_row.as_chunks::<N>();
-        row.iter_mut().zip(pixels).for_each(|(sums, pixel)| *sums = Sums::of(pixel));
-    };
-    let start = i64::from(rows.start);
-    let mut upper = Squares::new(radius, start - i64::from(radius), width, &mut load_sums);
-    let mut lower = Squares::new(radius, start, width, &mut load_sums);
-    let mut scratch = vec![Sums::ZERO; width];
-    let mut result_row = vec![D::default(); width * N];
-    for (y, out) in rows.clone().zip(out.chunks_exact_mut(width * N)) {
-        let (pixels, _) = result_row.as_chunks_mut::<N>();
-        for (x, pixel) in pixels.iter_mut().enumerate() {
-            let four_squares =
-                [&upper.squares[x], &upper.squares[x + reach], &lower.squares[x], &lower.squares[x + reach]];
-            let calmest =
-                four_squares.into_iter().min_by_key(|square| square.variance).expect("there are four");
-            *pixel = calmest.sums.samples.map(|sum| D::saturate(divisor.mean(sum) as i64));
-        }
-        store_row(&result_row, out);
-        if y + 1 < rows.end {
-            upper.move_down(radius, &mut scratch, &mut load_sums);
-            lower.move_down(radius, &mut scratch, &mut load_sums);
         }
     }
 }

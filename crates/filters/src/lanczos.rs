@@ -1,8 +1,10 @@
-//! Weights of the Lanczos kernel with three lobes, by integer arithmetic alone.
+//! The weights with which [`resize`](crate::resize) mixes source pixels into a result pixel: the Lanczos kernel with three
+//! lobes. They are computed in integers alone, so that every machine gets the same.
 //!
-//! L(d) = sinc(d)·sinc(d/3) for |d| < 3 and 0 beyond, where sinc(d) = sin(πd)/(πd) (C. E. Duchon, "Lanczos Filtering in
-//! One and Two Dimensions", 1979). When a picture shrinks, the kernel is widened by the same factor, so that nothing
-//! aliases; libvips and Pillow do the same. Positions outside the picture are left out, and the others weigh more.
+//! A source pixel at distance d weighs L(d) = sinc(d)·sinc(d/3) for |d| < 3 and 0 beyond, where sinc(d) = sin(πd)/(πd) (C. E.
+//! Duchon, "Lanczos Filtering in One and Two Dimensions", 1979). When a picture shrinks, the kernel is widened by the same
+//! factor, so that nothing aliases; libvips and Pillow do the same. Positions outside the picture are left out, and the others
+//! weigh more.
 
 use std::ops::Range;
 
@@ -19,35 +21,43 @@ pub(crate) struct Axis {
 
 impl Axis {
     /// The table for scaling a side of `from` pixels to one of `to`. It has about 6 · max(from, to) weights.
+    ///
+    /// Positions are compared on a common scale, on which the side is 2·from·to long. There the middles of all pixels are whole
+    /// numbers: that of result pixel i is (2i + 1)·from, that of source pixel j is (2j + 1)·to.
     pub fn new(from: u32, to: u32, bits: u32) -> Axis {
         let mut axis = Axis { bits, taps: Vec::with_capacity(to as usize), weights: Vec::new() };
         let (from, to) = (i64::from(from), i64::from(to));
-        // The distance of source position j from result position i, as the (widened) kernel measures it, is
-        // |(2j + 1)·to − (2i + 1)·from| / unit.
+        // What the kernel counts as a distance of 1: the length of the larger of the two kinds of pixel.
         let unit = 2 * from.max(to);
         let mut curve = Vec::new();
         for i in 0..to {
             let centre = (2 * i + 1) * from;
-            // The kernel reaches 3 units either way: −3·unit < (2j + 1)·to − centre ≤ 3·unit.
+            // The first and the last j within the kernel's reach: −3·unit < (2j + 1)·to − centre ≤ 3·unit.
             let first = (centre - 3 * unit - to).div_euclid(2 * to) + 1;
             let last = (centre + 3 * unit - to).div_euclid(2 * to);
             let (first, last) = (first.max(0), last.min(from - 1));
             curve.clear();
             curve.extend((first..=last).map(|j| lanczos(((2 * j + 1) * to - centre).abs(), unit)));
-            let start = axis.weights.len();
-            let total: i64 = curve.iter().sum();
-            let (half, doubled_total) = (i128::from(total), 2 * i128::from(total));
-            // The running sum is rounded, not each weight. So the weights sum to exactly 1, however many there are.
-            let (mut sum, mut weight_before) = (0, 0);
-            for value in &curve {
-                sum += value;
-                let rounded_sum = (((i128::from(sum) << (bits + 1)) + half).div_euclid(doubled_total)) as i32;
-                axis.weights.push(rounded_sum - weight_before);
-                weight_before = rounded_sum;
-            }
-            axis.taps.push((first as u32, start..axis.weights.len()));
+            axis.push_position(first as u32, &curve);
         }
         axis
+    }
+
+    /// Appends a result position. `curve` has the kernel's values for its source positions, from `first` on. They are divided by
+    /// their total to give the weights.
+    fn push_position(&mut self, first: u32, curve: &[i64]) {
+        let start = self.weights.len();
+        let total = i128::from(curve.iter().sum::<i64>());
+        // The running sum is rounded, not each weight. So the weights sum to exactly 1, however many there are.
+        let (mut sum, mut rounded_sum_before) = (0_i64, 0);
+        for value in curve {
+            sum += value;
+            // sum · 2^bits / total, rounded half up.
+            let rounded_sum = ((i128::from(sum) << (self.bits + 1)) + total).div_euclid(2 * total) as i32;
+            self.weights.push(rounded_sum - rounded_sum_before);
+            rounded_sum_before = rounded_sum;
+        }
+        self.taps.push((first, start..self.weights.len()));
     }
 
     /// Number of result positions.
@@ -79,6 +89,7 @@ const SERIES: [i64; 8] =
 
 /// L at d = `distance / unit` with [`BITS`] bits after the point. `distance < 2³⁰`.
 fn lanczos(distance: i64, unit: i64) -> i64 {
+    // With 32 bits after the point.
     let d = (distance << 32) / unit;
     if d >= 3 << 32 { 0 } else { (sinc(d) * sinc(d / 3)) >> BITS }
 }
@@ -91,6 +102,7 @@ fn sinc(d: i64) -> i64 {
     let n = (d + (1 << 31)) >> 32;
     let t = (d - (n << 32)).abs();
     let square = (t * t) >> (64 - BITS);
+    // sinc(t), by Horner's rule: c₀ − t²·(c₁ − t²·(c₂ − …)).
     let series = SERIES.iter().rev().fold(0, |rest, term| term - ((square * rest) >> BITS));
     match n {
         0 => series,

@@ -3,12 +3,22 @@
 //! Each colour sample is mapped by itself; alpha is kept.
 
 use crate::filter::*;
-use crate::gamma;
 use crate::limits::{GAMMA_MAX, GAMMA_MIN, LEVEL_MAX};
-use crate::tone;
+use crate::{powers, tone};
 
 /// GAMMA if it is left out, in thousandths.
 const DEFAULT_GAMMA: u32 = 1000;
+
+/// The black and the white point, in steps of an 8-bit sample, and the gamma.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Levels {
+    /// What becomes black.
+    pub black: u32,
+    /// What becomes white; more than `black`.
+    pub white: u32,
+    /// The gamma of the mid-tones, in thousandths.
+    pub gamma: u32,
+}
 
 impl Filter for Levels {
     const INFO: FilterInfo = FilterInfo {
@@ -53,17 +63,6 @@ impl Filter for Levels {
     }
 }
 
-/// The black and the white point, in steps of an 8-bit sample, and the gamma.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Levels {
-    /// What becomes black.
-    pub black: u32,
-    /// What becomes white; more than `black`.
-    pub white: u32,
-    /// The gamma of the mid-tones, in thousandths.
-    pub gamma: u32,
-}
-
 impl Levels {
     /// The result for every sample of full scale `max`.
     pub(crate) fn table(self, max: u32) -> Vec<u16> {
@@ -73,14 +72,14 @@ impl Levels {
 }
 
 /// The result for every sample `0..=max`: 0 up to `black`, `max` from `white` on, and in between the
-/// [power](gamma::power) of the proportion.
+/// [power](powers::power) of the proportion.
 pub(crate) fn table(black: u32, white: u32, gamma: u32, max: u32) -> Vec<u16> {
     debug_assert!(black < white && white <= max, "the callers choose such points");
     (0..=max)
         .map(|sample| match sample {
             _ if sample <= black => 0,
             _ if sample >= white => max as u16,
-            _ => gamma::power(sample - black, white - black, gamma, max),
+            _ => powers::power(sample - black, white - black, gamma, max),
         })
         .collect()
 }

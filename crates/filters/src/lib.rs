@@ -5,8 +5,8 @@
 //! names the rules by which they are computed, and [`Raster::pixel_hash`] checks them.
 //!
 //! The crate is pure: it uses no file and no clock. It starts no thread, but spreads its work over the threads of the
-//! rayon pool that it is called in. Each filter is one file (`filter.rs` has the trait, `step.rs` the list); `chain.rs`
-//! runs all steps of a recipe.
+//! rayon pool that it is called in. Each filter has a file of its name (`filter.rs` has the trait, `step.rs` the list).
+//! `recipe.rs` applies a recipe, through `chain.rs`, `stripes.rs` (the threads) and `bands.rs` (one thread's rows).
 //!
 //! | term | meaning |
 //! |---|---|
@@ -47,8 +47,10 @@ macro_rules! for_several_instruction_sets {
 mod angle;
 mod autolevels;
 mod backdrop;
+mod bands;
 mod binary32;
 mod blur;
+mod blur_sample;
 mod box_mean;
 mod boxes;
 mod brightness;
@@ -56,10 +58,14 @@ mod cartoon;
 mod catalog;
 mod chain;
 mod clahe;
+mod clahe_tiles;
 mod clip;
 mod contrast;
+mod convolve;
 mod crop;
 mod decimal;
+mod divide;
+mod draft;
 mod edges;
 mod equalize;
 mod error;
@@ -76,27 +82,39 @@ mod lanczos;
 mod levels;
 pub mod limits;
 mod median;
+mod median_16_bits;
+mod median_8_bits;
+mod median_window;
+mod memory;
 mod oil;
 mod oklab;
+mod palette;
 mod parameters;
 mod pencil;
 mod pixelate;
 mod plan;
 mod planes;
 mod posterize;
+mod powers;
 mod premultiply;
 mod raster;
 mod recipe;
+mod resample;
 mod resize;
+mod resize_sample;
 mod rotate;
 mod rows;
+mod running_sum;
 mod sample;
 mod sepia;
 mod sharpen;
+mod sine;
 mod step;
 mod stream;
+mod stripes;
 mod style;
 mod survey;
+mod survey_pass;
 mod threshold;
 mod tone;
 mod transfer;
@@ -109,20 +127,21 @@ pub use backdrop::Backdrop;
 pub use catalog::{Choice, FilterInfo, catalog};
 pub use clip::ClipFilter;
 pub use crop::Crop;
+pub use draft::{Draft, PictureFeature};
 pub use equalize::replace_luma;
 pub use error::{FilterError, RecipeError};
 pub use flip::Flip;
 pub use histogram::Histogram;
 pub use levels::Levels;
+pub use palette::Palette;
 pub use raster::{Channels, PixelHasher, Raster, Samples, Shape};
-pub use recipe::{Draft, PictureFeature, Progress, Recipe};
+pub use recipe::{Progress, Recipe};
 pub use resize::Fit;
 pub use rotate::{Rotate, Turn};
 pub use rows::{Outline, PreparedRecipe};
 pub use step::{InnerFilter, Step};
 pub use stream::RowFilter;
 pub use style::Style;
-pub use transfer::Palette;
 
 /// Names the rules by which the filters compute pixels. It changes whenever any filter gives other bytes for any raster.
 pub const PIXEL_ENGINE: &str = "calotype-2";

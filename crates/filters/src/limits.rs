@@ -13,9 +13,10 @@ pub const DECIMALS_MAX: usize = 3;
 
 /// Smallest Gaussian σ, in thousandths of a pixel.
 pub const SIGMA_MIN: u32 = 100;
-/// Largest Gaussian σ, in thousandths of a pixel. Memory sets this limit: between the two passes a band of rows and its
-/// halo are held, 12 σ rows in all, with twice the bytes of their samples. The sums would allow σ = 1000 pixels: the
-/// weights of the boxes sum to about (2σ)³, and that times 31 bits of sample must stay below 2⁶⁴.
+/// Largest Gaussian σ, in thousandths of a pixel.
+///
+/// Memory sets this limit: between its two passes a blur holds about 12 σ rows, with twice the bytes of their samples. The
+/// arithmetic would allow σ = 1000 pixels: the weights sum to about (2σ)³, and that times 31 bits of sample must stay below 2⁶⁴.
 pub const SIGMA_MAX: u32 = 250_000;
 /// Largest radius of `oil`, `kuwahara` and `cartoon`, in pixels.
 pub const PAINT_RADIUS_MAX: u32 = 20;

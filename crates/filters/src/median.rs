@@ -5,15 +5,13 @@
 //! weighs as much as its alpha, so that invisible pixels do not count. Alpha itself is an ordinary median. If no pixel
 //! around is visible, the colour is 0. Borders are [mirrored](reflect).
 //!
-//! 8-bit samples go by the constant-time method of S. Perreault and P. Hébert, "Median Filtering in Constant Time"
-//! (2007). It keeps a histogram for each column, moves them down a row at a time, and sums those under the window.
-//! 16-bit samples go by the sliding histogram of T. Huang (1979), whose cost grows with R. Both kinds of histogram have
-//! two tiers: coarse groups of values, and the single values. Counts are exact, so no result depends on where a
-//! histogram began.
-
-use std::ops::{AddAssign, Range, SubAssign};
+//! Nothing is sorted: the median is read from a histogram of the square, which is updated as the square moves. [`apply`] goes
+//! through the channels and cuts each into *tiles* of a few hundred columns. It passes these to [`median_8_bits`] or
+//! [`median_16_bits`]. Counts are exact, so no result depends on where a tile begins.
 
 use crate::filter::*;
+use crate::median_window::Window;
+use crate::{median_8_bits, median_16_bits};
 
 /// Largest R, in pixels.
 const RADIUS_MAX: u32 = 50;
@@ -60,7 +58,8 @@ impl Filter for Median {
     }
 }
 
-/// Result columns that share one set of column histograms. This bounds their memory, however wide the picture is.
+/// Result columns in a tile. `median_8_bits` keeps a histogram for each column, so this bounds its memory,
+/// however wide the picture is.
 const TILE_WIDTH: u32 = 256;
 
 /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
@@ -69,208 +68,20 @@ pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, 
     let channels = shape.channels;
     let alpha = channels.has_alpha().then(|| channels.colors());
     for channel in 0..channels.count() {
-        let weight = alpha.filter(|alpha| *alpha != channel);
-        let window = Window { radius, source, channel, weight };
+        let weight_channel = alpha.filter(|alpha| *alpha != channel);
+        let window = Window { radius, source, channel, weight_channel };
         for left in (0..shape.width).step_by(TILE_WIDTH as usize) {
             let columns = left..(left + TILE_WIDTH).min(shape.width);
             if T::MAX != u32::from(u8::MAX) {
-                window.filter_by_sliding_histogram(columns, rows.clone(), out);
-            } else if weight.is_some() {
-                window.filter_by_column_histograms::<u32>(columns, rows.clone(), out);
+                median_16_bits::filter_tile(&window, columns, rows.clone(), out);
+            } else if weight_channel.is_some() {
+                // Sums of alpha need 32 bits; for plain counts 16 are enough.
+                median_8_bits::filter_tile::<T, u32>(&window, columns, rows.clone(), out);
             } else {
-                window.filter_by_column_histograms::<u16>(columns, rows.clone(), out);
+                median_8_bits::filter_tile::<T, u16>(&window, columns, rows.clone(), out);
             }
         }
     }
-}
-
-/// The square around a pixel, for one channel.
-struct Window<'a, T> {
-    radius: u32,
-    source: &'a View<'a, T>,
-    channel: usize,
-    /// The channel that gives the samples their weight: alpha, if `channel` is a colour and there is alpha.
-    weight: Option<usize>,
-}
-
-/// A sum of weights. `u16` holds the 101² samples of the largest window, `u32` also if each weighs 65535.
-trait Count: Copy + AddAssign + SubAssign + Into<u32> {
-    const ZERO: Self;
-    fn from_weight(weight: u32) -> Self;
-}
-
-impl Count for u16 {
-    const ZERO: u16 = 0;
-    fn from_weight(weight: u32) -> u16 {
-        weight as u16
-    }
-}
-
-impl Count for u32 {
-    const ZERO: u32 = 0;
-    fn from_weight(weight: u32) -> u32 {
-        weight
-    }
-}
-
-/// A histogram of 256 values in two tiers: the weight of each value (`fine`), and of each group of sixteen (`coarse`).
-#[derive(Clone)]
-struct TieredHistogram<C> {
-    coarse: [C; 16],
-    fine: [[C; 16]; 16],
-}
-
-impl<C: Count> TieredHistogram<C> {
-    const EMPTY: TieredHistogram<C> = TieredHistogram { coarse: [C::ZERO; 16], fine: [[C::ZERO; 16]; 16] };
-
-    /// Adds a sample or removes it: `change` is [`AddAssign::add_assign`] or [`SubAssign::sub_assign`].
-    fn change_count(&mut self, (value, weight): (usize, u32), change: impl Fn(&mut C, C)) {
-        change(&mut self.coarse[value / 16], C::from_weight(weight));
-        change(&mut self.fine[value / 16][value % 16], C::from_weight(weight));
-    }
-}
-
-fn add_counts<C: Count>(sums: &mut [C; 16], counts: &[C; 16]) {
-    sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum += *count);
-}
-
-fn subtract_counts<C: Count>(sums: &mut [C; 16], counts: &[C; 16]) {
-    sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum -= *count);
-}
-
-impl<T: Sample> Window<'_, T> {
-    /// Value and weight of the sample at `x` of a row.
-    fn value_and_weight(&self, row: &[T], x: u32) -> (usize, u32) {
-        let pixel = &row[x as usize * self.source.shape.channels.count()..];
-        let value: u32 = pixel[self.channel].into();
-        (value as usize, self.weight.map_or(1, |alpha| pixel[alpha].into()))
-    }
-
-    /// Row `y`, reflected.
-    fn row(&self, y: i64) -> &[T] {
-        self.source.row(reflect(y, self.source.shape.height))
-    }
-
-    /// The rows in the window of result row `y`.
-    fn window_rows(&self, y: u32) -> Range<i64> {
-        i64::from(y) - i64::from(self.radius)..i64::from(y) + i64::from(self.radius) + 1
-    }
-
-    /// Source columns that the windows of the result columns `columns` reach, reflected, from the left.
-    fn source_columns(&self, columns: &Range<u32>) -> Vec<u32> {
-        (i64::from(columns.start) - i64::from(self.radius)..i64::from(columns.end) + i64::from(self.radius))
-            .map(|x| reflect(x, self.source.shape.width))
-            .collect()
-    }
-
-    /// The method of Perreault and Hébert.
-    fn filter_by_column_histograms<C: Count>(&self, columns: Range<u32>, rows: Range<u32>, out: &mut [T]) {
-        let count = self.source.shape.channels.count();
-        let len = self.source.shape.row_len();
-        let source_columns = self.source_columns(&columns);
-        let side = 2 * self.radius as usize + 1;
-        let mut histograms = vec![TieredHistogram::<C>::EMPTY; source_columns.len()];
-        let (first, last) = (rows.start, rows.end - 1);
-        for y in self.window_rows(first) {
-            let row = self.row(y);
-            for (histogram, x) in histograms.iter_mut().zip(&source_columns) {
-                histogram.change_count(self.value_and_weight(row, *x), AddAssign::add_assign);
-            }
-        }
-        for (y, out) in rows.zip(out.chunks_exact_mut(len)) {
-            let mut window = TieredHistogram::<C>::EMPTY;
-            // The sixteen fine counts of a group are updated only when they are needed. This says for which position of
-            // the window those of each group were last right.
-            let mut updated_at: [Option<usize>; 16] = [None; 16];
-            for histogram in &histograms[..side - 1] {
-                add_counts(&mut window.coarse, &histogram.coarse);
-            }
-            for (i, x) in columns.clone().enumerate() {
-                add_counts(&mut window.coarse, &histograms[i + side - 1].coarse);
-                let total = match self.weight {
-                    Some(_) => window.coarse.iter().map(|n| Into::<u32>::into(*n)).sum(),
-                    None => (side * side) as u32,
-                };
-                let mut counted = 0;
-                let group = find_median(&window.coarse, &mut counted, total);
-                let counts = &mut window.fine[group];
-                match updated_at[group].filter(|from| i - from < side) {
-                    Some(from) => {
-                        for j in from..i {
-                            add_counts(counts, &histograms[j + side].fine[group]);
-                            subtract_counts(counts, &histograms[j].fine[group]);
-                        }
-                    }
-                    None => {
-                        *counts = [C::ZERO; 16];
-                        for histogram in &histograms[i..i + side] {
-                            add_counts(counts, &histogram.fine[group]);
-                        }
-                    }
-                }
-                updated_at[group] = Some(i);
-                let value = 16 * group + find_median(&*counts, &mut counted, total);
-                out[x as usize * count + self.channel] = T::saturate(value as i64);
-                subtract_counts(&mut window.coarse, &histograms[i].coarse);
-            }
-            if y < last {
-                let window_rows = self.window_rows(y);
-                let (leaving_row, entering_row) = (self.row(window_rows.start), self.row(window_rows.end));
-                for (histogram, x) in histograms.iter_mut().zip(&source_columns) {
-                    histogram.change_count(self.value_and_weight(leaving_row, *x), SubAssign::sub_assign);
-                    histogram.change_count(self.value_and_weight(entering_row, *x), AddAssign::add_assign);
-                }
-            }
-        }
-    }
-
-    /// The method of Huang.
-    fn filter_by_sliding_histogram(&self, columns: Range<u32>, rows: Range<u32>, out: &mut [T]) {
-        let count = self.source.shape.channels.count();
-        let len = self.source.shape.row_len();
-        let source_columns = self.source_columns(&columns);
-        let side = 2 * self.radius as usize + 1;
-        // The weight of each value, of each group of 256 values, and of all.
-        let (mut fine, mut coarse, mut total) = (vec![0_u32; T::MAX as usize + 1], vec![0_u32; 256], 0);
-        for (y, out) in rows.zip(out.chunks_exact_mut(len)) {
-            let window: Vec<&[T]> = self.window_rows(y).map(|y| self.row(y)).collect();
-            let column = |x: u32| window.iter().map(move |row| self.value_and_weight(row, x));
-            for (i, entering_column) in source_columns.iter().enumerate() {
-                for (value, weight) in column(*entering_column) {
-                    fine[value] += weight;
-                    coarse[value >> 8] += weight;
-                    total += weight;
-                }
-                let Some(i) = (i + 1).checked_sub(side) else { continue };
-                let mut counted = 0;
-                let high = find_median(&coarse, &mut counted, total);
-                let value = 256 * high + find_median(&fine[256 * high..][..256], &mut counted, total);
-                out[(columns.start as usize + i) * count + self.channel] = T::saturate(value as i64);
-                // After the last window of a row, all its columns are removed, so that the next row begins with
-                // nothing.
-                let is_last = i + side == source_columns.len();
-                let leaving_columns = if is_last { i..source_columns.len() } else { i..i + 1 };
-                for (value, weight) in source_columns[leaving_columns].iter().flat_map(|x| column(*x)) {
-                    fine[value] -= weight;
-                    coarse[value >> 8] -= weight;
-                    total -= weight;
-                }
-            }
-        }
-    }
-}
-
-/// The group or value that has the median: the first index at which twice the sum of all counts so far reaches `total`.
-/// `counted` is the sum of the counts before these, and becomes the sum of those before that index.
-fn find_median<C: Count>(counts: &[C], counted: &mut u32, total: u32) -> usize {
-    for (i, n) in counts.iter().enumerate() {
-        let after = *counted + Into::<u32>::into(*n);
-        if 2 * after >= total {
-            return i;
-        }
-        *counted = after;
-    }
-    unreachable!("all counts together are at least half of their own sum")
 }
 
 #[cfg(test)]

@@ -75,10 +75,15 @@ pub(crate) fn apply<T: Sample>(radius: u32, levels: u32, source: &View<T>, rows:
     }
 }
 
-/// A bin: the sums of its weighted colours, then the sum of the weights. Both are at most 41² · 65535², far below 2⁶⁴.
+/// The pixels of one brightness: the sums of their colours, each times its weight, and at [`WEIGHT`] the sum of the weights.
+/// All are at most 41² · 65535², far below 2⁶⁴.
 type Bin = [u64; 4];
+const WEIGHT: usize = 3;
 
-/// [`apply`] for pixels of `N` samples, the last of which is alpha if `N` is even. A window of bins slides over each row.
+/// [`apply`] for pixels of `N` samples, the last of which is alpha if `N` is even.
+///
+/// The square around a pixel is the *window*. It slides along each row: one column of pixels is added to its bins, the
+/// result pixel is made, and the leftmost column is taken out again.
 fn paint<T: Sample, const N: usize>(
     radius: u32,
     levels: u32,
@@ -87,74 +92,94 @@ fn paint<T: Sample, const N: usize>(
     out: &mut [T],
 ) {
     let shape = source.shape;
-    let has_alpha = N.is_multiple_of(2);
-    let (colors, reach) = (N - usize::from(has_alpha), i64::from(radius));
-    let bin_of = |pixel: &[T; N]| {
-        let luma = match colors {
-            1 => pixel[0],
-            _ => luma(pixel[0], pixel[1], pixel[2]),
-        };
-        (Into::<u32>::into(luma) * levels / (T::MAX + 1)) as u8
-    };
-    // The bin of each pixel in the rows that are needed and exist, computed once.
+    let (width, reach, side) = (shape.width as usize, i64::from(radius), 2 * radius as usize + 1);
+    // The pixels that the windows cover, and the bin of each, computed once.
     let available_rows = rows.start.saturating_sub(radius)..(rows.end + radius).min(shape.height);
     let (pixels, _) = source.rows(available_rows.clone()).as_chunks::<N>();
-    let bins: Vec<u8> = pixels.iter().map(bin_of).collect();
-    let width = shape.width as usize;
-    // The source columns that the windows reach, reflected.
+    let bin_numbers: Vec<u8> = pixels.iter().map(|pixel| bin_number(pixel, levels)).collect();
+    // The columns from −R on, mirrored into the picture. The window of pixel x covers `side` of them, from index x on.
     let columns: Vec<usize> =
         (-reach..i64::from(shape.width) + reach).map(|x| reflect(x, shape.width) as usize).collect();
-    let side = 2 * radius as usize + 1;
     let (results, _) = out.as_chunks_mut::<N>();
     for (y, results) in rows.zip(results.chunks_exact_mut(width)) {
         // Where the rows of the window begin in `pixels`.
         let row_starts: Vec<usize> = (i64::from(y) - reach..=i64::from(y) + reach)
             .map(|y| (reflect(y, shape.height) - available_rows.start) as usize * width)
             .collect();
-        let mut window = [[0_u64; 4]; LEVELS_MAX as usize];
-        // What a pixel adds to its bin.
-        let weigh = |pixel: &[T; N]| -> Bin {
-            let weight = if has_alpha { pixel[N - 1].into() } else { 1 };
-            let mut bin = [0, 0, 0, weight];
-            for (sum, sample) in bin.iter_mut().zip(&pixel[..colors]) {
-                *sum = weight * Into::<u64>::into(*sample);
-            }
-            bin
-        };
         let add_column = |window: &mut [Bin], x: usize| {
             for start in &row_starts {
-                let bin = &mut window[usize::from(bins[start + x])];
+                let bin = &mut window[usize::from(bin_numbers[start + x])];
                 let pixel = weigh(&pixels[start + x]);
                 bin.iter_mut().zip(pixel).for_each(|(sum, more)| *sum += more);
             }
         };
         let remove_column = |window: &mut [Bin], x: usize| {
             for start in &row_starts {
-                let bin = &mut window[usize::from(bins[start + x])];
+                let bin = &mut window[usize::from(bin_numbers[start + x])];
                 let pixel = weigh(&pixels[start + x]);
                 bin.iter_mut().zip(pixel).for_each(|(sum, less)| *sum -= less);
             }
         };
+        let mut window = [[0_u64; 4]; LEVELS_MAX as usize];
         for x in &columns[..side - 1] {
             add_column(&mut window, *x);
         }
         let source_row = source.row(y).as_chunks::<N>().0;
         for (x, result) in results.iter_mut().enumerate() {
             add_column(&mut window, columns[x + side - 1]);
-            let mut fullest = &window[0];
-            for bin in &window[1..levels as usize] {
-                if bin[3] > fullest[3] {
-                    fullest = bin;
-                }
-            }
-            let weight = fullest[3];
             *result = source_row[x];
-            for (color, sum) in result[..colors].iter_mut().zip(fullest) {
-                let mean = (sum + weight / 2).checked_div(weight).unwrap_or(0);
-                *color = T::saturate(mean as i64);
-            }
+            write_mean_color(fullest_bin(&window[..levels as usize]), &mut result[..colors(N)]);
             remove_column(&mut window, columns[x]);
         }
+    }
+}
+
+/// How many of a pixel's `n` samples are colours.
+#[inline(always)]
+fn colors(n: usize) -> usize {
+    n - usize::from(n.is_multiple_of(2))
+}
+
+/// Which of the `levels` bins a pixel belongs in.
+#[inline(always)]
+fn bin_number<T: Sample, const N: usize>(pixel: &[T; N], levels: u32) -> u8 {
+    let luma = match colors(N) {
+        1 => pixel[0],
+        _ => luma(pixel[0], pixel[1], pixel[2]),
+    };
+    (Into::<u32>::into(luma) * levels / (T::MAX + 1)) as u8
+}
+
+/// What a pixel adds to its bin. Its weight is its alpha, or 1 if it has none.
+#[inline(always)]
+fn weigh<T: Sample, const N: usize>(pixel: &[T; N]) -> Bin {
+    let weight: u64 = if N.is_multiple_of(2) { pixel[N - 1].into() } else { 1 };
+    let mut bin = [0, 0, 0, weight];
+    for (sum, sample) in bin.iter_mut().zip(&pixel[..colors(N)]) {
+        *sum = weight * Into::<u64>::into(*sample);
+    }
+    bin
+}
+
+/// The bin with the most weight; of equal ones the first, which is the darkest.
+#[inline(always)]
+fn fullest_bin(bins: &[Bin]) -> &Bin {
+    let mut fullest = &bins[0];
+    for bin in &bins[1..] {
+        if bin[WEIGHT] > fullest[WEIGHT] {
+            fullest = bin;
+        }
+    }
+    fullest
+}
+
+/// Writes the mean of a bin's colours, rounded half up; 0 if the bin has no weight.
+#[inline(always)]
+fn write_mean_color<T: Sample>(bin: &Bin, color: &mut [T]) {
+    let weight = bin[WEIGHT];
+    for (sample, sum) in color.iter_mut().zip(bin) {
+        let mean = (sum + weight / 2).checked_div(weight).unwrap_or(0);
+        *sample = T::saturate(mean as i64);
     }
 }
 

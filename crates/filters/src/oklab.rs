@@ -1,4 +1,4 @@
-//! Colours as the eye compares them: sRGB to Oklab and back, in integers.
+//! Colours as the eye compares them: sRGB to Oklab and back, in integers. The filter `transfer` works in Oklab.
 //!
 //! The colour space is that of Björn Ottosson, "A perceptual color space for image processing" (2020). Linear light is
 //! weighted to the responses of the eye's three cones. Their cube roots are weighted to lightness L and the opponents a
@@ -9,7 +9,7 @@
 
 use std::sync::LazyLock;
 
-use crate::gamma;
+use crate::powers;
 use crate::sample::Sample;
 
 /// Lightness of white.
@@ -30,12 +30,13 @@ const LAB_TO_ROOTS: Matrix = [[65_536, 25_974, 14_143], [65_536, -6918, -4185], 
 const CONES_TO_RGB: Matrix =
     [[267_173, -216_774, 15_137], [-83_128, 171_033, -22_369], [-275, -46_099, 111_910]];
 
+/// The matrix times a vector, divided by 2¹⁶ and rounded.
 #[inline(always)]
 fn multiply(matrix: &Matrix, v: [i64; 3]) -> [i64; 3] {
     matrix.map(|row| (row[0] * v[0] + row[1] * v[1] + row[2] * v[2] + (1 << 15)) >> 16)
 }
 
-/// Tables for samples of one depth.
+/// Converts colours with samples of one depth, by tables for the steps that are not linear.
 pub(crate) struct Space {
     /// The linear light for each sample.
     linear: Vec<u16>,
@@ -55,26 +56,7 @@ impl Space {
 
     fn new(max: u32) -> Space {
         let linear: Vec<u16> = (0..=max).map(|sample| linear(sample, max)).collect();
-        let mut above = 0;
-        let nearest = |light: u16| {
-            // `above` is the first sample that is as light or lighter.
-            while linear[above] < light {
-                above += 1;
-            }
-            let below = above.saturating_sub(1);
-            let is_below = light - linear[below].min(light) < linear[above] - light;
-            (if is_below { below } else { above }) as u16
-        };
-        let sample = (0..=u16::MAX).map(nearest).collect();
-        let mut root = 0_u64;
-        let cube_root = |cone: u64| {
-            // The nearest root is wanted. (2n + 1)³ / (2 · 65535)³ is the cube of the middle between n and n + 1.
-            while (2 * root + 1).pow(3) <= cone * 8 * 65_535 * 65_535 {
-                root += 1;
-            }
-            root as u16
-        };
-        Space { sample, root: (0..=65_535).map(cube_root).collect(), linear }
+        Space { sample: nearest_samples(&linear), root: cube_roots(), linear }
     }
 
     /// Converts red, green and blue to L, a and b.
@@ -104,10 +86,38 @@ impl Space {
 fn linear(sample: u32, max: u32) -> u16 {
     let (sample, max) = (u64::from(sample), u64::from(max));
     if sample * 100_000 <= 4045 * max {
-        let (up, down) = (sample * 65_535 * 100, 1292 * max);
-        return ((2 * up + down) / (2 * down)) as u16;
+        let (numerator, denominator) = (sample * 65_535 * 100, 1292 * max);
+        return ((2 * numerator + denominator) / (2 * denominator)) as u16;
     }
-    gamma::power_of_ratio(1000 * sample + 55 * max, 1055 * max, (12, 5), 65_535)
+    powers::power_of_ratio(1000 * sample + 55 * max, 1055 * max, (12, 5), 65_535)
+}
+
+/// Inverts the table `linear`: for each linear light, the sample whose light is nearest.
+fn nearest_samples(linear: &[u16]) -> Vec<u16> {
+    // The first sample that is as light as `light` or lighter. Both only rise, so one pass finds all.
+    let mut above = 0;
+    let nearest = |light: u16| {
+        while linear[above] < light {
+            above += 1;
+        }
+        let below = above.saturating_sub(1);
+        let is_below_nearer = light - linear[below].min(light) < linear[above] - light;
+        (if is_below_nearer { below } else { above }) as u16
+    };
+    (0..=u16::MAX).map(nearest).collect()
+}
+
+/// The nearest cube root of each cone response. Both have the full scale 65,535.
+fn cube_roots() -> Vec<u16> {
+    let mut root = 0_u64;
+    let cube_root = |cone: u64| {
+        // The next root is nearer if ((root + ½) / 65535)³ ≤ cone / 65535. This is that condition without fractions.
+        while (2 * root + 1).pow(3) <= cone * 8 * 65_535 * 65_535 {
+            root += 1;
+        }
+        root as u16
+    };
+    (0..=65_535).map(cube_root).collect()
 }
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ impl Filter for Pixelate {
         self.0.to_string()
     }
 
-    /// How far a pixel looks at most. The height of bands follows from it; `source_rows` says which rows they need.
+    /// How far a pixel looks at most: to the other end of its block. `source_rows` says exactly which rows are needed.
     fn radius(&self) -> u32 {
         self.0 - 1
     }
@@ -62,9 +62,10 @@ pub(crate) fn source_rows(side: u32, source: Shape, rows: Range<u32>) -> Range<u
 pub(crate) fn apply<T: Sample>(side: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
     let shape = source.shape;
     let (count, len) = (shape.channels.count(), shape.row_len());
-    // The mean pixel of each block beside the others.
+    // One pixel for each block in a row of blocks.
     let mut means = vec![T::default(); len.div_ceil(side as usize * count) * count];
     let mut y = rows.start;
+    // Each turn does one row of blocks. `rows` may begin and end within one; its means still come from all its rows.
     while y < rows.end {
         let block_rows = source_rows(side, shape, y..y + 1);
         average_blocks(side, source.rows(block_rows.clone()), shape, &mut means);
@@ -99,13 +100,14 @@ fn average_blocks<T: Sample>(side: u32, rows: &[T], shape: Shape, means: &mut [T
     }
     let mut columns_left = u64::from(shape.width);
     for (mean, sum) in means.chunks_exact_mut(count).zip(sums) {
+        let alpha_sum = sum[3];
         let width = columns_left.min(u64::from(side));
         columns_left -= width;
         for (to, color) in mean[..colors].iter_mut().zip(sum) {
-            *to = T::saturate((color + sum[3] / 2).checked_div(sum[3]).unwrap_or(0) as i64);
+            *to = T::saturate((color + alpha_sum / 2).checked_div(alpha_sum).unwrap_or(0) as i64);
         }
         if shape.channels.has_alpha() {
-            mean[colors] = T::saturate(((sum[3] + width * height / 2) / (width * height)) as i64);
+            mean[colors] = T::saturate(((alpha_sum + width * height / 2) / (width * height)) as i64);
         }
     }
 }

@@ -1,24 +1,24 @@
-//! A step prepared for one picture, as [`chain`](crate::chain) runs it.
+//! [`Plan`]: a step of a recipe, prepared for one picture. [`chain`](crate::chain) runs plans.
 //!
-//! The chain needs three things of it: the shape of the result, the source rows that a band of result rows depends on,
-//! and the band itself.
+//! A plan is used in this order:
+//! 1. [`Plan::new`] works out the shape of the result, and makes the filter's *tables*: what it computes once for a picture.
+//! 2. Some filters must see all pixels first, for a histogram for example. For them [`Plan::new_survey`] gives an empty
+//!    [`Survey`]; the caller adds all rows to it and passes it to [`Plan::complete_tables`].
+//! 3. The result is made in *bands* of a few rows. For each, [`Plan::source_rows`] says which rows it depends on, and
+//!    [`Plan::make_band`] makes it from those.
+//!
+//! Most methods only pass the call on to the filter, with what the plan knows of the picture.
 
 use std::ops::Range;
 
-use crate::blur::{BlurSample, Memory};
 use crate::error::FilterError;
 use crate::filter::Picture;
+use crate::memory::Memory;
 use crate::raster::Shape;
-use crate::resize::ResizeSample;
+use crate::sample::Depth;
 use crate::step::{PreparedStep, Step};
 use crate::survey::Survey;
 use crate::view::View;
-
-/// The type of a sample, `u8` or `u16`, with all that any filter needs of it.
-pub(crate) trait Depth: BlurSample + ResizeSample + Send + Sync {}
-
-impl Depth for u8 {}
-impl Depth for u16 {}
 
 /// A step, prepared for pictures of one shape and one number of bits.
 pub(crate) struct Plan {
@@ -55,7 +55,7 @@ impl Plan {
         self.picture.source
     }
 
-    /// [`Step::radius`].
+    /// How far from its own position a result pixel looks, in pixels.
     pub fn radius(&self) -> u32 {
         self.step.radius()
     }
@@ -66,6 +66,7 @@ impl Plan {
         if self.new_survey().is_some() {
             return false;
         }
+        // It streams if the last result row needs rows further down than the first one does.
         let last = self.result_shape().height - 1;
         let (top, bottom) = (self.source_rows(0..1), self.source_rows(last..last + 1));
         top.start < bottom.start || top.end < bottom.end
@@ -103,13 +104,6 @@ impl Plan {
         out: &mut [T],
     ) {
         self.prepared_step.make_band_on_any_processor(source, rows, memory, out);
-    }
-}
-
-for_several_instruction_sets! {
-    /// [`Survey::add`], compiled for the processor it runs on.
-    pub(crate) fn add_fast<T: Depth>(survey: &mut Survey, source: &View<T>, rows: Range<u32>) {
-        survey.add(source, rows);
     }
 }
 

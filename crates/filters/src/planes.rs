@@ -4,7 +4,7 @@
 //! have a fixed size, the compiler turns the splitting into a few shuffles of registers, and vectorises the formula for
 //! one pixel.
 //!
-//! All functions here are `inline(always)`: a kernel is compiled once for each of several instruction sets, and with it
+//! All functions here are `inline(always)`: a filter is compiled once for each of several instruction sets, and with it
 //! only what is inlined into it.
 
 /// Pixels in a block. Any number gives the same results.

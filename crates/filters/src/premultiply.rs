@@ -13,7 +13,7 @@ const fn scale<T: Sample>() -> u32 {
 
 /// Premultiplies pixels of `count` samples, the last of which is alpha.
 pub(crate) fn premultiply<T: Sample>(count: usize, source: &[T], out: &mut [u16]) {
-    // 255 for 8-bit samples, 1 for 16-bit ones.
+    // The factor that brings alpha to the scale of the products: 255 for 8-bit samples, 1 for 16-bit ones.
     let unit = scale::<T>() / T::MAX;
     for (to, from) in out.chunks_exact_mut(count).zip(source.chunks_exact(count)) {
         let alpha: u32 = from[count - 1].into();

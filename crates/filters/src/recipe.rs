@@ -1,18 +1,19 @@
 //! Recipes: steps joined by `+`, such as `grayscale+blur:2`. Reads them, writes their canonical text, and applies them.
+//!
+//! To apply a recipe, each step is first prepared for the picture (a [`Plan`]). The plans then run in *chains*: steps that pass
+//! a few rows at a time (a *band*) on to each other. A step that needs its whole source first, such as `rotate:90` or
+//! `equalize`, begins a new chain, so only there is a whole picture between two steps.
 
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
 
-use crate::backdrop::Backdrop;
-use crate::chain;
 use crate::error::{FilterError, RecipeError};
 use crate::limits::{RECIPE_BYTES_MAX, STEPS_MAX};
 use crate::plan::Plan;
 use crate::raster::{Raster, Shape};
 use crate::step::Step;
-use crate::style::Style;
-use crate::transfer::Palette;
+use crate::{chain, survey_pass};
 
 /// 1 to [`STEPS_MAX`] steps, each with its parameters in range.
 ///
@@ -21,7 +22,7 @@ use crate::transfer::Palette;
 /// and parsing a canonical text gives the same text again. It is never longer than the text that the recipe was read
 /// from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recipe(Vec<Step>);
+pub struct Recipe(pub(crate) Vec<Step>);
 
 /// How far a recipe has come. It is reported on the caller's thread after each band.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,146 +31,6 @@ pub struct Progress {
     pub done: u64,
     /// Rows to do, counted once for each step.
     pub total: u64,
-}
-
-/// A recipe as people write it. Here `transfer` and `style` may name a picture whose colours or style they take. The name
-/// cannot have a `+`, which would end the step.
-///
-/// In a [`Recipe`] these names are replaced by numbers, so that its result never depends on another picture.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Draft(Vec<DraftStep>);
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum DraftStep {
-    Step(Step),
-    /// A step that names a picture, as in `transfer:sunset.jpg`.
-    Picture(PictureFeature, String),
-    /// Such a step within `backdrop`, as in `backdrop:transfer:sunset.jpg`.
-    PictureInBackdrop(PictureFeature, String),
-}
-
-/// What a step takes of a picture that it names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PictureFeature {
-    /// `transfer`: its [`Palette`].
-    Colours,
-    /// `style`: its [`StyleDescription`](painting::StyleDescription).
-    Style,
-}
-
-impl PictureFeature {
-    /// The step with the numbers of this picture in place of its name.
-    ///
-    /// # Errors
-    /// The raster contradicts itself or is too large, as in [`Raster::new`].
-    pub fn step_from(self, picture: &Raster) -> Result<Step, FilterError> {
-        Ok(match self {
-            PictureFeature::Colours => Step::Transfer(Palette::of(picture)?),
-            PictureFeature::Style => Step::Style(Style::of(picture)?),
-        })
-    }
-}
-
-impl FromStr for Draft {
-    type Err = RecipeError;
-
-    fn from_str(text: &str) -> Result<Draft, RecipeError> {
-        let parse_step = |text: &str| {
-            if let Some((feature, name)) = named_picture(text) {
-                return Ok(DraftStep::Picture(feature, name.to_owned()));
-            }
-            let (filter, parameters) = text.split_once(':').unwrap_or((text, ""));
-            match named_picture(parameters) {
-                Some((feature, name)) if filter.trim().eq_ignore_ascii_case("backdrop") => {
-                    Ok(DraftStep::PictureInBackdrop(feature, name.to_owned()))
-                }
-                _ => Step::parse(text).map(DraftStep::Step),
-            }
-        };
-        parse_steps(text, parse_step).map(Draft)
-    }
-}
-
-impl Draft {
-    /// The pictures that are named, in order, and what is taken of them.
-    pub fn pictures(&self) -> impl Iterator<Item = (PictureFeature, &str)> {
-        self.0.iter().filter_map(|step| match step {
-            DraftStep::Step(_) => None,
-            DraftStep::Picture(feature, name) | DraftStep::PictureInBackdrop(feature, name) => {
-                Some((*feature, name.as_str()))
-            }
-        })
-    }
-
-    /// Those of [`Draft::pictures`] whose colours are taken. This name is older than the filter `style`.
-    pub fn styles(&self) -> impl Iterator<Item = &str> {
-        self.pictures().filter(|(feature, _)| *feature == PictureFeature::Colours).map(|(_, name)| name)
-    }
-
-    /// [`Recipe::shows_small`], whatever the pictures are.
-    pub fn shows_small(&self) -> bool {
-        self.0.iter().all(|step| match step {
-            DraftStep::Step(step) => step.shows_small(),
-            DraftStep::Picture(feature, _) => *feature == PictureFeature::Colours,
-            DraftStep::PictureInBackdrop(..) => false,
-        })
-    }
-
-    /// Turns the draft into a recipe. `step_from_picture` is called for each step that names a picture, in their order. It returns
-    /// [`PictureFeature::step_from`] of that picture.
-    ///
-    /// # Errors
-    /// The first error of `step_from_picture`, or [`RecipeError::TooLong`] if the numbers take too much room.
-    pub fn complete<E: From<RecipeError>>(
-        self,
-        mut step_from_picture: impl FnMut(PictureFeature, &str) -> Result<Step, E>,
-    ) -> Result<Recipe, E> {
-        let complete_step = |draft_step| match draft_step {
-            DraftStep::Step(step) => Ok(step),
-            DraftStep::Picture(feature, name) => step_from_picture(feature, &name),
-            DraftStep::PictureInBackdrop(feature, name) => {
-                let inner_step = step_from_picture(feature, &name)?;
-                // Both `transfer` and `style` can be within `backdrop`, so the step is never left as it is.
-                Ok(Backdrop::new(inner_step).map_or(inner_step, Step::Backdrop))
-            }
-        };
-        let recipe = Recipe(self.0.into_iter().map(complete_step).collect::<Result<_, E>>()?);
-        match recipe.to_string().len() {
-            bytes if bytes > RECIPE_BYTES_MAX => Err(RecipeError::TooLong { bytes }.into()),
-            _ => Ok(recipe),
-        }
-    }
-
-    /// [`Draft::complete`] for callers that can look up colours only. A draft that takes another picture's style is an
-    /// error.
-    ///
-    /// # Errors
-    /// Those of [`Draft::complete`], and a [`RecipeError`] for a style that is a picture's name.
-    pub fn finish<E: From<RecipeError>>(
-        self,
-        mut palette_of: impl FnMut(&str) -> Result<Palette, E>,
-    ) -> Result<Recipe, E> {
-        self.complete(|feature, name| match feature {
-            PictureFeature::Colours => palette_of(name).map(Step::Transfer),
-            // Fails, since no style has this name.
-            PictureFeature::Style => Ok(Step::parse(&format!("style:{name}"))?),
-        })
-    }
-}
-
-/// The name of the picture in a step such as `transfer:sunset.jpg`, and what the step takes of it. `None` if the step has
-/// numbers, or a word that the filter knows.
-fn named_picture(step: &str) -> Option<(PictureFeature, &str)> {
-    let (filter, name) = step.split_once(':')?;
-    let (filter, name) = (filter.trim(), name.trim());
-    let is_number = |c: char| c.is_ascii_digit() || "-., ".contains(c);
-    if filter.eq_ignore_ascii_case("transfer") {
-        (!name.chars().all(is_number)).then_some((PictureFeature::Colours, name))
-    } else if filter.eq_ignore_ascii_case("style") {
-        (!name.is_empty() && Step::parse(step).is_err()).then_some((PictureFeature::Style, name))
-    } else {
-        None
-    }
 }
 
 impl FromStr for Recipe {
@@ -181,7 +42,7 @@ impl FromStr for Recipe {
 }
 
 /// Cuts the text of a recipe at its `+`, and reads each step by `parse_step`.
-fn parse_steps<T>(
+pub(crate) fn parse_steps<T>(
     text: &str,
     parse_step: impl Fn(&str) -> Result<T, RecipeError>,
 ) -> Result<Vec<T>, RecipeError> {
@@ -274,7 +135,7 @@ impl Recipe {
     ) -> Result<Raster, FilterError> {
         source.check()?;
         let mut plans = self.plans(source.shape(), source.samples.bits())?;
-        // Each row counts once for each step.
+        // For the progress, each row of a chain's result counts once for each of its steps.
         let work = |chain: &[Plan]| chain.len() as u64 * u64::from(chain::result_shape(chain).height);
         // A step that does not stream begins a new chain, because it needs its whole source first.
         let total = plans.chunk_by(|_, next| next.can_stream()).map(work).sum();
@@ -284,8 +145,8 @@ impl Recipe {
             let (steps, input) = (chain.len() as u64, result.as_ref().unwrap_or(source));
             let mut report_rows =
                 |rows_done| progress(Progress { done: work_before + steps * u64::from(rows_done), total });
-            // This reports 0 new rows each time, only so that the caller can cancel.
-            chain::complete_tables(&mut chain[0], input, &mut report_rows)?;
+            // Only the first step of a chain may need a pass over all pixels beforehand, for a histogram for example.
+            survey_pass::complete_tables(&mut chain[0], input, &mut report_rows)?;
             result = Some(chain::run(chain, input, band_rows, &mut report_rows)?);
             work_before += work(chain);
         }
@@ -339,54 +200,6 @@ mod tests {
         check("clahe:2,8+clahe:2.0", Ok("clahe+clahe"));
         check("clahe:3,8+clahe:2,04", Ok("clahe:3+clahe:2,4"));
         check("Flip: H +flip:V", Ok("flip:h+flip:v"));
-    }
-
-    /// The name of a picture is replaced by its palette. Numbers stay as they are, and errors are those of a recipe.
-    #[test]
-    fn a_draft_may_name_pictures() {
-        let draft = |text: &str| text.parse::<Draft>();
-        let named = draft("sepia+Transfer: sunset at 5,30.jpg +blur:2").unwrap();
-        assert_eq!(named.styles().collect::<Vec<_>>(), ["sunset at 5,30.jpg"]);
-        let palette = Palette { mean: [60_500, -2000, 0], deviation: [3125, 0, 1] };
-        let palette_of =
-            |name: &str| (name == "sunset at 5,30.jpg").then_some(palette).ok_or(RecipeError::Empty);
-        let recipe = named.finish(palette_of).unwrap().to_string();
-        assert_eq!(recipe, "sepia+transfer:60.5,-2,0,3.125,0,0.001+blur:2");
-        assert_eq!(draft("transfer:nobody").unwrap().finish(palette_of), Err(RecipeError::Empty));
-        let many = draft(&["transfer:a"; 8].join("+")).unwrap();
-        let long = many.finish(|_| Ok::<_, RecipeError>(palette));
-        assert_eq!(long, Err(RecipeError::TooLong { bytes: 8 * 32 + 7 }));
-        for text in [&recipe, "sepia", "flip:h"] {
-            let draft = draft(text).unwrap();
-            assert_eq!(draft.styles().count(), 0);
-            assert_eq!(draft.finish(palette_of), Ok(text.parse().unwrap()));
-        }
-        for text in ["", "sepai", "transfer:1,2", "blur:x", "transfer", "transfer: "] {
-            assert_eq!(draft(text).unwrap_err(), text.parse::<Recipe>().unwrap_err());
-        }
-        check("transfer:a", Err("transfer takes six parameters, L,A,B,DL,DA,DB, not 1 of them"));
-    }
-
-    #[test]
-    fn a_draft_may_want_the_style_of_a_picture() {
-        let draft = |text: &str| text.parse::<Draft>().unwrap();
-        let named = draft("Style: sunset.jpg +transfer:a.jpg+style:Starry");
-        assert_eq!(
-            named.pictures().collect::<Vec<_>>(),
-            [(PictureFeature::Style, "sunset.jpg"), (PictureFeature::Colours, "a.jpg")]
-        );
-        assert!(!named.shows_small());
-        let samples = crate::raster::Samples::U8((0..9 * 7 * 3_u32).map(|n| (n * n) as u8).collect());
-        let picture = Raster::new(9, 7, crate::raster::Channels::Rgb, samples).unwrap();
-        let recipe =
-            named.complete(|feature, _| feature.step_from(&picture).map_err(|_| RecipeError::Empty)).unwrap();
-        let text = recipe.to_string();
-        assert!(text.starts_with("style:") && text.ends_with("+style:starry") && text.len() < 200, "{text}");
-        assert_eq!(text.parse(), Ok(recipe.clone()));
-        assert_eq!(draft(&text).pictures().count(), 0);
-        // A caller that can look up colours only gets an error for the style of a picture.
-        let other = draft("style:sunset.jpg").finish(|_| Err(RecipeError::Empty)).unwrap_err();
-        assert_eq!(other.to_string(), "style: there is no \"sunset.jpg\"");
     }
 
     #[test]

@@ -26,12 +26,12 @@ impl Filter for Rotate {
         ("rotate:90", [0x3d4f_2841_df01_6833, 0xf1e7_edd9_f09e_6422, 0x9159_6e28_885e_5039]),
         ("rotate:7.5", [0x01a0_8ca7_a9d1_dfdb, 0xf9ab_9b69_435b_8590, 0x13e4_f3b6_3824_5d1f]),
     ];
+    /// What is computed once for a picture: `None` for a right angle.
     type Tables = Option<Rotation>;
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
         parameters.expect_count("one parameter, DEG", 1..=1)?;
-        let first_parameter = 0;
-        let thousandths = parameters.signed_decimal(first_parameter, "angle", FULL_TURN)?;
+        let thousandths = parameters.signed_decimal(0, "angle", FULL_TURN)?;
         Ok(match thousandths.rem_euclid(FULL_TURN) {
             90_000 => Self::Turn(Turn::Quarter),
             180_000 => Self::Turn(Turn::Half),
@@ -132,10 +132,12 @@ impl Turn {
                     let row = source.row(shape.height - 1 - y).rchunks_exact(count);
                     copy_pixels(out, count, row);
                 }
+                // Result row y is source column y, read upwards.
                 Turn::Quarter => {
                     let rows = (0..shape.height).rev().map(|row| source.row(row));
                     copy_pixels(out, count, rows.map(|row| &row[y as usize * count..][..count]));
                 }
+                // Result row y is the y-th source column from the right, read downwards.
                 Turn::ThreeQuarters => {
                     let x = (shape.width - 1 - y) as usize;
                     let rows = (0..shape.height).map(|row| source.row(row));

@@ -1,12 +1,24 @@
 //! Makes only some rows of a recipe's result, so that several machines can each make a part of one result.
+//!
+//! [`Recipe::outline`] tells beforehand how large the result is, and whether sharing the work pays. Each machine then calls
+//! [`Recipe::prepare`] once, and [`PreparedRecipe::make_rows`] for each part.
+//!
+//! Most steps need only the rows near those that they make. Some need their whole source, such as `equalize` with its
+//! histogram, and so all steps before them must run on the whole picture:
+//!
+//! ```text
+//! blur:2 + sepia   +   equalize + sharpen
+//! `prepare` runs       `make_rows` runs these for the wanted rows;
+//! these in full        `prepare` only counts the histogram
+//! ```
 
 use std::ops::{ControlFlow, Range};
 
-use crate::chain;
 use crate::error::FilterError;
 use crate::plan::Plan;
 use crate::raster::{Raster, Shape};
 use crate::recipe::Recipe;
+use crate::{chain, survey_pass};
 
 /// What is known about the result of a recipe before a pixel is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,16 +32,11 @@ pub struct Outline {
 
 /// A recipe that was prepared for one picture, and can make any rows of the result.
 pub struct PreparedRecipe {
-    /// The last steps of the recipe, which run band by band. They begin with the last step that needs its whole source, or with
+    /// The last steps of the recipe, which `make_rows` runs. They begin with the last step that needs its whole source, or with
     /// the first step if there is none.
     last_plans: Vec<Plan>,
     /// What the steps before these made of the picture. `None` if there are none: then the last steps read the picture itself.
     intermediate: Option<Raster>,
-}
-
-/// How many steps come before the last one that needs its whole source; 0 if only the first one does, or none.
-fn steps_for_whole_picture(plans: &[Plan]) -> usize {
-    plans.iter().skip(1).rposition(|plan| !plan.can_stream()).map_or(0, |index| index + 1)
 }
 
 impl Recipe {
@@ -59,13 +66,14 @@ impl Recipe {
         let mut last_plans = first_plans.split_off(steps_for_whole_picture(&first_plans));
         let mut progress = |_| go_on();
         let mut intermediate: Option<Raster> = None;
+        // A chain is a run of steps that pass rows on to each other. Each step that needs its whole source begins a new one.
         for chain in first_plans.chunk_by_mut(|_, next| next.can_stream()) {
             let input = intermediate.as_ref().unwrap_or(source);
-            chain::complete_tables(&mut chain[0], input, &mut progress)?;
+            survey_pass::complete_tables(&mut chain[0], input, &mut progress)?;
             intermediate = Some(chain::run(chain, input, None, &mut progress)?);
         }
         let input = intermediate.as_ref().unwrap_or(source);
-        chain::complete_tables(&mut last_plans[0], input, &mut progress)?;
+        survey_pass::complete_tables(&mut last_plans[0], input, &mut progress)?;
         Ok(PreparedRecipe { last_plans, intermediate })
     }
 }
@@ -96,6 +104,11 @@ impl PreparedRecipe {
         }
         chain::run_rows(&self.last_plans, input, rows, None, progress)
     }
+}
+
+/// How many steps come before the last one that needs its whole source; 0 if only the first one does, or none.
+fn steps_for_whole_picture(plans: &[Plan]) -> usize {
+    plans.iter().skip(1).rposition(|plan| !plan.can_stream()).map_or(0, |index| index + 1)
 }
 
 #[cfg(test)]

@@ -1,10 +1,14 @@
-//! A trait for samples of 8 and 16 bits, so that one kernel works for both depths.
+//! A *sample* is one channel of one pixel, a `u8` or a `u16`. The traits here let one generic function filter pictures of both
+//! depths.
 
 use std::ops::{Add, Sub};
 
+use crate::blur_sample::BlurSample;
+use crate::resize_sample::ResizeSample;
+
 /// One channel of one pixel.
 pub(crate) trait Sample: Copy + Default + Into<u32> + Into<u64> + 'static {
-    /// The smallest signed number that holds the sum of 128 samples. It is for sums and differences of a few.
+    /// A signed type for sums and differences of a few samples: `i16` or `i32`. It holds the sum of 128 samples.
     type Wide: Copy + Default + Ord + From<Self> + Add<Output = Self::Wide> + Sub<Output = Self::Wide>;
     /// Full scale: 255 or 65535.
     const MAX: u32;
@@ -49,3 +53,9 @@ macro_rules! samples {
 }
 
 samples! { u8, i16; u16, i32; }
+
+/// A [`Sample`] with the further number types that `blur` and `resize` need. Code that may run any filter is generic over it.
+pub(crate) trait Depth: BlurSample + ResizeSample + Send + Sync {}
+
+impl Depth for u8 {}
+impl Depth for u16 {}

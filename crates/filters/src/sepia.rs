@@ -78,15 +78,15 @@ fn tone_in_32_bits([of_r, of_g, of_b]: [u32; 3], [r, g, b]: [u32; 3]) -> i32 {
 
 /// The same for 8-bit samples. In 16 bits a vector holds twice as many numbers, so this is twice as fast.
 ///
-/// The low 7 bits of the weights are summed apart: in a row they come to 240 at most, so `low` fits. Their sum, in units
-/// of 2⁷, is added to the sum of the high bits, and so is a half (128), for the rounding.
-/// Sums from 255·2⁸ on are white, so it does no harm that the additions saturate.
+/// A weight times a sample does not fit 16 bits, so each weight is split: weight = 128·high + low. The wanted
+/// (Σ weight·sample + 16384) / 2¹⁵ is then (Σ low·sample / 128 + 128 + Σ high·sample) / 256, exactly. The low parts of a row come
+/// to 240 at most, so their sum fits. The other sum may saturate, which does no harm: from 255·256 on the result is white.
 #[inline(always)]
 fn tone_in_16_bits(row: [u32; 3], [r, g, b]: [u16; 3]) -> i32 {
     let [low_r, low_g, low_b] = row.map(|weight| (weight % 128) as u16);
-    let [of_r, of_g, of_b] = row.map(|weight| (weight / 128) as u16);
+    let [high_r, high_g, high_b] = row.map(|weight| (weight / 128) as u16);
     let low = r * low_r + g * low_g + b * low_b;
-    let high = (low / 128 + 128 + b * of_b).saturating_add(r * of_r).saturating_add(g * of_g);
+    let high = (low / 128 + 128 + b * high_b).saturating_add(r * high_r).saturating_add(g * high_g);
     i32::from(high / 256)
 }
 

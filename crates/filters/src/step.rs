@@ -1,4 +1,17 @@
 //! The list of all filters, and [`Step`]: one filter of a recipe with its parameters, such as `oil:4`.
+//!
+//! Each filter is a type in a file of its own that implements [`Filter`]. The macro `filters!` takes the list of these types,
+//! which stands below its definition, and writes what would else need a line for each filter:
+//!
+//! | item | what it is |
+//! |---|---|
+//! | [`Step`] | an enum with a variant for each filter, such as `Oil(oil::Oil)` |
+//! | [`InnerFilter`] | the same without `backdrop`, which holds another filter and so cannot hold a `Step` |
+//! | [`PreparedStep`] | the same as `Step`, with the filter's *tables*: what it computes once for a picture |
+//! | [`CATALOG`] | the names and help texts |
+//! | [`GOLDEN`], [`GOLDEN_LATE`] | the expected hashes for the self-test of the filters |
+//!
+//! After the list come the reading and writing of a step's text.
 
 use std::fmt;
 
@@ -12,9 +25,9 @@ use crate::{
 /// Makes [`Step`] and the other enums that have a variant for each filter. Their methods call the method of the same
 /// name in [`Filter`].
 macro_rules! filters {
-    // The filters before the + can be inner filters of those behind it, as in `backdrop:blur:8`.
-    ($($Name:ident($Filter:ty),)* + $($Outer:ident($Outers:ty),)*) => {
-        filters! { all $($Name($Filter),)* $($Outer($Outers),)* }
+    // The entry: makes `InnerFilter` of the filters before the +, and passes the whole list on to the second rule.
+    ($($Name:ident($Filter:ty),)* + $($Outer:ident($OuterFilter:ty),)*) => {
+        filters! { all $($Name($Filter),)* $($Outer($OuterFilter),)* }
 
         /// A filter that can be the inner one of another filter, as in `backdrop:blur:8`.
         #[allow(missing_docs, reason = "each one's file says what it does")]
@@ -37,6 +50,7 @@ macro_rules! filters {
             }
         }
     };
+    // Makes all that has every filter.
     (all $($Name:ident($Filter:ty),)*) => {
         /// A filter with its parameters, all within their ranges.
         #[allow(missing_docs, reason = "each one's file says what it does")]
@@ -76,12 +90,12 @@ macro_rules! filters {
                 match self { $(Self::$Name(filter) => filter.parameters_text(),)* }
             }
 
-            /// [`Filter::TESTED_LATE`].
+            /// Whether its self-test is slow, and so runs only when the filter is first used.
             pub(crate) fn is_tested_late(&self) -> bool {
                 match self { $(Self::$Name(_) => <$Filter>::TESTED_LATE,)* }
             }
 
-            /// [`Filter::SHOWS_SMALL`].
+            /// Whether a small copy of a picture shows what it does.
             pub(crate) fn shows_small(&self) -> bool {
                 match self { $(Self::$Name(_) => <$Filter>::SHOWS_SMALL,)* }
             }
@@ -94,8 +108,8 @@ macro_rules! filters {
                 match self { $(Self::$Name(filter) => filter.shape(source),)* }
             }
 
-            /// The halo, in pixels: how far from its own position a result pixel looks. 0 for steps on single pixels,
-            /// for those that move pixels, and for most that survey the whole picture first.
+            /// How far from its own position a result pixel looks, in pixels. 0 for steps on single pixels,
+            /// for those that move pixels, and for most that measure the whole picture first.
             pub fn radius(&self) -> u32 {
                 match self { $(Self::$Name(filter) => filter.radius(),)* }
             }
@@ -142,7 +156,7 @@ macro_rules! filters {
 }
 
 for_several_instruction_sets! {
-    /// Makes a band by one filter. Each filter is compiled as a function of its own, because one function with all of
+    /// Makes a band of rows by one filter. Each filter is compiled as a function of its own, because one function with all of
     /// them took the compiler minutes.
     fn make_band<F: Filter, T: Depth>(
         filter: &F,
@@ -156,7 +170,8 @@ for_several_instruction_sets! {
     }
 }
 
-// The order is that of `/filters`.
+// The order is that in which the command `/filters` shows them. Those before the + can be inner filters of those behind it,
+// as in `backdrop:blur:8`.
 filters! {
     Grayscale(grayscale::Grayscale),
     Sepia(sepia::Sepia),
@@ -219,8 +234,8 @@ impl fmt::Display for Step {
     }
 }
 
-/// The known name that takes the fewest edits from `name`. It must either begin with `name`, if that has at least three
-/// letters, or take edits for at most a third of its letters.
+/// The known name to suggest for a misspelt `name`: of the similar ones, that which takes the fewest edits. A known name is
+/// similar if at most a third of its letters need an edit, or if `name` has at least three letters and is its beginning.
 pub(crate) fn nearest(name: &str, known: impl Iterator<Item = &'static str>) -> Option<&'static str> {
     let is_prefix_of = |known: &str| name.len() >= 3 && known.starts_with(name);
     let candidates = known.map(|known| (strsim::osa_distance(name, known), known));

@@ -1,22 +1,37 @@
 //! Filters a picture while its rows are still arriving, so that neither the picture nor the result is ever whole in memory.
+//!
+//! `calotype apply` uses this while it decodes a file. It gets a [`RowFilter`] from [`Recipe::for_rows`], passes decoded samples to
+//! [`RowFilter::add`], and then takes finished rows from [`RowFilter::next_piece`]. A *piece* consists of one *stripe* of rows
+//! for each thread.
+//!
+//! The filter holds only a window of the picture. Positions count samples from the start of the picture:
+//!
+//! ```text
+//! | dropped: no row to come needs them | held in `source` | not here yet |
+//! 0                                    `first_held()`     `arrived`
+//! ```
 
 use std::ops::{ControlFlow, Range};
 
-use crate::chain::{self, Cut};
+use crate::chain;
 use crate::error::FilterError;
 use crate::plan::Plan;
 use crate::raster::Shape;
 use crate::recipe::Recipe;
+use crate::stripes::{self, Cut};
 use crate::view::View;
 
 /// Fewest source rows that one thread works on at a time. Those of all threads should fit the processor's last cache.
 const STRIPE_ROWS_MIN: u32 = if cfg!(test) { 4 } else { 128 };
-/// A thread's rows are at least this many halos high, because the rows in the halo are computed twice.
+/// A thread's rows are at least this many times as high as the *halo*, the rows that a result row looks up and down. Two
+/// neighbouring threads both compute the intermediate rows in the halo.
 const STRIPE_HALOS_MIN: u32 = if cfg!(test) { 0 } else { 8 };
 
 /// Takes the samples of a picture with 8 bits from the top, and gives the rows of the result a *piece* at a time.
 pub struct RowFilter {
+    /// The steps of the recipe, prepared for the picture.
     plans: Vec<Plan>,
+    /// How a piece is divided among the threads.
     cut: Cut,
     /// Height of a piece in rows.
     piece_rows: u32,
@@ -31,8 +46,8 @@ pub struct RowFilter {
 }
 
 impl Recipe {
-    /// Prepares the recipe for a picture of this shape whose rows arrive from the top. `None` if a step needs its whole source first, as
-    /// `equalize` or `rotate:90` do. `band_rows` is as in [`Recipe::apply_in_bands`].
+    /// Prepares the recipe for a picture of this shape whose rows arrive from the top. `None` if a step needs its whole source
+    /// first, as `equalize` or `rotate:90` do. `band_rows` is as in [`Recipe::apply_in_bands`].
     ///
     /// The work is cut for the threads of the rayon pool that this is called in.
     ///
@@ -46,13 +61,13 @@ impl Recipe {
         }
         let threads = rayon::current_num_threads() as u32;
         let source_rows = STRIPE_ROWS_MIN.max(chain::halo(&plans).saturating_mul(STRIPE_HALOS_MIN));
-        // A recipe that shrinks the picture makes fewer rows of these.
+        // If the recipe shrinks the picture, so many source rows give fewer result rows.
         let height = chain::result_shape(&plans).height;
         let result_rows =
             u64::from(source_rows) * u64::from(height.min(source.height)) / u64::from(source.height);
         let stripe_rows = (result_rows as u32).clamp(1, height).next_multiple_of(RowFilter::ROWS_MULTIPLE);
         Ok(Some(RowFilter {
-            cut: Cut { band_rows: chain::band_rows(&plans, band_rows), stripe_rows },
+            cut: Cut { band_rows: stripes::band_rows(&plans, band_rows), stripe_rows },
             piece_rows: stripe_rows.saturating_mul(threads),
             plans,
             source: Vec::new(),
@@ -76,11 +91,11 @@ impl RowFilter {
     pub fn add(&mut self, samples: &[u8]) {
         // Nothing is kept of rows that the result does not show, such as those around a crop.
         let needed = self.needed_samples(self.rows_done..self.result_shape().height);
-        let within_samples = |position: usize| position.saturating_sub(self.arrived).min(samples.len());
-        let unneeded = (self.source.len() + needed.start).saturating_sub(self.arrived).min(self.source.len());
-        self.source.drain(..unneeded);
+        let unneeded_held = needed.start.saturating_sub(self.first_held()).min(self.source.len());
+        self.source.drain(..unneeded_held);
         if !needed.is_empty() {
-            self.source.extend_from_slice(&samples[within_samples(needed.start)..]);
+            let unneeded_new = needed.start.saturating_sub(self.arrived).min(samples.len());
+            self.source.extend_from_slice(&samples[unneeded_new..]);
         }
         self.arrived += samples.len();
     }
@@ -100,14 +115,19 @@ impl RowFilter {
         if rows.is_empty() || needed.end > self.arrived {
             return Ok(None);
         }
-        let (source, first_held) = (self.plans[0].source_shape(), self.arrived - self.source.len());
+        let (source, first_held) = (self.plans[0].source_shape(), self.first_held());
         let samples = &self.source[needed.start - first_held..needed.end - first_held];
         let view = View::new(source, (needed.start / source.row_len()) as u32, samples);
         self.piece.resize(rows.len() * result.row_len(), 0);
         let mut report = |piece_rows_done| progress(rows.start + piece_rows_done);
-        chain::write_rows(&self.plans, view, self.cut, rows.clone(), &mut self.piece, &mut report)?;
+        stripes::write_rows(&self.plans, view, self.cut, rows.clone(), &mut self.piece, &mut report)?;
         self.rows_done = rows.end;
         Ok(Some(&self.piece))
+    }
+
+    /// The position in the picture of the first sample that `source` holds.
+    fn first_held(&self) -> usize {
+        self.arrived - self.source.len()
     }
 
     /// Where in the picture the samples are that these rows of the result depend on. For no rows it is an empty range at its end.

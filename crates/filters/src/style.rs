@@ -1,10 +1,12 @@
-//! `style:NAME`: repaints the picture, by a small network that learned the style from a painting.
+//! `style:NAME`: repaints the picture, by a small neural network that learned the style from a painting.
 //!
-//! Instead of a name, a recipe may have 100 letters that describe the style of any picture ([`Draft`](crate::Draft)).
-//! The crate [`painting`] has the network and the styles. The survey makes a small copy of the picture. From it and the
-//! style comes the *look*: all that the network must know of the whole picture. After that, a row of the result depends
-//! on fewer than 64 rows above and below it. Gray pictures become Rgb. Alpha is kept, and transparent pixels are painted
-//! as if they lay on white paper.
+//! Instead of a name, a recipe may have 100 letters that describe the style of any picture ([`Style::of`]). The crate
+//! [`painting`] has the network and the styles; this file makes a filter of them, in two passes:
+//! 1. The *survey* makes a small copy of the picture, the [`Sketch`]. From it and the style comes the [`Look`]: all that the
+//!    network must know of the whole picture. The frames of a clip share a look that changes slowly ([`ClipLook`]).
+//! 2. A [`Painter`] paints the rows with that look. Each depends on fewer than 64 rows above and below it.
+//!
+//! Gray pictures become Rgb. Alpha is kept, and transparent pixels are painted as if they lay on white paper.
 
 use painting::{ClipLook, Look, Painter, Sketch, StyleDescription};
 
@@ -37,7 +39,7 @@ impl CurrentLook {
     }
 }
 
-/// The halo, in rows. Each row of the result depends on fewer rows above and below it than this.
+/// Each row of the result depends on fewer rows above and below it than this.
 const HALO: u32 = 64;
 
 impl Filter for Style {
@@ -142,6 +144,7 @@ fn add_rows<T: Sample>(sketch: &mut Sketch, shape: Shape, samples: &[T]) {
     }
 }
 
+/// Makes the result rows `rows`. It converts the samples to those of the network and back, and copies alpha.
 fn paint_rows<T: Depth>(
     painter: &mut Painter,
     look: &Look,
@@ -151,6 +154,7 @@ fn paint_rows<T: Depth>(
 ) {
     let channels = source.shape.channels;
     let mut painted_row = vec![[0; 3]; source.shape.width as usize];
+    // The painter calls this for each source row that it needs.
     let mut read_row = |y: u32, row: &mut [i16]| {
         let colors = colors_on_white(channels, source.row(y));
         for (pixel, color) in row.as_chunks_mut::<3>().0.iter_mut().zip(colors) {
@@ -163,6 +167,7 @@ fn paint_rows<T: Depth>(
         let source_pixels = source.row(y).chunks_exact(channels.count());
         for ((out, color), source_pixel) in out.chunks_exact_mut(count).zip(&painted_row).zip(source_pixels) {
             for (out, sample) in out.iter_mut().zip(color) {
+                // The painter gives 16 bits.
                 *out = T::clamp(((u32::from(*sample) * T::MAX + 32_767) / 65_535) as i32);
             }
             if channels.has_alpha() {

@@ -8,11 +8,11 @@ use std::ops::Range;
 
 use painting::Sketch;
 
-use crate::clahe::Tiles;
+use crate::clahe_tiles::Tiles;
 use crate::histogram::Histogram;
-use crate::plan::{Depth, add_fast};
+use crate::palette::Moments;
+use crate::sample::Depth;
 use crate::style::colors_on_white;
-use crate::transfer::Moments;
 use crate::view::View;
 
 /// What was collected so far.
@@ -67,4 +67,11 @@ impl Survey {
 
 fn add_rows<T: Depth>(sketch: &mut Sketch, source: &View<T>, rows: Range<u32>) {
     rows.for_each(|y| sketch.add_row(y, colors_on_white(source.shape.channels, source.row(y))));
+}
+
+for_several_instruction_sets! {
+    /// [`Survey::add`], compiled for the processor it runs on.
+    pub(crate) fn add_fast<T: Depth>(survey: &mut Survey, source: &View<T>, rows: Range<u32>) {
+        survey.add(source, rows);
+    }
 }

@@ -1,16 +1,17 @@
 //! `transfer:L,A,B,DL,DA,DB`: gives a picture the colours of another one.
 //!
-//! The method is that of Erik Reinhard and others, "Color Transfer between Images" (2001), but in
-//! [Oklab](crate::oklab). Lightness and the two opponent colours are each moved to the mean of the other picture, and
-//! stretched to its standard deviation. The recipe has these six numbers of the other picture, in percent. So a version
-//! can be reproduced without the other picture. Differences are stretched at most [`STRETCH_MAX`] times. Gray pictures
-//! become Rgb; alpha is kept. Wholly transparent pixels do not count.
-
-use std::fmt;
+//! The method is that of Erik Reinhard and others, "Color Transfer between Images" (2001), but in [Oklab](crate::oklab), whose
+//! axes are lightness L, a (green to red) and b (blue to yellow). Along each axis the colours are moved to the mean of the other
+//! picture, and stretched to its standard deviation, at most [`STRETCH_MAX`] times. The recipe has these six numbers of the
+//! other picture in percent (a [`Palette`]), so the result can be reproduced without that picture.
+//!
+//! A first pass, the *survey*, measures the picture's own means and deviations; wholly transparent pixels do not count. From
+//! both comes a [`Mapping`], which the second pass applies to each pixel. Gray pictures become Rgb; alpha is kept.
 
 use crate::filter::*;
 use crate::oklab::{Lab, ONE, Space};
-use crate::raster::{Channels, Raster, Samples};
+pub(crate) use crate::palette::Palette;
+use crate::palette::{DEVIATION_BITS, HUNDRED_PERCENT, Moments, divide_rounded, rgb};
 
 /// Largest mean of a or b, up or down, in thousandths of a percent. The colours of sRGB are within 32 %.
 const OPPONENT_MAX: i32 = 50_000;
@@ -62,7 +63,7 @@ impl Filter for Palette {
 
     fn complete_tables(&self, survey: &Survey, tables: &mut Option<Mapping>) {
         if let Survey::Moments(moments) = survey {
-            *tables = Some(moments.mapping(*self));
+            *tables = Some(Mapping::new(moments, *self));
         }
     }
 
@@ -80,134 +81,6 @@ impl Filter for Palette {
     }
 }
 
-/// 100 %, in thousandths of a percent.
-const HUNDRED_PERCENT: i64 = 100_000;
-
-/// Means and standard deviations of lightness, a and b of Oklab, in thousandths of a percent of white's lightness.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Palette {
-    /// Means of L, a and b.
-    pub mean: [i32; 3],
-    /// Standard deviations of L, a and b.
-    pub deviation: [u32; 3],
-}
-
-impl Palette {
-    /// The palette of a picture. A wholly transparent picture counts as black.
-    ///
-    /// # Errors
-    /// The raster contradicts itself or is too large, as in [`Raster::new`].
-    pub fn of(raster: &Raster) -> Result<Palette, FilterError> {
-        raster.check()?;
-        let mut moments = Moments::default();
-        match &raster.samples {
-            Samples::U8(samples) => moments.add(raster.channels, samples),
-            Samples::U16(samples) => moments.add(raster.channels, samples),
-        }
-        let one = i64::from(ONE);
-        Ok(Palette {
-            mean: moments.mean().map(|mean| divide_rounded(i64::from(mean) * HUNDRED_PERCENT, one) as i32),
-            deviation: moments
-                .deviation()
-                .map(|deviation| divide_rounded(deviation * HUNDRED_PERCENT, one << DEVIATION_BITS) as u32),
-        })
-    }
-}
-
-/// The parameters of the step.
-impl fmt::Display for Palette {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for mean in self.mean {
-            let sign = if mean < 0 { "-" } else { "" };
-            write!(f, "{sign}{},", Thousandths(mean.unsigned_abs()))?;
-        }
-        let [l, a, b] = self.deviation.map(Thousandths);
-        write!(f, "{l},{a},{b}")
-    }
-}
-
-/// a / b, rounded half up, for `b > 0`.
-fn divide_rounded(a: i64, b: i64) -> i64 {
-    (2 * a + b).div_euclid(2 * b)
-}
-
-/// Bits after the point of a deviation.
-const DEVIATION_BITS: u32 = 8;
-
-/// Sums over the colours seen so far. The sums of all parts of a picture add up to those of the whole.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Moments {
-    /// How many pixels were seen.
-    count: u64,
-    /// Of L, a and b.
-    sums: [i64; 3],
-    /// Of their squares.
-    squares: [u64; 3],
-}
-
-impl Moments {
-    pub fn add<T: Sample>(&mut self, channels: Channels, samples: &[T]) {
-        let space = Space::of::<T>();
-        for pixel in samples.chunks_exact(channels.count()) {
-            if channels.has_alpha() && Into::<u32>::into(pixel[channels.colors()]) == 0 {
-                continue;
-            }
-            self.count += 1;
-            for (i, value) in space.lab(rgb(channels, pixel)).into_iter().enumerate() {
-                self.sums[i] += i64::from(value);
-                self.squares[i] += u64::from(value.unsigned_abs()).pow(2);
-            }
-        }
-    }
-
-    /// Adds the sums of another part.
-    pub fn merge(&mut self, other: &Moments) {
-        self.count += other.count;
-        for i in 0..3 {
-            self.sums[i] += other.sums[i];
-            self.squares[i] += other.squares[i];
-        }
-    }
-
-    fn mean(&self) -> Lab {
-        let count = self.count.max(1) as i64;
-        self.sums.map(|sum| divide_rounded(sum, count) as i32)
-    }
-
-    /// The standard deviations, with [`DEVIATION_BITS`] bits after the point, rounded down: √(n·Σx² − (Σx)²) / n.
-    fn deviation(&self) -> [i64; 3] {
-        let count = u128::from(self.count.max(1));
-        std::array::from_fn(|i| {
-            let squared_sum = u128::from(self.sums[i].unsigned_abs()).pow(2);
-            let scaled_variance = count * u128::from(self.squares[i]) - squared_sum;
-            ((scaled_variance << (2 * DEVIATION_BITS)).isqrt() / count) as i64
-        })
-    }
-
-    /// The mapping from the colours that were seen to those of `target`.
-    pub fn mapping(&self, target: Palette) -> Mapping {
-        let (deviation, one) = (self.deviation(), i64::from(ONE));
-        Mapping {
-            source_mean: self.mean(),
-            target_mean: target
-                .mean
-                .map(|mean| divide_rounded(i64::from(mean) * one, HUNDRED_PERCENT) as i32),
-            stretch: std::array::from_fn(|i| {
-                let target_deviation = i64::from(target.deviation[i]) * (one << DEVIATION_BITS);
-                // The factor times 2¹⁶.
-                let factor = (target_deviation << 16) / (HUNDRED_PERCENT * deviation[i].max(1));
-                factor.min(STRETCH_MAX << 16)
-            }),
-        }
-    }
-}
-
-/// Red, green and blue of a pixel that may be gray.
-#[inline(always)]
-fn rgb<T: Sample>(channels: Channels, pixel: &[T]) -> [T; 3] {
-    if channels.colors() == 3 { [pixel[0], pixel[1], pixel[2]] } else { [pixel[0]; 3] }
-}
-
 /// Maps colours: subtracts the mean of the picture, stretches the difference, and adds the mean that is wanted.
 pub(crate) struct Mapping {
     source_mean: Lab,
@@ -217,6 +90,23 @@ pub(crate) struct Mapping {
 }
 
 impl Mapping {
+    /// The mapping from the colours that `moments` has seen to those of `target`.
+    fn new(moments: &Moments, target: Palette) -> Mapping {
+        let (deviation, one) = (moments.deviation(), i64::from(ONE));
+        Mapping {
+            source_mean: moments.mean(),
+            target_mean: target
+                .mean
+                .map(|mean| divide_rounded(i64::from(mean) * one, HUNDRED_PERCENT) as i32),
+            stretch: std::array::from_fn(|i| {
+                // The wanted deviation over the picture's own, both brought to one unit, times 2¹⁶.
+                let target_deviation = i64::from(target.deviation[i]) * (one << DEVIATION_BITS);
+                let factor = (target_deviation << 16) / (HUNDRED_PERCENT * deviation[i].max(1));
+                factor.min(STRETCH_MAX << 16)
+            }),
+        }
+    }
+
     /// Turns pixels of `channels` into pixels of `channels.to_rgb()`.
     #[inline(always)]
     pub fn apply<T: Sample>(&self, channels: Channels, source: &[T], out: &mut [T]) {
@@ -239,6 +129,7 @@ impl Mapping {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::raster::{Raster, Samples};
 
     fn raster(channels: Channels, samples: Vec<u8>) -> Raster {
         let width = (samples.len() / channels.count()) as u32;
@@ -254,7 +145,7 @@ mod tests {
         let mut moments = Moments::default();
         moments.add(Channels::Rgb, source);
         let mut out = vec![0; source.len()];
-        moments.mapping(wanted).apply(Channels::Rgb, source, &mut out);
+        Mapping::new(&moments, wanted).apply(Channels::Rgb, source, &mut out);
         out
     }
 
@@ -305,7 +196,7 @@ mod tests {
         let wanted = Palette { mean: [50_000, 0, 0], deviation: [50_000; 3] };
         let mut moments = Moments::default();
         moments.add(Channels::Rgb, &source);
-        assert_eq!(moments.mapping(wanted).stretch[0], STRETCH_MAX << 16);
+        assert_eq!(Mapping::new(&moments, wanted).stretch[0], STRETCH_MAX << 16);
         let levels: std::collections::BTreeSet<u8> = moved(&source, wanted).into_iter().collect();
         assert!(levels.last().unwrap() - levels.first().unwrap() <= 5, "{levels:?}");
     }

@@ -1,6 +1,6 @@
-//! The rows of a picture that a kernel is given, with their global coordinates.
+//! The rows of a picture that a filter is given, with their global coordinates.
 //!
-//! A kernel gets the rows that it needs, not necessarily all of them. Coordinates are always those of the whole
+//! A filter gets the rows that it needs, not necessarily all of them. Coordinates are always those of the whole
 //! picture, so the result does not depend on how the picture was cut.
 
 use std::ops::Range;

@@ -1,4 +1,5 @@
-//! Separates luma from chroma, for the filters that change luma alone.
+//! Separates luma (brightness, Y) from chroma (the colour differences Cr and Cb), for `equalize` and `clahe`, which change luma
+//! alone.
 //!
 //! The conversion is that of OpenCV's `COLOR_RGB2YCrCb` and `COLOR_YCrCb2RGB` for 8- and 16-bit samples: BT.601
 //! in 14-bit fixed point, chroma around half of the full scale, every value rounded half up and saturated.
@@ -46,6 +47,8 @@ fn map_gray<T: Sample, const N: usize>(source: &[T], out: &mut [T], curve: impl 
     }
 }
 
+/// [`map_luma`] for colour pixels of `N` samples. Blocks of [`LANES`] pixels are split into an array for each channel and go
+/// through three separate loops, so that the compiler can vectorise the arithmetic. The last pixels are done one by one.
 #[inline(always)]
 fn map_colors<T: Sample, const N: usize>(source: &[T], out: &mut [T], curve: impl Fn(usize, T) -> T) {
     let (source_blocks, source_rest) = source.as_chunks::<N>().0.as_chunks::<LANES>();
@@ -74,15 +77,18 @@ fn map_colors<T: Sample, const N: usize>(source: &[T], out: &mut [T], curve: imp
     }
 }
 
-/// Changes the luma of a pixel from `old` to `new`. `r` and `b` are its red and blue before.
+/// Changes the luma of a pixel from `old` to `new`. `r` and `b` are its red and blue before; green is not needed,
+/// because luma and chroma determine it.
 #[inline(always)]
 fn with_new_luma<T: Sample>(r: T, b: T, old: T, new: T) -> [T; 3] {
     let half = (T::MAX / 2 + 1) as i32;
+    // Cr = 0.713·(R − Y) and Cb = 0.564·(B − Y). OpenCV stores them as samples around `half`, so they saturate as those do.
     let chroma = |color: T, weight: i32| {
         let value = drop_fraction((color.signed() - old.signed()) * weight + (half << SHIFT));
         T::clamp(value).signed() - half
     };
     let (cr, cb) = (chroma(r, 11_682), chroma(b, 9241));
+    // R = Y + 1.403·Cr, G = Y − 0.344·Cb − 0.714·Cr, B = Y + 1.773·Cb.
     let color = |difference: i32| T::clamp(new.signed() + drop_fraction(difference));
     [color(cr * 22_987), color(cb * -5636 + cr * -11_698), color(cb * 29_049)]
 }
