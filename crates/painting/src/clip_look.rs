@@ -1,12 +1,16 @@
-//! Keeps the look of a painted clip steady: it starts as the look of the first frame and follows the others slowly.
+//! Keeps a painted clip from flickering, by letting its frames share one *look*.
 //!
-//! If each frame had a look of its own, the clip would flicker, because each look is a little stronger or weaker than the last;
-//! and computing the looks would take a third of the time. So the look stays while the frames are similar. When they drift away
-//! from the frame of the look, it moves a quarter of the way to the look of the current frame, at most every
-//! [`FRAMES_BETWEEN_CHANGES`] frames. When a new scene begins, the look is computed anew. All this depends on the frames alone,
-//! so every peer gets the same result.
+//! A [`Look`] is what the network measures in a picture before it paints it; it comes from a small copy, the [`Sketch`]. If each
+//! frame had its own, each would be painted a little stronger or weaker than the last, and computing the looks would take a third
+//! of the time. So the clip starts with the look of its first frame, and for each further frame:
+//! - if it differs much from the last frame, a new scene begins, and the look is computed anew;
+//! - if it has drifted away from the frame that the look belongs to, the look moves a quarter of the way to this frame's, but at
+//!   most every [`FRAMES_BETWEEN_CHANGES`] frames;
+//! - else the look stays.
+//!
+//! All this depends on the frames alone, so every machine gets the same result.
 
-use crate::network::Look;
+use crate::look::Look;
 use crate::{SAMPLE_MAX, Sketch, Style};
 
 /// Frames are compared by the mean colours of a grid of 4 by 4 cells.
@@ -81,7 +85,8 @@ fn cells(sketch: &Sketch) -> Cells {
     let (samples, mut sums, mut counts) = (sketch.samples(), [[0_i64; 3]; CELLS], [0_i64; CELLS]);
     for (i, color) in samples.as_chunks::<3>().0.iter().enumerate() {
         let (x, y) = (i % width, i / width);
-        let cell = y * CELLS_PER_SIDE / height * CELLS_PER_SIDE + x * CELLS_PER_SIDE / width;
+        let (cell_x, cell_y) = (x * CELLS_PER_SIDE / width, y * CELLS_PER_SIDE / height);
+        let cell = cell_y * CELLS_PER_SIDE + cell_x;
         counts[cell] += 1;
         sums[cell].iter_mut().zip(color).for_each(|(sum, sample)| *sum += i64::from(*sample));
     }

@@ -1,9 +1,18 @@
 //! The sums of a convolution: 16-bit samples times 16-bit weights, added up in 32 bits. Painting spends most of its time here.
 //!
-//! The sum of integers does not depend on their order, so each processor may add in the order that suits it. The weights of an output are
-//! so small that its sum fits 32 bits for any picture; `scripts/painting_weights.py` sees to that.
+//! A [`Layer`](crate::layer::Layer) passes in the few source rows that lie under its kernel. The kernel moves along them by `step`
+//! samples, and each place where it stands is a *position*. There it reads a run of samples from each row, its *inputs*, and gives
+//! several sums, its *outputs*:
 //!
-//! Outputs are computed eight at a time. A *position* is a place in a row for which all outputs are computed; it can cover several pixels.
+//! ```text
+//! sum[position][output] = Σ over row and input of weight[output][row][input] · rows[row][position · step + input]
+//! ```
+//!
+//! The weights are laid out for AVX2, where one instruction multiplies a *pair* of neighbouring inputs by their weights and
+//! adds the two products, for a *group* of eight outputs at once. Other processors run plain loops over the same layout.
+//!
+//! Both ways give the same sums, because the order of adding integers does not matter. The weights of an output are so small
+//! that its sum fits 32 bits for any picture; `scripts/painting_weights.py` sees to that.
 
 use multiversion::multiversion;
 use multiversion::target::match_target;
@@ -16,8 +25,8 @@ pub type Lanes = [i32; LANES];
 
 /// Weights of a layer, in the order in which the sums read them.
 pub struct Kernel {
-    /// By row, pair of inputs, and group of eight outputs. A number has the weight of the pair's first input in its low half, and that of
-    /// the second input in its high half.
+    /// By row, pair of inputs, and group of eight outputs. A number has the weight of the pair's first input in its low half,
+    /// and that of the second input in its high half.
     weights: Vec<Lanes>,
     /// Pairs of inputs in a row.
     pairs: usize,
@@ -29,6 +38,7 @@ pub struct Kernel {
 
 impl Kernel {
     /// Takes the number of outputs (at most 32), of rows, and of inputs in each row. `weight(output, row, input)` returns a weight.
+    /// The last pair and the last groups are filled up with weights of 0.
     pub fn new(
         [outputs, rows, inputs]: [usize; 3],
         step: usize,
@@ -54,7 +64,8 @@ impl Kernel {
         Kernel { weights, pairs, step, groups }
     }
 
-    /// Fills `sums`, position by position. The first position begins at the start of `rows`, of which there are as many as the kernel has.
+    /// Fills `sums` with `groups` entries for each position. `rows` are as many as the kernel has, and the first position is at
+    /// their start.
     pub fn add_up(&self, rows: &[&[i16]], sums: &mut [Lanes]) {
         match self.groups {
             1 => sum_positions::<1, 4>(self, rows, sums),
@@ -76,8 +87,8 @@ fn pack_pair([low, high]: [i16; 2]) -> i32 {
     i32::from(low) & 0xffff | i32::from(high) << 16
 }
 
-/// Computes `P` positions at a time, each with `G` groups of eight outputs. `P` is chosen so that all their sums fit the processor's
-/// registers.
+/// Computes `P` positions at a time, each with `G` groups of eight outputs. `P` is chosen so that all their sums fit the
+/// processor's registers.
 #[multiversion(targets("x86_64+avx2"), dispatcher = "direct")]
 fn sum_positions<const G: usize, const P: usize>(kernel: &Kernel, rows: &[&[i16]], sums: &mut [Lanes]) {
     let (blocks, rest) = sums.as_chunks_mut::<G>().0.as_chunks_mut::<P>();
@@ -102,7 +113,7 @@ fn sum_positions<const G: usize, const P: usize>(kernel: &Kernel, rows: &[&[i16]
     }
 }
 
-/// The sums at `P` positions, for any processor.
+/// The sums at `P` positions from `position` on, for any processor.
 #[inline(always)]
 fn sum_block_anywhere<const G: usize, const P: usize>(
     kernel: &Kernel,
@@ -118,6 +129,7 @@ fn sum_block_anywhere<const G: usize, const P: usize>(
                 let (a, b) = (i32::from(*a), i32::from(*b));
                 for (sums, weights) in sums.iter_mut().zip(weights) {
                     for (sum, weight) in sums.iter_mut().zip(weights) {
+                        // The low half of `weight` is for the first sample of the pair, the high half for the second.
                         *sum += i32::from(*weight as i16) * a + (weight >> 16) * b;
                     }
                 }
@@ -126,8 +138,7 @@ fn sum_block_anywhere<const G: usize, const P: usize>(
     }
 }
 
-/// The same with AVX2, which has an instruction that multiplies sixteen pairs of 16-bit numbers and adds the products two by two. The
-/// compiler does not use it by itself.
+/// The same with AVX2. The instruction for pairs is `_mm256_madd_epi16`; the compiler does not use it by itself.
 #[cfg(target_arch = "x86_64")]
 mod avx2 {
     use std::arch::x86_64::*;

@@ -1,9 +1,20 @@
-//! A layer of a painting network: a convolution over the rows of the layer before it, and the normalisation of its channels.
+//! A layer of a painting network. It makes a picture with some channels (its *outputs*) from one with others (its *inputs*):
+//! 1. A convolution gives a *sum* for each output of each pixel: the weighted inputs under a square kernel.
+//! 2. A [`Norm`] normalises the sums, with a factor and an offset for each channel.
+//! 3. The [`Activation`] finishes them.
+//!
+//! [`Kernel`] computes the sums, in groups of eight ([`Lanes`]), for one *position* after the other. A position is a place in a
+//! row, and covers one pixel of the result or two neighbouring ones.
+//!
+//! A layer is used in two ways. To paint, [`Layer::compute_row`] does all three steps for one row ([`Layer::compute_colors`] in
+//! the last layer). Before that, the factors and offsets must be measured on a small copy of the picture: there
+//! [`Layer::all_sums`] does step 1 for all rows, [`Layer::moments`] measures, and [`Layer::finish_row`] does the rest.
 
 use std::ops::Range;
 
 use crate::kernel::{Kernel, LANES, Lanes};
-use crate::norm::{Affine, Moments, Norm, SPREAD_SHIFT};
+use crate::moments::{Moments, SumLayout};
+use crate::norm::{Affine, Norm};
 use crate::rows::{Border, Rows};
 
 /// Positions whose sums are computed and normalised together. The sums of so many stay in the first-level cache.
@@ -12,7 +23,7 @@ const POSITIONS_AT_ONCE: usize = 64;
 /// The size of a layer's result, compared with that of its source: the result of the layer before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scale {
-    /// The number says how many pixels the kernel reaches to each side.
+    /// The same size. The number says how many pixels the kernel reaches to each side.
     Same(u32),
     /// The kernel of 3 by 3 stands on every other pixel.
     Half,
@@ -35,7 +46,7 @@ impl Scale {
 pub enum Activation {
     /// Negative numbers become 0 (ReLU).
     Positive,
-    /// What the layer before this one read is added to them: the source of their residual block.
+    /// This layer is the second of a *residual block*: the source of the first one is added to them.
     Residual,
     /// They are the colours of the painted picture.
     Picture,
@@ -56,7 +67,7 @@ pub struct Layer {
     /// Channels of the result.
     pub outputs: usize,
     pub normalisation: Normalisation,
-    /// Neighbouring pixels that the kernel computes at one position, 1 or 2.
+    /// Pixels of a position, 1 or 2.
     pixels: usize,
     kernel: Kernel,
 }
@@ -70,36 +81,10 @@ impl Layer {
         weights: &[i16],
         normalisation: Normalisation,
     ) -> Layer {
-        let side = scale.kernel_side();
-        let weight = |output: usize, row: usize, column: usize, input: usize| {
-            weights[((output * side + row) * side + column) * inputs + input]
-        };
-        // A position has two pixels where the outputs of one would leave lanes idle, or where both pixels read the same samples.
+        // A position has two pixels where both read the same samples, and in the last layer, whose 3 outputs would leave most of a
+        // group of eight idle.
         let pixels = if scale == Scale::Double || activation == Activation::Picture { 2 } else { 1 };
-        // Source columns that a position reads, and columns from one position to the next.
-        let (columns, step) = match scale {
-            Scale::Same(_) => (side + pixels - 1, pixels),
-            Scale::Half => (side, 2),
-            Scale::Double => (3, 1),
-        };
-        // The weight that one of a position's outputs has for one of the samples that the position reads from a row.
-        let weight_at_position = |output_at_position: usize, row: usize, sample: usize| {
-            let (pixel, output) = (output_at_position / outputs, output_at_position % outputs);
-            let (column, input) = (sample / inputs, sample % inputs);
-            match scale {
-                Scale::Double => {
-                    // Columns of the kernel that fall on the same pixel once it is doubled: their weights can be added beforehand.
-                    let same_pixel = (0..side).filter(|kernel| (pixel + kernel).div_ceil(2) == column);
-                    same_pixel.map(|kernel| weight(output, row, kernel, input)).sum()
-                }
-                _ => match column.checked_sub(pixel).filter(|kernel| *kernel < side) {
-                    Some(kernel) => weight(output, row, kernel, input),
-                    None => 0,
-                },
-            }
-        };
-        let kernel =
-            Kernel::new([outputs * pixels, side, columns * inputs], step * inputs, weight_at_position);
+        let kernel = arrange_weights(scale, pixels, [outputs, inputs], weights);
         Layer { scale, activation, outputs, normalisation, pixels, kernel }
     }
 
@@ -132,47 +117,12 @@ impl Layer {
         start..end.min(source_height)
     }
 
-    /// Computes the sums of row `y` in pieces of at most [`POSITIONS_AT_ONCE`] positions. `take_sums` gets each piece, and the column of
-    /// its first pixel.
-    fn compute_sums(
-        &self,
-        source: &Rows,
-        y: u32,
-        sums: &mut Vec<Lanes>,
-        mut take_sums: impl FnMut(usize, &mut [Lanes]),
-    ) {
-        let border = self.border();
-        // The largest kernel has 9 rows. A smaller one leaves the others empty.
-        let mut rows: [&[i16]; 9] = [&[]; 9];
-        let side = self.scale.kernel_side();
-        for (i, row) in rows[..side].iter_mut().enumerate() {
-            let (y, i) = (i64::from(y), i as i64);
-            let source_y = match self.scale {
-                Scale::Same(reach) => y + i - i64::from(reach),
-                Scale::Half => 2 * y + i - 1,
-                Scale::Double => (y + i - 1).div_euclid(2),
-            };
-            *row = source.row(border.inside(source_y, source.height));
-        }
-        // The layers with two pixels at a position have results of even width.
-        let positions = self.result_side(source.width) as usize / self.pixels;
-        for start in (0..positions).step_by(POSITIONS_AT_ONCE) {
-            let count = POSITIONS_AT_ONCE.min(positions - start);
-            sums.clear();
-            sums.resize(count * self.kernel.groups, Lanes::default());
-            let samples_before = start * self.kernel.step;
-            let rows = rows.map(|row| row.get(samples_before..).unwrap_or_default());
-            self.kernel.add_up(&rows[..side], sums);
-            take_sums(start * self.pixels, sums);
-        }
-    }
-
     /// Arranges the factors and offsets of the channels for this layer's sums.
     pub fn norm(&self, channels: &[Affine]) -> Norm {
         Norm::new(channels, self.pixels, self.kernel.groups)
     }
 
-    /// Computes row `y` and writes it to `result`. `block_source` is the source of the residual block, if that is to be added.
+    /// Computes row `y` and writes it to `result`. `block_source` is what [`Activation::Residual`] adds; other layers get `None`.
     pub fn compute_row(
         &self,
         norm: &Norm,
@@ -233,37 +183,45 @@ impl Layer {
         all_sums
     }
 
-    /// The moments of each channel. `all_sums` has the sums of all `height` rows.
+    /// What the mean and the variance of each channel follow from. `all_sums` has the sums of all `height` rows.
     pub fn moments(&self, all_sums: &[Lanes], height: u32) -> Vec<Moments> {
-        // The lanes of a position are the channels of its first pixel, those of its second pixel, and perhaps some unused ones.
-        let (groups, used_lanes) = (self.kernel.groups, self.pixels * self.outputs);
-        let mut totals = vec![[0_i64; LANES]; groups];
-        for position in all_sums.chunks_exact(groups) {
-            for (total, sum) in totals.as_flattened_mut().iter_mut().zip(position.as_flattened()) {
-                *total += i64::from(*sum);
-            }
+        let layout = SumLayout { groups: self.kernel.groups, pixels: self.pixels, channels: self.outputs };
+        Moments::of_channels(all_sums, height, layout)
+    }
+
+    /// Computes the sums of row `y` in pieces of at most [`POSITIONS_AT_ONCE`] positions. `take_sums` gets each piece, and the
+    /// column of its first pixel.
+    fn compute_sums(
+        &self,
+        source: &Rows,
+        y: u32,
+        sums: &mut Vec<Lanes>,
+        mut take_sums: impl FnMut(usize, &mut [Lanes]),
+    ) {
+        let border = self.border();
+        // The source rows under the kernel. The largest kernel has 9; a smaller one leaves the others empty.
+        let mut rows: [&[i16]; 9] = [&[]; 9];
+        let side = self.scale.kernel_side();
+        for (i, row) in rows[..side].iter_mut().enumerate() {
+            let (y, i) = (i64::from(y), i as i64);
+            let source_y = match self.scale {
+                Scale::Same(reach) => y + i - i64::from(reach),
+                Scale::Half => 2 * y + i - 1,
+                Scale::Double => (y + i - 1).div_euclid(2),
+            };
+            *row = source.row(border.inside(source_y, source.height));
         }
-        let count = (all_sums.len() / groups * self.pixels) as u64;
-        let mut channels = vec![Moments { count, ..Moments::default() }; self.outputs];
-        for (lane, total) in totals.as_flattened()[..used_lanes].iter().enumerate() {
-            channels[lane % self.outputs].sum += total;
+        // The layers with two pixels at a position have results of even width.
+        let positions = self.result_side(source.width) as usize / self.pixels;
+        for start in (0..positions).step_by(POSITIONS_AT_ONCE) {
+            let count = POSITIONS_AT_ONCE.min(positions - start);
+            sums.clear();
+            sums.resize(count * self.kernel.groups, Lanes::default());
+            let samples_before = start * self.kernel.step;
+            let rows = rows.map(|row| row.get(samples_before..).unwrap_or_default());
+            self.kernel.add_up(&rows[..side], sums);
+            take_sums(start * self.pixels, sums);
         }
-        let means: Vec<i64> = (0..groups * LANES).map(|lane| channels[lane % self.outputs].mean()).collect();
-        let mut row_squares = vec![0_u64; means.len()];
-        for row in all_sums.chunks_exact(all_sums.len() / height as usize) {
-            for position in row.chunks_exact(groups) {
-                for ((square, sum), mean) in row_squares.iter_mut().zip(position.as_flattened()).zip(&means) {
-                    *square += ((i64::from(*sum) - mean) >> SPREAD_SHIFT).unsigned_abs().pow(2);
-                }
-            }
-            for (lane, squares) in row_squares.iter_mut().enumerate() {
-                let squares = std::mem::take(squares);
-                if lane < used_lanes {
-                    channels[lane % self.outputs].squares += u128::from(squares);
-                }
-            }
-        }
-        channels
     }
 }
 
@@ -273,4 +231,41 @@ fn normalise(norm: &Norm, sums: &[Lanes], block_source: Option<&[i16]>, out: &mu
         None => norm.normalise_positive(sums, out),
         Some(block_source) => norm.normalise_and_add(sums, block_source, out),
     }
+}
+
+/// Restates a layer's weights for positions of `pixels` pixels. To the [`Kernel`], a position has the outputs of all its
+/// pixels, and reads one run of neighbouring source pixels from each row. With weights u, v, w in a row of a 3 × 3 kernel:
+///
+/// ```text
+///                  two pixels, same size     two pixels, doubled
+/// source pixels    a   b   c   d             a   b     c          (doubled: a a b b c c)
+/// first pixel      u   v   w   0             u   v+w   0
+/// second pixel     0   u   v   w             0   u+v   w
+/// ```
+fn arrange_weights(scale: Scale, pixels: usize, [outputs, inputs]: [usize; 2], weights: &[i16]) -> Kernel {
+    let side = scale.kernel_side();
+    let weight = |output: usize, row: usize, column: usize, input: usize| {
+        weights[((output * side + row) * side + column) * inputs + input]
+    };
+    // Source columns that a position reads, and columns from one position to the next.
+    let (columns, step) = match scale {
+        Scale::Same(_) => (side + pixels - 1, pixels),
+        Scale::Half => (side, 2),
+        Scale::Double => (3, 1),
+    };
+    let weight_at_position = |output_at_position: usize, row: usize, sample: usize| {
+        let (pixel, output) = (output_at_position / outputs, output_at_position % outputs);
+        let (source_column, input) = (sample / inputs, sample % inputs);
+        match scale {
+            Scale::Double => {
+                let on_this_pixel = (0..side).filter(|column| (pixel + column).div_ceil(2) == source_column);
+                on_this_pixel.map(|column| weight(output, row, column, input)).sum()
+            }
+            _ => match source_column.checked_sub(pixel).filter(|column| *column < side) {
+                Some(column) => weight(output, row, column, input),
+                None => 0,
+            },
+        }
+    };
+    Kernel::new([outputs * pixels, side, columns * inputs], step * inputs, weight_at_position)
 }

@@ -9,26 +9,35 @@
 //! | [`ClipLook`] | the look that similar frames of a clip share |
 //! | [`PersonMask`] | where in a picture a person is, for filters that change only what is behind them |
 //!
-//! A painted row depends only on the look and on the rows around it ([`Style::source_rows`]). So different threads or machines can paint
-//! parts of one picture.
+//! To paint a picture, add its rows to a sketch, get the look from [`Style::look`] and a painter from [`Style::painter`], and call
+//! [`Painter::paint_row`] for each row. The filters `style` and `backdrop` of the crate `filters` are the users of this crate.
 //!
-//! This library opens no file, reads no clock and starts no thread. The painting networks use integers alone: their sums do not depend on
-//! the order of addition, so each processor may use its fastest instructions.
+//! A painted row depends only on the look and on the rows around it ([`Style::source_rows`]). So different threads or machines
+//! can paint parts of one picture.
+//!
+//! This library opens no file, reads no clock and starts no thread. The painting networks use integers alone: their sums do not
+//! depend on the order of addition, so each processor may use its fastest instructions.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+mod any_style;
 mod clip_look;
+mod convolution;
 mod described;
 mod graph;
 mod kernel;
 mod layer;
 mod light;
+mod look;
+mod moments;
 mod network;
 mod norm;
+mod painter;
 mod person;
 mod rows;
 mod sketch;
 mod styles;
+mod tensor;
 mod weights;
 
 use std::fmt;
@@ -36,8 +45,9 @@ use std::ops::Range;
 
 pub use clip_look::ClipLook;
 pub use described::StyleDescription;
+pub use look::Look;
 use network::Network;
-pub use network::{Look, Painter};
+pub use painter::Painter;
 pub use person::PersonMask;
 pub use sketch::{Sketch, to_network_sample};
 pub use styles::{STYLES, StyleInfo};
@@ -72,7 +82,7 @@ impl Style {
     fn network(self) -> &'static Network {
         match &self.0 {
             StyleKind::Named(_) => &NAMED_STYLES.network,
-            StyleKind::Described(_) => StyleDescription::network(),
+            StyleKind::Described(_) => any_style::network(),
         }
     }
 
@@ -80,9 +90,9 @@ impl Style {
     pub fn look(self, sketch: &Sketch) -> Look {
         let style_numbers = match &self.0 {
             StyleKind::Named(index) => &NAMED_STYLES.numbers[usize::from(*index)],
-            StyleKind::Described(description) => &description.style_numbers(),
+            StyleKind::Described(description) => &any_style::style_numbers(&description.0),
         };
-        self.network().look(style_numbers, sketch.size(), &sketch.samples())
+        Look::new(self.network(), style_numbers, sketch.size(), &sketch.samples())
     }
 
     /// A painter for pictures of this width and height.

@@ -8,19 +8,21 @@ const STEPS: i32 = 64;
 const X_MAX: i32 = 12;
 /// The integer that stands for x = 1.
 pub const ONE: i32 = 4096;
-/// e^(−1/64) · 2⁶⁴.
+/// e^(−1/64) · 2⁶⁴: the factor by which e⁻ˣ falls from one entry to the next.
 const DECAY: u128 = 18_160_753_814_917_686_420;
 
 /// Samples of 16 bits at −12, −12 + 1/64 … 12.
 static TABLE: LazyLock<Vec<i32>> = LazyLock::new(|| {
+    // 1 and e⁻ˣ, both times 2⁶⁴.
     let whole = 1_u128 << 64;
     let mut power = whole;
+    // The half for x ≥ 0: 65535 / (1 + e⁻ˣ), rounded.
     let mut upper = Vec::new();
     for _ in 0..=X_MAX * STEPS {
-        // power = e⁻ˣ · 2⁶⁴
         upper.push(((65_535 * whole + (whole + power) / 2) / (whole + power)) as i32);
         power = (power * DECAY) >> 64;
     }
+    // The function is symmetric: f(−x) = 1 − f(x).
     let lower = upper[1..].iter().rev().map(|sample| 65_535 - sample);
     lower.chain(upper.iter().copied()).collect()
 });

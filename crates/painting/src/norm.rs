@@ -1,8 +1,11 @@
-//! Normalises the sums of a layer: gives each channel the mean and the deviation that the style asks for (instance normalisation).
+//! Normalises the *sums* of a layer, the results of its convolution: gives each channel the mean and the standard deviation
+//! that the style asks for (instance normalisation).
 //!
-//! The channel's own mean over the whole picture is subtracted, and the sums are divided by their deviation; then they are
-//! multiplied by the style's deviation, and the style's mean is added. Together that is one factor and one offset for each
-//! channel, computed once for a picture.
+//! That takes one factor and one offset for each channel ([`Affine`]), which [`moments`](crate::moments) computes once for a
+//! picture. This file applies them.
+//!
+//! The sums come by *position*, a place in a row that covers one or two pixels. A position has 1, 2 or 4 groups of eight sums
+//! ([`Lanes`]). A [`Norm`] holds its factors and offsets in the same arrangement, so that eight sums are normalised at once.
 
 use multiversion::multiversion;
 
@@ -10,52 +13,12 @@ use crate::kernel::{LANES, Lanes};
 
 /// The integer that stands for 1 in the result of every layer but the last.
 pub const ONE: i64 = 512;
-/// Bits after the point in the deviations and means of a style.
-const STYLE_BITS: u32 = 16;
-/// Largest factor of a channel. It keeps the product of a factor and a distance from the mean within 64 bits.
-const FACTOR_MAX: i128 = 1 << 30;
 
 /// The factor and the offset of a channel: result = (sum · factor + offset) / 2³².
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Affine {
     pub factor: i32,
     pub offset: i64,
-}
-
-/// What the mean and the variance of a channel are computed from.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Moments {
-    /// In how many pixels the channel was summed.
-    pub count: u64,
-    /// The sums of all these pixels, added up.
-    pub sum: i64,
-    /// The squared distances from the mean, added up. Each distance is first shifted right by [`SPREAD_SHIFT`].
-    pub squares: u128,
-}
-
-/// Bits that a distance from the mean loses before it is squared, so that the squares of a whole row fit 64 bits together.
-pub const SPREAD_SHIFT: u32 = 5;
-
-impl Moments {
-    /// The mean, rounded towards 0.
-    pub fn mean(&self) -> i64 {
-        self.sum / self.count.max(1) as i64
-    }
-
-    /// The factor and the offset that give the channel the style's deviation and mean, which have [`STYLE_BITS`] bits after the
-    /// point. In the result, `one` stands for 1. `epsilon` is added to the variance, so that a flat picture stays flat.
-    pub fn affine(&self, epsilon: u64, [style_deviation, style_mean]: [i32; 2], one: i64) -> Affine {
-        let variance = (self.squares << (2 * SPREAD_SHIFT)) / u128::from(self.count.max(1));
-        // With 8 bits after the point.
-        let deviation = ((variance + u128::from(epsilon)) << 16).isqrt().max(1) as i128;
-        let one = i128::from(one);
-        let factor = ((i128::from(style_deviation) * one) << (32 + 8 - STYLE_BITS)) / deviation;
-        let factor = factor.clamp(-FACTOR_MAX, FACTOR_MAX);
-        let new_mean = (i128::from(style_mean) * one) << (32 - STYLE_BITS);
-        let own_mean = i128::from(self.sum) * factor / i128::from(self.count.max(1));
-        // The last term is half of 2³², so that the result is rounded and not cut.
-        Affine { factor: factor as i32, offset: (new_mean - own_mean + (1 << 31)) as i64 }
-    }
 }
 
 /// The factors and offsets of a layer's channels, in groups of eight as the sums are.
@@ -104,7 +67,7 @@ impl Norm {
         normalise_and_add(self, sums, added, out);
     }
 
-    /// Normalises the sums in place.
+    /// Normalises the sums in place, for the last layer.
     pub fn normalise_in_place(&self, sums: &mut [Lanes]) {
         for position in sums.chunks_exact_mut(self.factors.len()) {
             for (group, sums) in position.iter_mut().enumerate() {
@@ -113,6 +76,8 @@ impl Norm {
         }
     }
 }
+
+// These two stand outside of the `impl`, so that `multiversion` can compile them with and without AVX2.
 
 #[multiversion(targets("x86_64+avx2"), dispatcher = "direct")]
 fn normalise_positive(norm: &Norm, sums: &[Lanes], out: &mut [i16]) {

@@ -1,10 +1,13 @@
 //! Finds people in a picture, so that a filter can change only what is behind them.
+//!
+//! A neural network reads a small copy of the picture (a [`Sketch`]) and gives a mask of 256 by 256 pixels. The filter `backdrop`
+//! then asks for the mask row by row, stretched to the picture's size by linear interpolation.
 
 use std::sync::LazyLock;
 
-use crate::described::network_input;
 use crate::graph::Graph;
 use crate::sketch::Sketch;
+use crate::tensor::network_input;
 use crate::weights::NumberReader;
 
 /// Width and height of the mask, in pixels. It is stretched over the whole picture.
@@ -44,6 +47,7 @@ impl PersonMask {
             let mask_columns = Neighbours::of(x, width);
             let in_row =
                 |row: usize| mask_columns.interpolate(|column| u64::from(self.mask[row * SIDE + column]));
+            // Each of the two interpolations multiplies by 256.
             (mask_rows.interpolate(in_row) >> 16) as u32
         })
     }

@@ -1,4 +1,10 @@
 //! A buffer for the newest rows of a layer's result, with the border that the next layer reads around them.
+//!
+//! A network is run row by row, and a layer reads only the few source rows under its kernel. So [`Rows`] is a ring: row y is
+//! stored in place y % `capacity`, over the oldest row. Each row is stored with the border to its left and right. For rows
+//! above and below the picture the layer asks [`Border::inside`] which row to read instead.
+//!
+//! To add a row, write it to [`Rows::pixels_mut`] and call [`Rows::fill_border`].
 
 use std::ops::Range;
 
@@ -12,12 +18,14 @@ pub struct Border {
 }
 
 impl Border {
-    /// The row or column to read for one that may lie outside of the picture. `side` is the number of rows or columns that there are.
+    /// The row or column to read for one that may lie outside of the picture. `side` is the number of rows or columns that
+    /// there are.
     pub fn inside(&self, position: i64, side: u32) -> u32 {
         let last = i64::from(side) - 1;
         if last == 0 || !self.mirrored {
             return position.clamp(0, last) as u32;
         }
+        // Mirrored again and again, the picture repeats every 2 · `last` pixels.
         let phase = position.rem_euclid(2 * last);
         (if phase > last { 2 * last - phase } else { phase }) as u32
     }
@@ -95,7 +103,7 @@ impl Rows {
         &mut self.samples[pixels]
     }
 
-    /// Fills the border of row `y`, whose pixels were just written.
+    /// Fills the border of row `y`, whose pixels were just written. From now on the row counts as written.
     pub fn fill_border(&mut self, y: u32) {
         let (pixels, channels) = (self.pixel_range(y), self.channels);
         for i in 1..=self.border.pixels {

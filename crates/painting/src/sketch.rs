@@ -1,20 +1,24 @@
 //! A small copy of a picture, built up row by row. Networks look at the copy instead of the whole picture.
+//!
+//! A pixel of the copy is the mean of the area that it covers. A source pixel on the border between two of them is shared: when 3
+//! pixels become 2, the middle one gives half to each. All sums are integers, so rows can be added in any order.
 
 use crate::SAMPLE_MAX;
 
-/// Longest side of the copy, in pixels. A larger copy would hardly change the result, but the time grows with the square of its side.
+/// Longest side of the copy, in pixels. A larger copy would hardly change the result, but the time grows with the square of its
+/// side.
 pub const SIDE: u32 = 384;
 
-/// A small copy of a picture. Each of its pixels is the mean of the pixels that it covers. Sketches that have different rows of a picture
-/// can be merged.
+/// A small copy of a picture. Each of its pixels is the mean of the pixels that it covers. Sketches that have different rows of
+/// a picture can be merged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sketch {
     /// Width and height of the picture.
     source: [u32; 2],
     /// Width and height of the copy.
     size: [u32; 2],
-    /// For each sample of the copy the weighted sum of the source samples that it covers. The weights of one sum add up to the number of
-    /// pixels in the source.
+    /// For each sample of the copy the weighted sum of the source samples that it covers. The weights of one sum add up to the
+    /// number of pixels in the source.
     sums: Vec<u64>,
     /// Buffer for one row of the source, scaled to the width of the copy.
     row_sums: Vec<u64>,
@@ -90,11 +94,12 @@ pub fn to_network_sample(sample: u16) -> i16 {
     (sample >> 1) as i16
 }
 
-/// When a row or column of `side` pixels is scaled down to `small_side`: the one or two small pixels that cover pixel `position`, each with
-/// its share. The shares add up to `small_side`.
+/// When a row or column of `side` pixels is scaled down to `small_side`: the one or two small pixels that cover pixel
+/// `position`, each with its share. The shares add up to `small_side`.
 #[inline(always)]
 fn covering_pixels(position: u32, side: u32, small_side: u32) -> [(usize, u64); 2] {
     let (side, small_side) = (u64::from(side), u64::from(small_side));
+    // On a scale where a source pixel is `small_side` long and a small pixel `side`, all borders are whole numbers.
     let start = u64::from(position) * small_side;
     let first = start / side;
     let first_share = small_side.min((first + 1) * side - start);
