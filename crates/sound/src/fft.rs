@@ -1,5 +1,16 @@
 //! The Fourier transform of 4,096 complex numbers, which turns sound into a spectrum and back. It uses Stockham's algorithm with
 //! radix 4, as that needs no reordering of its input, and its inner loop can be vectorised.
+//!
+//! 4,096 is 4⁶, so there are six passes. Each reads one buffer and writes the other, in groups that are four times as long as
+//! in the pass before. To make a group, it takes one group from each quarter of the input, a, b, c and d, and computes number
+//! by number:
+//!
+//! ```text
+//! part 0 = (a + c) + (b + d)
+//! part 1 = ((a − c) − i·(b − d)) · w         w is the group's *twiddle factor*,
+//! part 2 = ((a + c) − (b + d))   · w²        a point on the unit circle
+//! part 3 = ((a − c) + i·(b − d)) · w³
+//! ```
 
 use std::f64::consts::PI;
 
@@ -19,7 +30,7 @@ impl Default for ComplexBuffer {
 
 /// Computes the transform.
 pub(crate) struct Fourier {
-    /// The factors e^(-2πi k/4096), for k up to 3/4 of the circle.
+    /// e^(-2πi k/4096) as real and imaginary part, for k up to 3/4 of the circle.
     twiddle_factors: Vec<[f32; 2]>,
 }
 
@@ -42,8 +53,7 @@ impl Fourier {
         }
     }
 
-    /// One pass of the algorithm. It takes a group of `size` numbers from each quarter of the input and makes one group of four times
-    /// that size from them, until all are merged.
+    /// One pass: makes groups of 4 · `size` numbers from groups of `size`.
     fn merge_groups(&self, size: usize, [re, im]: [&[f32]; 2], [out_re, out_im]: [&mut [f32]; 2]) {
         let quarter = WINDOW / 4;
         let new_groups = out_re.chunks_exact_mut(4 * size).zip(out_im.chunks_exact_mut(4 * size));
@@ -57,28 +67,36 @@ impl Fourier {
             let (a, b, c, d) = (group_in(0), group_in(1), group_in(2), group_in(3));
             let [a_re, b_re, c_re, d_re] = [&re[a.clone()], &re[b.clone()], &re[c.clone()], &re[d.clone()]];
             let [a_im, b_im, c_im, d_im] = [&im[a], &im[b], &im[c], &im[d]];
-            let (re_0, rest) = out_re.split_at_mut(size);
-            let (re_1, rest) = rest.split_at_mut(size);
-            let (re_2, re_3) = rest.split_at_mut(size);
-            let (im_0, rest) = out_im.split_at_mut(size);
-            let (im_1, rest) = rest.split_at_mut(size);
-            let (im_2, im_3) = rest.split_at_mut(size);
+            let [re_0, re_1, re_2, re_3] = four_parts(out_re, size);
+            let [im_0, im_1, im_2, im_3] = four_parts(out_im, size);
             for i in 0..size {
-                // a + c, a - c, b + d and i · (b - d). The four results are sums of these, each times its factor.
+                // a + c, a − c, b + d and i·(b − d).
                 let (ac_sum_re, ac_sum_im) = (a_re[i] + c_re[i], a_im[i] + c_im[i]);
                 let (ac_gap_re, ac_gap_im) = (a_re[i] - c_re[i], a_im[i] - c_im[i]);
                 let (bd_sum_re, bd_sum_im) = (b_re[i] + d_re[i], b_im[i] + d_im[i]);
                 let (bd_gap_re, bd_gap_im) = (d_im[i] - b_im[i], b_re[i] - d_re[i]);
                 (re_0[i], im_0[i]) = (ac_sum_re + bd_sum_re, ac_sum_im + bd_sum_im);
-                let (x, y) = (ac_gap_re - bd_gap_re, ac_gap_im - bd_gap_im);
-                (re_1[i], im_1[i]) = (x * factor_1[0] - y * factor_1[1], x * factor_1[1] + y * factor_1[0]);
-                let (x, y) = (ac_sum_re - bd_sum_re, ac_sum_im - bd_sum_im);
-                (re_2[i], im_2[i]) = (x * factor_2[0] - y * factor_2[1], x * factor_2[1] + y * factor_2[0]);
-                let (x, y) = (ac_gap_re + bd_gap_re, ac_gap_im + bd_gap_im);
-                (re_3[i], im_3[i]) = (x * factor_3[0] - y * factor_3[1], x * factor_3[1] + y * factor_3[0]);
+                (re_1[i], im_1[i]) = multiply(ac_gap_re - bd_gap_re, ac_gap_im - bd_gap_im, factor_1);
+                (re_2[i], im_2[i]) = multiply(ac_sum_re - bd_sum_re, ac_sum_im - bd_sum_im, factor_2);
+                (re_3[i], im_3[i]) = multiply(ac_gap_re + bd_gap_re, ac_gap_im + bd_gap_im, factor_3);
             }
         }
     }
+}
+
+/// Splits a group into its four parts of `size` numbers.
+#[inline(always)]
+fn four_parts(group: &mut [f32], size: usize) -> [&mut [f32]; 4] {
+    let (first, rest) = group.split_at_mut(size);
+    let (second, rest) = rest.split_at_mut(size);
+    let (third, fourth) = rest.split_at_mut(size);
+    [first, second, third, fourth]
+}
+
+/// The complex product of re + i·im and a factor.
+#[inline(always)]
+fn multiply(re: f32, im: f32, [factor_re, factor_im]: [f32; 2]) -> (f32, f32) {
+    (re * factor_re - im * factor_im, re * factor_im + im * factor_re)
 }
 
 #[cfg(test)]

@@ -1,17 +1,28 @@
-//! Takes apart a whole song on this machine: one file in, four files out.
+//! Takes apart a whole song on this machine: one file in, and one file out for each of the four *stems* (vocals, drums, bass,
+//! other).
+//!
+//! The song is decoded twice: first only to count its *frames* (pairs of a left and a right sample), because its length decides
+//! where it is cut into *blocks* of some twelve seconds. Then three kinds of thread work at once:
+//!
+//! ```text
+//! separating threads          ──▶   the caller's thread          ──▶   a writer for each stem
+//! each reads the next block         puts the blocks in order           encodes FLAC
+//! and takes it apart                and joins them
+//! ```
+//!
+//! The channels between them are short, so the song is not held in memory as a whole.
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, sync_channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use crate::{
-    Error, Flac, Frame, Joiner, Result, STEMS, Separator, Song, Stems, block_count, count_frames, input_range,
-};
+use crate::block_reader::{BlockInput, BlockReader};
+use crate::partial_file::PartialFile;
+use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, block_count, count_frames};
 
 /// The result of taking a song apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,8 +36,8 @@ pub struct Separated {
 /// Takes a song file apart on `threads` threads. Writes `vocals.flac`, `drums.flac`, `bass.flac` and `other.flac` to an existing
 /// folder. These files appear, or replace older ones, only when all four are complete.
 ///
-/// A song is worked on block by block. `may_go_on` is called with the number of finished blocks and of all blocks: once at the start,
-/// then after each block. If it returns `false`, the work stops and the result is `None`.
+/// A song is worked on block by block. `may_go_on` is called with the number of finished blocks and of all blocks: once at the
+/// start, then after each block. If it returns `false`, the work stops and the result is `None`.
 pub fn separate_file(
     song: &Path,
     folder: &Path,
@@ -42,36 +53,14 @@ pub fn separate_file(
     for stem in STEMS {
         partial_files.push(PartialFile::new(folder, stem)?);
     }
-    let reader = Mutex::new(BlockReader {
-        song: Song::open(File::open(song)?)?,
-        frames,
-        next_block: 0,
-        buffer: Vec::new(),
-        buffer_start: 0,
-    });
+    let reader = Mutex::new(BlockReader::new(Song::open(File::open(song)?)?, frames));
     let is_stopped = AtomicBool::new(false);
     let is_complete = thread::scope(|scope| {
         let stop_on_drop = StopOnDrop(&is_stopped);
-        // `threads` threads separate blocks, one for each stem writes its file, and this one joins the blocks in between.
         let (block_sender, separated_blocks) = sync_channel(threads);
         for _ in 0..threads.max(1) {
             let (block_sender, reader, is_stopped) = (block_sender.clone(), &reader, &is_stopped);
-            scope.spawn(move || {
-                while !is_stopped.load(Ordering::Relaxed) {
-                    // The lock is held while reading the song, not while computing.
-                    let next_block = reader.lock().unwrap_or_else(PoisonError::into_inner).read_block();
-                    let separated_block = match next_block {
-                        Ok(None) => break,
-                        Ok(Some((block, input))) => {
-                            separator.separate(block, frames, &input).map(|stems| (block, stems))
-                        }
-                        Err(error) => Err(error),
-                    };
-                    if block_sender.send(separated_block).is_err() {
-                        break;
-                    }
-                }
-            });
+            scope.spawn(move || separate_blocks(reader, separator, frames, &block_sender, is_stopped));
         }
         drop(block_sender);
         let (mut frame_senders, mut writers) = (Vec::new(), Vec::new());
@@ -96,9 +85,34 @@ pub fn separate_file(
     if !is_complete {
         return Ok(None);
     }
-    let lost_pieces = reader.into_inner().unwrap_or_else(PoisonError::into_inner).song.lost_pieces();
+    let lost_pieces = reader.into_inner().unwrap_or_else(PoisonError::into_inner).lost_pieces();
     let files = partial_files.into_iter().map(PartialFile::finish).collect::<Result<_>>()?;
     Ok(Some(Separated { files, lost_pieces }))
+}
+
+/// A separating thread: takes the next block that no thread has yet, and sends its number and its stems. It goes on until the song
+/// ends or the work is stopped. `frames` is the length of the song.
+fn separate_blocks(
+    reader: &Mutex<BlockReader>,
+    separator: &Separator,
+    frames: u64,
+    block_sender: &SyncSender<Result<(u64, Stems)>>,
+    is_stopped: &AtomicBool,
+) {
+    while !is_stopped.load(Ordering::Relaxed) {
+        // The lock is held while reading the song, not while computing.
+        let next_block = reader.lock().unwrap_or_else(PoisonError::into_inner).read_block();
+        let separated_block = match next_block {
+            Ok(None) => break,
+            Ok(Some(BlockInput { number, sound })) => {
+                separator.separate(number, frames, &sound).map(|stems| (number, stems))
+            }
+            Err(error) => Err(error),
+        };
+        if block_sender.send(separated_block).is_err() {
+            break;
+        }
+    }
 }
 
 /// Sorts the blocks, joins them, and passes the finished frames of each stem to `write`. Returns whether the whole song was done.
@@ -141,78 +155,5 @@ struct StopOnDrop<'a>(&'a AtomicBool);
 impl Drop for StopOnDrop<'_> {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-/// Reads the song and gives the input of one block after the other.
-struct BlockReader {
-    song: Song,
-    /// The length of the song.
-    frames: u64,
-    next_block: u64,
-    /// The input of the last block. The next one needs its end too.
-    buffer: Vec<[f32; 2]>,
-    /// The number of the frame that `buffer` begins with.
-    buffer_start: u64,
-}
-
-impl BlockReader {
-    /// Reads the next block, and returns its number and its input. After the last one, returns `None`.
-    fn read_block(&mut self) -> Result<Option<(u64, Vec<[f32; 2]>)>> {
-        let block = self.next_block;
-        if block == block_count(self.frames) {
-            return Ok(None);
-        }
-        let input = input_range(block, self.frames);
-        self.buffer.drain(..(input.start - self.buffer_start) as usize);
-        self.buffer_start = input.start;
-        let size = (input.end - input.start) as usize;
-        while self.buffer.len() < size {
-            // `read` appends at most `missing` frames, so the buffer never gets longer than `size`.
-            let missing = size - self.buffer.len();
-            if self.song.read(&mut self.buffer, missing)? == 0 {
-                return Err(Error::Damaged("the file became shorter while it was being read".into()));
-            }
-        }
-        self.next_block += 1;
-        Ok(Some((block, self.buffer.clone())))
-    }
-}
-
-/// A file that is written under a temporary name, and gets its real name when it is complete.
-struct PartialFile {
-    path: PathBuf,
-    temporary_path: PathBuf,
-}
-
-impl PartialFile {
-    /// Creates the file at once, so that a folder that cannot be written to is reported before the long work.
-    fn new(folder: &Path, stem: &str) -> Result<PartialFile> {
-        let file = PartialFile {
-            path: folder.join(format!("{stem}.flac")),
-            temporary_path: folder.join(format!(".{stem}.flac.part")),
-        };
-        File::create(&file.temporary_path).map_err(|error| {
-            std::io::Error::new(error.kind(), format!("cannot write to {}: {error}", folder.display()))
-        })?;
-        Ok(file)
-    }
-
-    fn write(&self, frames: Receiver<Vec<Frame>>) -> Result<()> {
-        let mut flac = Flac::new(BufWriter::new(File::create(&self.temporary_path)?))?;
-        frames.iter().try_for_each(|frames| flac.push(&frames))?;
-        flac.finish()?;
-        Ok(())
-    }
-
-    fn finish(self) -> Result<PathBuf> {
-        std::fs::rename(&self.temporary_path, &self.path)?;
-        Ok(self.path.clone())
-    }
-}
-
-impl Drop for PartialFile {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.temporary_path);
     }
 }

@@ -1,11 +1,20 @@
-//! Writes FLAC files (RFC 9639) of 16-bit stereo at 44,100 frames a second. The length need not be known beforehand. Section numbers
-//! in comments are those of the RFC.
+//! Writes FLAC files (RFC 9639) of 16-bit stereo at 44,100 frames a second. The length need not be known beforehand. Section
+//! numbers in comments are those of the RFC.
 //!
 //! Here a *frame* is the left and the right sample of one moment. A file consists of *pieces* of 4,096 frames, each encoded by
 //! itself. The RFC calls a piece a frame.
+//!
+//! ```text
+//! "fLaC" | header: sizes, rate, length, MD5 | piece | piece | …        the header is filled in at the end
+//! a piece: its own header, CRC-8 | first channel | second channel | CRC-16
+//! ```
+//!
+//! This file writes the headers and chooses how to pair the channels; [`predict`] encodes each channel.
 
 mod bits;
+mod linear;
 mod predict;
+mod rice;
 
 use std::io::{Seek, SeekFrom, Write};
 
@@ -17,7 +26,8 @@ use crate::{Frame, RATE, Result};
 
 /// How many frames a piece of the file has; the last piece may have fewer.
 const PIECE_FRAMES: usize = 4096;
-/// The ways to store two channels, each with its number in the format (§9.1.3). Where left and right are alike, `Side` takes few bits.
+/// The ways to store two channels, each with its number in the format (§9.1.3). Where left and right are alike, `Side` takes
+/// few bits.
 const CHANNEL_PAIRS: [(u64, [Channel; 2]); 4] = [
     (1, [Channel::Left, Channel::Right]),
     (8, [Channel::Left, Channel::Side]),
@@ -88,13 +98,14 @@ impl<W: Write + Seek> Flac<W> {
         // The least and the most frames in a piece. The last piece does not count.
         header.put(PIECE_FRAMES as u64, 16);
         header.put(PIECE_FRAMES as u64, 16);
+        // Their least and most bytes. Both are 0 in a file without pieces.
         header.put(self.smallest_piece.min(self.largest_piece) as u64, 24);
         header.put(self.largest_piece as u64, 24);
         header.put(u64::from(RATE), 20);
         // The numbers of channels and of bits in a sample are stored minus 1.
         header.put(2 - 1, 3);
         header.put(16 - 1, 5);
-        // 36 bits, in two halves.
+        // The number of frames has 36 bits, more than `put` takes at once.
         header.put(self.frames_written >> 18, 18);
         header.put(self.frames_written & 0x3_ffff, 18);
         let mut header = header.into_bytes();
@@ -138,20 +149,7 @@ fn encode_piece(frames: &[Frame], number: u64) -> Vec<u8> {
     let cheapest = CHANNEL_PAIRS.iter().min_by_key(|(_, pair)| pair.iter().map(estimated_cost).sum::<u64>());
     let (code, channel_pair) = cheapest.unwrap_or(&CHANNEL_PAIRS[0]);
 
-    let mut bits = BitWriter::default();
-    // Sync code, fixed size of pieces (§9.1).
-    bits.put(0xfff8, 16);
-    // 12 stands for 4,096 frames. 7 says that the number follows, minus 1.
-    bits.put(if frames.len() == PIECE_FRAMES { 12 } else { 7 }, 4);
-    // 44.1 kHz, the channels, 16 bits.
-    bits.put(9, 4);
-    bits.put(*code, 4);
-    bits.put(4 << 1, 4);
-    bits.put_utf8_number(number);
-    if frames.len() != PIECE_FRAMES {
-        bits.put(frames.len() as u64 - 1, 16);
-    }
-    bits.put_header_checksum();
+    let mut bits = piece_header(frames.len(), number, *code);
     for channel in channel_pair {
         let samples = samples_in(channel);
         // The difference of two samples of 16 bits can have 17.
@@ -160,6 +158,26 @@ fn encode_piece(frames: &[Frame], number: u64) -> Vec<u8> {
     }
     bits.put_checksum();
     bits.into_bytes()
+}
+
+/// Begins piece `number` with its header (§9.1). `channels_code` is from [`CHANNEL_PAIRS`].
+fn piece_header(frame_count: usize, number: u64, channels_code: u64) -> BitWriter {
+    let mut bits = BitWriter::default();
+    // The sync code, and a 0 for "all pieces have the same size".
+    bits.put(0xfff8, 16);
+    // 12 stands for 4,096 frames. 7 says that their number follows below, minus 1.
+    bits.put(if frame_count == PIECE_FRAMES { 12 } else { 7 }, 4);
+    // 9 stands for 44.1 kHz.
+    bits.put(9, 4);
+    bits.put(channels_code, 4);
+    // 4 stands for 16 bits a sample. The bit after it is reserved.
+    bits.put(4 << 1, 4);
+    bits.put_utf8_number(number);
+    if frame_count != PIECE_FRAMES {
+        bits.put(frame_count as u64 - 1, 16);
+    }
+    bits.put_header_checksum();
+    bits
 }
 
 #[cfg(test)]

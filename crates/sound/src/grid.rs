@@ -1,8 +1,18 @@
-//! Says where a song is cut into blocks. That depends only on the song's length, so every machine cuts alike.
+//! Says where a song is cut into *blocks*, which are taken apart one at a time. That depends only on the song's length, so
+//! every machine cuts alike.
 //!
 //! A *frame* is the left and the right sample of one moment. Lengths are counted in *hops* of 1,024 frames, the distance from one
 //! spectrum to the next. The output of a block is 508 hops long (11.8 s). The next block begins 384 hops later (8.9 s). In the 124
 //! hops that both cover, the first is faded out while the second is faded in.
+//!
+//! ```text
+//! hops      0             384    508           768    892
+//! block 0   ━━━━━━━━━━━━━━╲╲╲╲╲╲╲
+//! block 1                 ╱╱╱╱╱╱╱━━━━━━━━━━━━━━╲╲╲╲╲╲╲
+//! ```
+//!
+//! A block's input is a little longer than its output at both ends, because each moment of output needs the four spectra that
+//! cover it.
 
 use std::ops::Range;
 
@@ -20,13 +30,15 @@ const OUTPUT_HOPS: u64 = 508;
 const BLOCK_DISTANCE_HOPS: u64 = 384;
 /// How many frames two neighbouring blocks have in common. There one is faded into the other.
 pub(crate) const FADE_FRAMES: u64 = (OUTPUT_HOPS - BLOCK_DISTANCE_HOPS) * HOP_FRAMES;
-/// How many frames before its output a block also needs as input, as its first spectra begin there. The first block has silence there.
+/// How many frames before its output a block also needs as input, as its first spectra begin there. The first block has silence
+/// there.
 pub(crate) const LEAD_FRAMES: u64 = (WINDOW - HOP) as u64;
 
 /// How many blocks a song of this many frames has.
 pub fn block_count(frames: u64) -> u64 {
     match frames.div_ceil(HOP_FRAMES) {
         0 => 0,
+        // n blocks cover n distances and one overlap.
         hops => hops.saturating_sub(OUTPUT_HOPS - BLOCK_DISTANCE_HOPS).div_ceil(BLOCK_DISTANCE_HOPS).max(1),
     }
 }

@@ -27,24 +27,33 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod bands;
+mod block_reader;
 mod error;
 mod fft;
 mod file;
 mod flac;
+mod frame_bytes;
 mod grid;
 mod join;
+mod network;
+mod partial_file;
 mod resample;
 mod separate;
 mod song;
 mod spectrum;
+mod stems;
+mod stereo;
+mod untagged_file;
 
 pub use error::{Error, Result};
 pub use file::{Separated, separate_file};
 pub use flac::Flac;
+pub use frame_bytes::{frames_from_bytes, frames_to_bytes};
 pub use grid::{block_count, input_range, output_range};
-pub use join::{Joiner, Stems};
+pub use join::Joiner;
 pub use separate::Separator;
-pub use song::{Song, SongInfo, count_frames, frames_from_bytes, frames_to_bytes};
+pub use song::{Song, SongInfo, count_frames};
+pub use stems::Stems;
 
 /// Frames a second. Songs with another rate are converted to this one when they are read.
 pub const RATE: u32 = 44_100;

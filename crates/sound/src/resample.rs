@@ -1,7 +1,12 @@
-//! Converts sound of any sampling rate to 44,100 frames a second, piece by piece.
+//! Converts sound of any sampling rate to 44,100 frames a second, piece by piece. A *frame* is the left and the right sample of
+//! one moment.
 //!
-//! Each new frame is a weighted sum of the source's frames around it. The weights are a sinc under a Kaiser window (J. O. Smith,
-//! Digital Audio Resampling). They depend on where between two frames of the source the new one lies.
+//! Each new frame is a weighted sum of the source's frames around it, its *taps*. The weights are a sinc under a Kaiser window
+//! (J. O. Smith, Digital Audio Resampling), and depend on where between two source frames the new one lies. They are computed
+//! once, as a table with a *row* for each such place.
+//!
+//! From 48,000 frames a second, for example, 160 source frames become 147 new ones. New frame n lies at 160·n / 147 in the
+//! source. The whole part of that says which source frames to add up, and the remainder chooses one of 147 rows.
 
 use std::f64::consts::PI;
 
@@ -9,7 +14,8 @@ use crate::RATE;
 
 /// How many zero crossings the sinc has on either side.
 const ZERO_CROSSINGS: f64 = 32.0;
-/// The Kaiser window's parameter. A higher one suppresses more above the cutoff, but makes the transition wider. 9 suppresses by 90 dB.
+/// The Kaiser window's parameter. A higher one suppresses more above the cutoff, but makes the transition wider. 9 suppresses
+/// by 90 dB.
 const KAISER: f64 = 9.0;
 /// The cutoff, as a share of the highest frequency that both rates can represent.
 const CUTOFF: f64 = 0.95;
@@ -17,6 +23,7 @@ const CUTOFF: f64 = 0.95;
 /// nearest are mixed.
 const ROWS_MAX: u64 = 4096;
 
+/// Converts one stretch of sound: call `push` with each piece of it, then `finish`.
 pub(crate) struct Resampler {
     /// The ratio of the rates, as a fraction in lowest terms: `ratio_source` frames of the source become `ratio_new` new ones.
     ratio_source: u64,
@@ -27,7 +34,8 @@ pub(crate) struct Resampler {
     taps: usize,
     /// A row of `taps` weights for each position between two frames. The last row is for the next frame itself.
     weights: Vec<f32>,
-    /// The frames of the source that are still needed, from number `first` on. The numbers include the silence that is put before the song.
+    /// The frames of the source that are still needed, from number `first` on. The numbers include the silence that is put
+    /// before the song.
     source: Vec<[f32; 2]>,
     first: u64,
     /// How many frames of the source have come so far, and how many new ones were computed.
@@ -36,23 +44,15 @@ pub(crate) struct Resampler {
 }
 
 impl Resampler {
+    /// For a source with `rate` frames a second.
     pub(crate) fn new(rate: u32) -> Resampler {
         let divisor = gcd(rate, RATE);
         let (ratio_source, ratio_new) = (u64::from(rate / divisor), u64::from(RATE / divisor));
+        // As a share of the highest frequency of the source. A lower cutoff stretches the sinc, and so needs more taps.
         let cutoff = CUTOFF * f64::from(RATE.min(rate)) / f64::from(rate);
         let taps = (2.0 * ZERO_CROSSINGS / cutoff / 4.0).ceil() as usize * 4;
         let rows = ratio_new.min(ROWS_MAX);
-        let half = taps as f64 / 2.0;
-        // The weight of a frame at this distance from the new one, in frames.
-        let weight = |distance: f64| {
-            let sinc =
-                if distance == 0.0 { 1.0 } else { (PI * cutoff * distance).sin() / (PI * cutoff * distance) };
-            let window_height = (1.0 - (distance / half).powi(2)).max(0.0).sqrt();
-            (cutoff * sinc * bessel(KAISER * window_height) / bessel(KAISER)) as f32
-        };
-        let distance = |row: u64, tap: usize| tap as f64 - (half - 1.0) - row as f64 / rows as f64;
-        let weights =
-            (0..=rows).flat_map(|row| (0..taps).map(move |tap| weight(distance(row, tap)))).collect();
+        let weights = weight_table(rows, taps, cutoff);
         // Silence before the song, so that its first frames have as many frames before them as all others.
         let source = vec![[0.0; 2]; taps / 2 - 1];
         Resampler {
@@ -84,15 +84,17 @@ impl Resampler {
     /// Computes new frames up to number `until`, as far as the source's frames are there.
     fn compute_frames(&mut self, until: u64, out: &mut Vec<[f32; 2]>) {
         while self.new_frames < until {
-            // Where the new frame lies in the source. A frame of the source is `ratio_new` of these units long.
+            // The new frame lies at `position / ratio_new` in the source. With the silence before the song, the whole part of that
+            // is the number of its first tap.
             let position = self.new_frames * self.ratio_source;
             let start = (position / self.ratio_new - self.first) as usize;
             let Some(frames) = self.source.get(start..start + self.taps) else { break };
+            // The remainder chooses the row: it is `row_position / ratio_new`.
             let row_position = (position % self.ratio_new) * self.rows;
             let row_start = (row_position / self.ratio_new) as usize * self.taps;
             let next_row_start = row_start + self.taps;
             let mut frame = weighted_sum(frames, &self.weights[row_start..next_row_start]);
-            // How far the position is from its row to the next one.
+            // How far the position is from its row to the next one. This is always 0 unless `ROWS_MAX` limits the rows.
             let fraction = (row_position % self.ratio_new) as f32 / self.ratio_new as f32;
             if fraction > 0.0 {
                 let next_weights = &self.weights[next_row_start..next_row_start + self.taps];
@@ -102,11 +104,26 @@ impl Resampler {
             out.push(frame);
             self.new_frames += 1;
         }
+        // Drops the source frames before the first tap of the next new frame.
         let next_first = self.new_frames * self.ratio_source / self.ratio_new;
         let unneeded = (next_first - self.first).min(self.source.len() as u64);
         self.source.drain(..unneeded as usize);
         self.first += unneeded;
     }
+}
+
+/// The weights: `rows` + 1 rows of `taps` each. In row r the new frame lies r / `rows` of a frame after tap `taps` / 2 − 1.
+fn weight_table(rows: u64, taps: usize, cutoff: f64) -> Vec<f32> {
+    let half = taps as f64 / 2.0;
+    // The weight of a frame at this distance from the new one, in frames.
+    let weight = |distance: f64| {
+        let sinc =
+            if distance == 0.0 { 1.0 } else { (PI * cutoff * distance).sin() / (PI * cutoff * distance) };
+        let window_height = (1.0 - (distance / half).powi(2)).max(0.0).sqrt();
+        (cutoff * sinc * bessel(KAISER * window_height) / bessel(KAISER)) as f32
+    };
+    let distance = |row: u64, tap: usize| tap as f64 - (half - 1.0) - row as f64 / rows as f64;
+    (0..=rows).flat_map(|row| (0..taps).map(move |tap| weight(distance(row, tap)))).collect()
 }
 
 /// The weighted sum of frames. It adds up in four lanes, which the compiler can vectorise.
@@ -121,7 +138,7 @@ fn weighted_sum(frames: &[[f32; 2]], weights: &[f32]) -> [f32; 2] {
     [0, 1].map(|channel| (sums[0][channel] + sums[1][channel]) + (sums[2][channel] + sums[3][channel]))
 }
 
-/// The modified Bessel function of the first kind and order 0, by its series.
+/// The modified Bessel function of the first kind and order 0, by its series. It gives the Kaiser window its shape.
 fn bessel(x: f64) -> f64 {
     let mut term = 1.0;
     (1..40).fold(1.0, |sum, k| {

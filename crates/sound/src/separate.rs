@@ -1,29 +1,34 @@
-//! Takes a block apart with two neural networks. For each frequency they say which share of it belongs to which stem: the first how
-//! much is sung, the second how much of the rest is drums or bass.
+//! Takes a *block*, some twelve seconds of a song, apart into *stems*: vocals, drums, bass and the rest.
+//!
+//! The sound is turned into 512 spectra, each with 2,049 frequencies (*bins*). Two neural networks then say which share of each
+//! frequency belongs to which stem:
+//! 1. The first gets the magnitudes of the bins, and says how much of each is sung.
+//! 2. The vocals are removed. The second gets how loud the remainder is in 128 *bands* of neighbouring bins, and says how much
+//!    of each band is drums and how much is bass.
+//! 3. Each spectrum is multiplied by these shares, and turned back into sound for each stem.
+//!
+//! Each step computes the spectra anew, because keeping them would take much memory. A *frame* is the left and the right sample of
+//! one moment.
 
-use std::fmt::Display;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
-use rten::{Model, RunOptions, ThreadPool, Value};
+use rten::{RunOptions, ThreadPool};
 
 use crate::bands::{BANDS, band_of_bin, loudness};
 use crate::grid::{HOP, LEAD_FRAMES, SPECTRA, input_range, output_range};
+use crate::network::{Network, Shapes};
 use crate::spectrum::{BINS, Bin, Scratch, Transform, energy};
 use crate::{Error, Result, Stems};
 
 /// How many frequencies the network for vocals gets: those below 11 kHz.
 const VOCAL_BINS: usize = 1024;
 
-/// The shapes of a network's input and output. docs/sound.md explains the dimensions.
-struct Shapes {
-    input: &'static [usize],
-    output: &'static [usize],
-}
-
+/// Both are by channel, spectrum and bin.
 const VOCALS_SHAPES: Shapes =
     Shapes { input: &[1, 2, SPECTRA, VOCAL_BINS], output: &[1, 2, SPECTRA, VOCAL_BINS] };
-/// The output has the shares of drums, bass and the rest. The last one is not read, as the fourth stem is what remains of the song.
+/// The input is by band and spectrum. The output has such a table for the shares of drums, of bass and of the rest. The last one is
+/// not read, as the fourth stem is what remains of the song.
 const REST_SHAPES: Shapes = Shapes { input: &[1, BANDS, SPECTRA], output: &[1, 3, BANDS, SPECTRA] };
 
 /// Takes blocks of a song apart. Each call computes with one thread; to use more processors, call it from several threads at once.
@@ -35,7 +40,8 @@ pub struct Separator {
 }
 
 impl Separator {
-    /// Loads the built-in networks. `vocals.onnx` and `rest.onnx` in the folder `models`, or one of them, replace the built-in ones.
+    /// Loads the built-in networks. `vocals.onnx` and `rest.onnx` in the folder `models`, or one of them, replace the built-in
+    /// ones.
     pub fn load(models: Option<&Path>) -> Result<Separator> {
         let own_model = |name: &str| models.map(|folder| folder.join(name)).filter(|path| path.exists());
         let (vocals, rest) = (own_model("vocals.onnx"), own_model("rest.onnx"));
@@ -61,8 +67,9 @@ impl Separator {
             let message = format!("block {block} needs {needed_frames} frames, not {}", input.len());
             return Err(Error::Mismatch(message));
         }
+        // The spectra always cover the same length, which begins `LEAD_FRAMES` before the block's output. Where that is before the
+        // song's start or after its end, there is silence.
         let mut sound = vec![[0.0; 2]; LEAD_FRAMES as usize + SPECTRA * HOP];
-        // There is silence before the first block.
         let silent_frames = (LEAD_FRAMES - (output.start - needed.start)) as usize;
         sound[silent_frames..silent_frames + input.len()].copy_from_slice(input);
         let one_thread = Some(Arc::new(ThreadPool::with_num_threads(1)));
@@ -76,31 +83,8 @@ impl Separator {
     /// Returns vocals, drums and bass. The fourth stem is whatever remains of the sound, so nobody computes it here.
     fn separate_sound(&self, sound: &[[f32; 2]], options: &RunOptions) -> Result<[Vec<[f32; 2]>; 3]> {
         let vocal_shares = VocalShares(self.vocals.run(self.magnitudes(sound), options)?);
-        let mut rest_loudness = vec![0.0; BANDS * SPECTRA];
-        self.transform.for_each_spectrum(sound, |number, spectrum| {
-            vocal_shares.remove_vocals(number, spectrum, |_, _| {});
-            for (band, value) in loudness(spectrum).into_iter().enumerate() {
-                rest_loudness[band * SPECTRA + number] = value;
-            }
-        });
-        let rest_shares = self.rest.run(rest_loudness, options)?;
-
-        let [mut vocals, mut drums, mut bass] = [(); 3].map(|()| vec![[0.0; 2]; sound.len()]);
-        let (mut stem_spectrum, mut scratch) = (vec![Bin::default(); BINS], Scratch::default());
-        self.transform.for_each_spectrum(sound, |number, spectrum| {
-            vocal_shares.remove_vocals(number, spectrum, |bin, sung| stem_spectrum[bin] = sung);
-            self.transform.add_sound(number, &stem_spectrum, &mut vocals, &mut scratch);
-            for (index, stem) in [&mut drums, &mut bass].into_iter().enumerate() {
-                for ((stem_bin, bin), band) in
-                    stem_spectrum.iter_mut().zip(spectrum.iter()).zip(&self.band_of_bin)
-                {
-                    let share = rest_shares[(index * BANDS + band) * SPECTRA + number];
-                    *stem_bin = bin.map(|channel| channel.map(|part| part * share));
-                }
-                self.transform.add_sound(number, &stem_spectrum, stem, &mut scratch);
-            }
-        });
-        Ok([vocals, drums, bass])
+        let rest_shares = self.rest.run(self.loudness_without_vocals(sound, &vocal_shares), options)?;
+        Ok(self.apply_shares(sound, &vocal_shares, &rest_shares))
     }
 
     /// The input of the network for vocals: the magnitudes of each channel, spectrum by spectrum.
@@ -114,6 +98,44 @@ impl Separator {
             }
         });
         magnitudes
+    }
+
+    /// The input of the second network: how loud each band of each spectrum is once the vocals are removed.
+    fn loudness_without_vocals(&self, sound: &[[f32; 2]], vocal_shares: &VocalShares) -> Vec<f32> {
+        let mut rest_loudness = vec![0.0; BANDS * SPECTRA];
+        self.transform.for_each_spectrum(sound, |number, spectrum| {
+            vocal_shares.remove_vocals(number, spectrum, |_, _| {});
+            for (band, value) in loudness(spectrum).into_iter().enumerate() {
+                rest_loudness[band * SPECTRA + number] = value;
+            }
+        });
+        rest_loudness
+    }
+
+    /// Makes the sound of vocals, drums and bass from the outputs of the two networks.
+    fn apply_shares(
+        &self,
+        sound: &[[f32; 2]],
+        vocal_shares: &VocalShares,
+        rest_shares: &[f32],
+    ) -> [Vec<[f32; 2]>; 3] {
+        let [mut vocals, mut drums, mut bass] = [(); 3].map(|()| vec![[0.0; 2]; sound.len()]);
+        let (mut stem_spectrum, mut scratch) = (vec![Bin::default(); BINS], Scratch::default());
+        self.transform.for_each_spectrum(sound, |number, spectrum| {
+            vocal_shares.remove_vocals(number, spectrum, |bin, sung| stem_spectrum[bin] = sung);
+            self.transform.add_sound(number, &stem_spectrum, &mut vocals, &mut scratch);
+            // `spectrum` now has what is not sung.
+            for (index, stem) in [&mut drums, &mut bass].into_iter().enumerate() {
+                for ((stem_bin, bin), band) in
+                    stem_spectrum.iter_mut().zip(spectrum.iter()).zip(&self.band_of_bin)
+                {
+                    let share = rest_shares[(index * BANDS + band) * SPECTRA + number];
+                    *stem_bin = bin.map(|channel| channel.map(|part| part * share));
+                }
+                self.transform.add_sound(number, &stem_spectrum, stem, &mut scratch);
+            }
+        });
+        [vocals, drums, bass]
     }
 }
 
@@ -135,44 +157,4 @@ impl VocalShares {
             handle(index, vocals);
         }
     }
-}
-
-struct Network {
-    model: Model,
-    shapes: &'static Shapes,
-}
-
-impl Network {
-    /// Loads a network from a file, or the built-in one. That of a file is run once, with zeros, so that a wrong one is reported now
-    /// and not in the middle of a song.
-    fn load(file: Option<PathBuf>, built_in: &'static [u8], shapes: &'static Shapes) -> Result<Network> {
-        let Some(path) = file else {
-            let model = Model::load_static_slice(built_in).map_err(|error| model_error(&error))?;
-            return Ok(Network { model, shapes });
-        };
-        let file_error =
-            |error: &dyn Display| Error::Models(format!("cannot use {}: {error}", path.display()));
-        let network = Network { model: Model::load_file(&path).map_err(|error| file_error(&error))?, shapes };
-        let zeros = vec![0.0; shapes.input.iter().product()];
-        network.run(zeros, &RunOptions::default()).map_err(|error| file_error(&error))?;
-        Ok(network)
-    }
-
-    fn run(&self, input: Vec<f32>, options: &RunOptions) -> Result<Vec<f32>> {
-        let input = Value::from_shape(self.shapes.input, input).map_err(|error| model_error(&error))?;
-        let output =
-            self.model.run_one(input.into(), Some(options.clone())).map_err(|error| model_error(&error))?;
-        let (shape, data) = output.into_shape_vec::<f32, 4>().map_err(|error| model_error(&error))?;
-        let right_shape = self.shapes.output;
-        match shape == *right_shape {
-            true => Ok(data),
-            false => {
-                Err(model_error(&format!("its output has the shape {shape:?} instead of {right_shape:?}")))
-            }
-        }
-    }
-}
-
-fn model_error(error: &dyn Display) -> Error {
-    Error::Models(error.to_string())
 }

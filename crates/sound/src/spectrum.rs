@@ -1,6 +1,12 @@
-//! Converts sound to spectra and back, both channels in one transform. Each spectrum is that of 4,096 frames (a *window*), and begins
-//! 1,024 frames (a *hop*) after the one before. Spectra are not stored but computed again when they are needed, as those of a block
-//! would take 17 MB.
+//! Converts sound to spectra and back, for [`Separator`](crate::Separator): a short-time Fourier transform.
+//!
+//! A *frame* is the left and the right sample of one moment. Each spectrum is that of 4,096 frames (a *window*), and begins
+//! 1,024 frames (a *hop*) after the one before. Spectra are not stored but computed again when they are needed, as those of
+//! twelve seconds would take 17 MB.
+//!
+//! One complex transform serves both channels: that of left + i·right. Call it Z, and let Z̄ be the complex conjugate of Z at
+//! the mirrored frequency, 4,096 − k for k. The spectrum of a real signal is symmetric in this way, so left is (Z + Z̄) / 2 and
+//! right is (Z − Z̄) / 2i.
 
 use std::f64::consts::PI;
 
@@ -18,6 +24,7 @@ pub(crate) fn energy([re, im]: [f32; 2]) -> f32 {
     re * re + im * im
 }
 
+/// Converts in both directions. It holds only constant tables.
 pub(crate) struct Transform {
     fourier: Fourier,
     /// By how much each frame of a window is multiplied. The factors fade both ends.
@@ -48,7 +55,7 @@ impl Transform {
                 (both.re[i], both.im[i]) = (left * weight, right * weight);
             }
             self.fourier.transform(&mut both.re, &mut both.im, &mut scratch);
-            // The spectra of the two channels are the even and the odd half of the result.
+            // Separates the channels, by the formulas at the top of this file.
             for (index, bin) in spectrum.iter_mut().enumerate() {
                 let mirrored = (WINDOW - index) % WINDOW;
                 let (re, im) = ([both.re[index], both.re[mirrored]], [both.im[index], both.im[mirrored]]);
@@ -71,6 +78,7 @@ impl Transform {
         scratch: &mut Scratch,
     ) {
         let Scratch { both, fourier: scratch } = scratch;
+        // Z is left + i·right. At the mirrored frequency it is the same of their complex conjugates.
         for (index, [left, right]) in spectrum.iter().enumerate() {
             (both.re[index], both.im[index]) = (left[0] - right[1], left[1] + right[0]);
             if index > 0 {
@@ -80,7 +88,8 @@ impl Transform {
         }
         // With real and imaginary parts exchanged, this is the inverse transform.
         self.fourier.transform(&mut both.im, &mut both.re, scratch);
-        // Four windows overlap at each sample, and the squares of their weights add up to 3/2.
+        // The inverse is `WINDOW` times too large. And each sample is weighted twice, before the transform and here, in each of
+        // four windows: these squared weights add up to 3/2.
         let scale = 1.0 / (1.5 * WINDOW as f32);
         let window = &mut sound[number * HOP..number * HOP + WINDOW];
         for (i, (frame, weight)) in window.iter_mut().zip(&self.weights).enumerate() {

@@ -1,4 +1,5 @@
-//! Collects bits into bytes, the most significant bit first, and computes FLAC's checksums.
+//! Collects the bits of a FLAC file into bytes, the most significant bit first, and computes FLAC's checksums. Section numbers are
+//! those of RFC 9639.
 
 /// Bits that are being written.
 #[derive(Default)]
@@ -44,13 +45,14 @@ impl BitWriter {
             return self.put(number, 8);
         }
         // Each byte after the first has 6 bits of the number. The first begins with as many ones as there are bytes, and a zero.
+        // That leaves it 6 − `more_bytes` bits of the number, and so there are 5 · `more_bytes` + 6 in all.
         let more_bytes = (1..6).find(|more_bytes| number < 1 << (5 * more_bytes + 6)).unwrap_or(6);
         let length_mark = 0xff << (7 - more_bytes) & 0xff;
         self.put(length_mark | number >> (6 * more_bytes), 8);
         (0..more_bytes).rev().for_each(|left| self.put(0x80 | number >> (6 * left) & 0x3f, 8));
     }
 
-    /// Appends the CRC-8 of all bytes so far.
+    /// Appends the CRC-8 of all bytes so far, with the polynomial x⁸ + x² + x + 1.
     pub(super) fn put_header_checksum(&mut self) {
         let add_byte = |sum: u8, byte: &u8| {
             (0..8).fold(sum ^ byte, |sum, _| sum << 1 ^ if sum & 0x80 != 0 { 7 } else { 0 })
@@ -61,6 +63,7 @@ impl BitWriter {
 
     /// Fills the last byte with zeros and appends the CRC-16 of all bytes so far.
     pub(super) fn put_checksum(&mut self) {
+        // The CRC of each single byte, with the polynomial x¹⁶ + x¹⁵ + x² + 1.
         const TABLE: [u16; 256] = {
             let mut table = [0; 256];
             let mut byte = 0;
