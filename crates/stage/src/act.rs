@@ -1,5 +1,8 @@
-//! What a member does on the stage. The member's device signs it, so nobody can vote for somebody else, not even the
-//! coordinator.
+//! An act: what a member does on an album's live stage, where members look at one picture together and vote on a style for it.
+//!
+//! All acts go through one device, the coordinator, which puts them in order. The member's device signs each act, so nobody can
+//! vote for somebody else, not even the coordinator. The sender turns a [`MemberAct`] into a [`SignedAct`]; each receiver checks
+//! that, and gets a [`VerifiedAct`].
 
 use crdt::Author;
 use crdt::id::{AlbumId, BlobHash, PublicKey, Signature, UserId};
@@ -72,11 +75,12 @@ impl MemberAct {
 /// The text that is signed.
 #[derive(Serialize, Deserialize)]
 struct SignedText {
+    /// Version of this format: 1.
     v: u64,
     album: AlbumId,
     /// Lamport time of the stage's opening; 0 in the act that opens it.
     stage: u64,
-    /// Grows with each act of the device.
+    /// Grows with each act of the device, so that an act that is sent again does not count twice.
     number: u64,
     act: MemberAct,
 }
@@ -85,6 +89,7 @@ struct SignedText {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedAct {
     text: String,
+    /// The user's statement that the signing device is theirs.
     cert: Certificate,
     sig: Signature,
 }

@@ -9,7 +9,7 @@
 //! highest key wins (`election.rs`). Each coordinator has a term; devices ignore a coordinator of an older term.
 //! The coordinator can leave acts out and end a vote early. It cannot act for other members, because acts are signed. Nor can
 //! it count votes wrongly or give the turn to the wrong member, because every device checks each event by the same rules
-//! (`show.rs`, `log.rs`).
+//! (`show.rs`, `log/`).
 //!
 //! | term | meaning |
 //! |---|---|
@@ -19,13 +19,28 @@
 //! | round | a vote on the styles that were proposed |
 //! | beat | a message that says that its sender is still there |
 //! | standing | what a device says about itself: whom it follows, and which events it has |
+//!
+//! This file has the state of [`Stage`] and what the caller sees of it. Its other methods stand by topic:
+//!
+//! | file | topic |
+//! |---|---|
+//! | `own_acts.rs` | [`Stage::act`]: sends the acts of this device's user until they count |
+//! | `exchange.rs` | receives messages, and fetches missed events |
+//! | `election.rs`, `claims.rs`, `takeover.rs` | choose the coordinator, follow one, become one |
+//! | `coordinator.rs` | judges acts, and ends turns and votes |
 
 mod act;
+mod claims;
+mod coordinator;
 mod election;
+mod event;
 mod exchange;
 pub mod limits;
 mod log;
+mod own_acts;
+mod peer;
 mod show;
+mod takeover;
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -33,12 +48,16 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use crdt::Author;
 use crdt::id::{AlbumId, PublicKey, UserId};
 
+use coordinator::Phase;
+use election::Role;
 use limits::*;
 use log::Log;
+use own_acts::PendingAct;
+use peer::Peer;
 use wire::{Leadership, Message, Standing};
 
 pub use act::{MemberAct, SignedAct, VerifiedAct};
-pub use log::{EventKind, StageEvent};
+pub use event::{EventKind, StageEvent};
 pub use show::{Refusal, Round, Show};
 pub use wire::is_stage;
 
@@ -101,104 +120,54 @@ pub enum Action {
     },
 }
 
-/// This device's part in choosing the coordinator. All times are in the milliseconds of [`Stage::handle`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Role {
-    /// No stage is in use, as far as this device knows.
-    Idle,
-    /// Another device coordinates: that of [`Stage::leadership`].
-    Follower,
-    /// This device is a candidate, and waits for answers of higher devices.
-    Candidate { until: u64 },
-    /// A higher device answered this candidate, which now waits for a coordinator.
-    AwaitingCoordinator { until: u64 },
-    /// This device won. It fetches the events that device `source` has and it lacks, until it has reached `goal`.
-    FetchingEvents { source: PublicKey, goal: Standing, until: u64 },
-    /// This device coordinates. Before the time `yields_until` a higher device may take over, and no act is accepted.
-    Coordinator { yields_until: u64 },
-}
-
-/// Another device, as this one knows it.
-#[derive(Debug)]
-struct Peer {
-    user: UserId,
-    /// When its last message came.
-    last_heard: u64,
-    standing: Option<Standing>,
-    /// Until then elections go on without this device: it did not coordinate when it should have.
-    passed_until: u64,
-    /// Until then it is not accepted as coordinator: what it sent or claimed as one was wrong.
-    barred_until: u64,
-    /// How often it claimed to coordinate, or was a candidate, and then did not coordinate.
-    failed_claims: u32,
-    budget: MessageBudget,
-}
-
-/// How many messages a device may still send. The number grows by one every [`MESSAGE_MS`], up to [`MESSAGES_BURST`].
-#[derive(Debug)]
-struct MessageBudget {
-    left: u64,
-    /// When the number last grew.
-    raised_at: u64,
-}
-
-/// An act of this device's user that does not count yet.
-struct PendingAct {
-    number: u64,
-    act: MemberAct,
-    signed: SignedAct,
-    /// When the user acted.
-    begun_at: u64,
-    /// When it was last sent to the coordinator.
-    sent_at: Option<u64>,
-}
-
-/// The present turn or vote. A change means that a new one has begun.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Phase {
-    /// The number of the open vote.
-    round: Option<u64>,
-    /// Who may propose.
-    performer: Option<UserId>,
-}
-
 /// An album's stage, as one device takes part in it.
 pub struct Stage {
     /// This device, and the user whose it is.
     author: Author,
     album: AlbumId,
-    log: Log,
+    /// All users who are members of the album, or were.
     members: BTreeSet<UserId>,
     /// The connected devices that take part.
     peers: BTreeMap<PublicKey, Peer>,
-    role: Role,
-    /// The newest coordinator that was accepted. Older ones are ignored.
-    leadership: Leadership,
-    /// When the coordinator was last heard.
-    coordinator_heard_at: u64,
-    /// The coordinator of the last [`Action::CoordinatorChanged`].
-    told_coordinator: Option<PublicKey>,
-    pending_acts: VecDeque<PendingAct>,
-    /// The number of this device's last act.
-    last_number: u64,
+    /// What the caller has not fetched yet.
+    actions: VecDeque<Action>,
+
+    // The events.
+    log: Log,
+    /// The present turn or vote.
     phase: Option<Phase>,
     /// When the phase began.
     phase_since: u64,
     /// When the last act came, by this device's wall clock.
     acted_at: u64,
+    /// Earliest time of the next request for events.
+    next_request_at: u64,
+
+    // The election.
+    role: Role,
+    /// The newest coordinator that was accepted, and its term. Older ones are ignored.
+    leadership: Leadership,
+    /// When the coordinator was last heard.
+    coordinator_heard_at: u64,
+    /// The coordinator of the last [`Action::CoordinatorChanged`].
+    told_coordinator: Option<PublicKey>,
+    /// When this device last began a term as coordinator.
+    term_begun_at: u64,
     /// Until then this device sends beats, even if no stage is open.
     awake_until: u64,
     next_beat_at: u64,
-    /// Earliest time of the next request for events.
-    next_request_at: u64,
-    /// When this device last began a term as coordinator.
-    term_begun_at: u64,
-    /// The time of the last call.
+
+    // The acts of this device's user.
+    /// Acts that do not count yet, the oldest first.
+    pending_acts: VecDeque<PendingAct>,
+    /// The number of this device's last act.
+    last_number: u64,
+
+    // The clocks. All times above, except `acted_at`, are in the milliseconds of `now`.
+    /// `now` of the last call.
     last_now: u64,
     /// Wall clock at the last call, milliseconds since 1970.
     wall_ms: u64,
-    /// What the caller has not fetched yet.
-    actions: VecDeque<Action>,
 }
 
 impl Stage {
@@ -229,6 +198,51 @@ impl Stage {
         }
     }
 
+    /// Handles an event. `now` is in milliseconds since any fixed start, `wall_ms` in milliseconds since 1970. Nothing that a
+    /// peer sends makes it fail.
+    pub fn handle(&mut self, now: u64, wall_ms: u64, event: Event) {
+        self.note_time(now, wall_ms);
+        match event {
+            Event::Message { from, user, payload } => self.handle_message(now, from, user, &payload),
+            Event::LinkDown { device } => {
+                self.peers.remove(&device);
+                if self.follows(&device) {
+                    // The next step of the election finds that the coordinator is silent.
+                    self.coordinator_heard_at = 0;
+                }
+            }
+            Event::Members(members) => self.members = members,
+            Event::Tick => {}
+        }
+        self.do_what_is_due(now);
+    }
+
+    /// The next thing to do.
+    pub fn poll(&mut self) -> Option<Action> {
+        self.actions.pop_front()
+    }
+
+    /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
+    pub fn next_timer(&self) -> Option<u64> {
+        let now = self.last_now;
+        let role_timer = match self.role {
+            Role::Idle => None,
+            Role::Follower => Some(self.coordinator_heard_at + SILENT_MS),
+            Role::Candidate { until } | Role::AwaitingCoordinator { until } => Some(until),
+            Role::FetchingEvents { until, .. } => Some(until.min(self.next_request_at)),
+            Role::Coordinator { yields_until } => {
+                Some(self.phase_ends_at().unwrap_or(u64::MAX).max(yields_until))
+            }
+        };
+        let beat_timer = self.is_awake(now).then_some(self.next_beat_at);
+        let act_timer = self.pending_acts.front().map(|oldest| {
+            let resend_at = oldest.sent_at.unwrap_or(now) + RESEND_MS;
+            resend_at.min(oldest.begun_at + GIVE_UP_MS)
+        });
+        // At least 1 ms from now: the last call has done all that was due.
+        [role_timer, beat_timer, act_timer].into_iter().flatten().min().map(|at| at.max(now + 1))
+    }
+
     /// What is on the stage; `None` if no stage is open.
     pub fn show(&self) -> Option<&Show> {
         self.log.show.as_ref().filter(|show| show.is_open)
@@ -256,59 +270,37 @@ impl Stage {
 
     /// How many devices take part, this one included.
     pub fn present(&self, now: u64) -> usize {
-        1 + self.peers.values().filter(|peer| is_live(peer, now)).count()
+        1 + self.peers.values().filter(|peer| peer.is_live(now)).count()
     }
 
-    /// The next thing to do.
-    pub fn poll(&mut self) -> Option<Action> {
-        self.actions.pop_front()
+    /// Does all that time or the last input has made due. Each call of the caller ends with this.
+    fn do_what_is_due(&mut self, now: u64) {
+        self.take_election_step(now);
+        if self.accepts_acts(now) {
+            self.decide_turns_and_votes(now);
+        }
+        self.send_pending_acts(now);
+        if self.is_awake(now) && now >= self.next_beat_at {
+            self.send_beat(now);
+        }
+        let (_, coordinator) = self.coordinator();
+        if coordinator != self.told_coordinator {
+            self.told_coordinator = coordinator;
+            self.actions.push_back(Action::CoordinatorChanged(coordinator));
+        }
     }
 
-    /// Handles an event. `now` is in milliseconds since any fixed start, `wall_ms` in milliseconds since 1970. Nothing that a
-    /// peer sends makes it fail.
-    pub fn handle(&mut self, now: u64, wall_ms: u64, event: Event) {
-        self.note_time(now, wall_ms);
-        match event {
-            Event::Message { from, user, payload } => self.handle_message(now, from, user, &payload),
-            Event::LinkDown { device } => {
-                self.peers.remove(&device);
-                if self.follows(&device) {
-                    // The next step of the election finds that the coordinator is silent.
-                    self.coordinator_heard_at = 0;
-                }
-            }
-            Event::Members(members) => self.members = members,
-            Event::Tick => {}
+    /// What this device tells others about itself: which coordinator it follows, and which events it has.
+    fn standing(&self) -> Standing {
+        let Leadership { term, device } = self.leadership;
+        Standing {
+            term,
+            lead: device,
+            events_term: self.log.term,
+            event_count: self.log.len(),
+            chain: self.log.chain(),
+            last_lamport: self.log.last_lamport,
         }
-        self.do_what_is_due(now);
-    }
-
-    /// Signs an act of this device's user and has it sent. Returns the act's number, which comes back with
-    /// [`Action::ActCounted`] or [`Action::ActRefused`].
-    ///
-    /// # Errors
-    /// No stage is open here, too many acts are under way, or the act is past a limit.
-    pub fn act(&mut self, now: u64, wall_ms: u64, act: MemberAct) -> Result<u64, Refusal> {
-        self.note_time(now, wall_ms);
-        let opened = match act {
-            MemberAct::Open { .. } => 0,
-            _ => self.show().ok_or(Refusal::NoStage)?.opened,
-        };
-        if self.pending_acts.len() >= PENDING_MAX {
-            return Err(Refusal::TooMany);
-        }
-        // The numbers of a device must grow, also after a restart. So they begin with the wall clock.
-        let device = self.my_device();
-        let used_number = self.log.show.as_ref().map_or(0, |show| show.last_number_of(&device));
-        let number = wall_ms.min(NUMBER_MAX / 2).max(self.last_number + 1).max(used_number + 1);
-        self.last_number = number;
-        let signed = SignedAct::new(&self.author, self.album, opened, number, act.clone());
-        if signed.verify(self.album).is_none() {
-            return Err(Refusal::Form);
-        }
-        self.pending_acts.push_back(PendingAct { number, act, signed, begun_at: now, sent_at: None });
-        self.do_what_is_due(now);
-        Ok(number)
     }
 
     fn my_device(&self) -> PublicKey {
@@ -354,101 +346,8 @@ impl Stage {
         self.is_in_use() || !self.pending_acts.is_empty() || now < self.awake_until
     }
 
-    fn do_what_is_due(&mut self, now: u64) {
-        self.take_election_step(now);
-        if self.accepts_acts(now) {
-            self.decide_turns_and_votes(now);
-        }
-        self.send_pending_acts(now);
-        if self.is_awake(now) && now >= self.next_beat_at {
-            self.send_beat(now);
-        }
-        let (_, coordinator) = self.coordinator();
-        if coordinator != self.told_coordinator {
-            self.told_coordinator = coordinator;
-            self.actions.push_back(Action::CoordinatorChanged(coordinator));
-        }
-    }
-
     fn send_beat(&mut self, now: u64) {
         self.next_beat_at = now + BEAT_MS;
         self.send(&Message::Beat(self.standing()));
     }
-
-    /// Sends the oldest act to the coordinator until it counts or is refused. Acts go one at a time, so that they keep their
-    /// order.
-    fn send_pending_acts(&mut self, now: u64) {
-        while let Some(oldest) = self.pending_acts.front_mut() {
-            let number = oldest.number;
-            if now >= oldest.begun_at + GIVE_UP_MS {
-                self.finish_act(number, Err(Refusal::NoCoordinator));
-                continue;
-            }
-            let is_due = oldest.sent_at.is_none_or(|sent_at| now >= sent_at + RESEND_MS);
-            match self.role {
-                Role::Coordinator { yields_until } if now >= yields_until => {
-                    let signed = oldest.signed.clone();
-                    match self.judge_act(now, signed) {
-                        // `report_event` has finished it.
-                        Verdict::Counted => {}
-                        Verdict::CountedBefore => self.finish_act(number, Ok(())),
-                        Verdict::Refused(why) => self.finish_act(number, Err(why)),
-                    }
-                }
-                Role::Follower if is_due => {
-                    oldest.sent_at = Some(now);
-                    let signed = oldest.signed.clone();
-                    return self.send(&Message::Do(signed));
-                }
-                _ => return,
-            }
-        }
-    }
-
-    /// Tells the caller whether the oldest pending act counts, if it is the one with this number.
-    fn finish_act(&mut self, number: u64, outcome: Result<(), Refusal>) {
-        if self.pending_acts.front().is_none_or(|oldest| oldest.number != number) {
-            return;
-        }
-        self.pending_acts.pop_front();
-        self.actions.push_back(match outcome {
-            Ok(()) => Action::ActCounted { number },
-            Err(why) => Action::ActRefused { number, why },
-        });
-    }
-
-    /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
-    pub fn next_timer(&self) -> Option<u64> {
-        let now = self.last_now;
-        let role_timer = match self.role {
-            Role::Idle => None,
-            Role::Follower => Some(self.coordinator_heard_at + SILENT_MS),
-            Role::Candidate { until } | Role::AwaitingCoordinator { until } => Some(until),
-            Role::FetchingEvents { until, .. } => Some(until.min(self.next_request_at)),
-            Role::Coordinator { yields_until } => {
-                Some(self.phase_ends_at().unwrap_or(u64::MAX).max(yields_until))
-            }
-        };
-        let beat_timer = self.is_awake(now).then_some(self.next_beat_at);
-        let act_timer = self.pending_acts.front().map(|oldest| {
-            let resend_at = oldest.sent_at.unwrap_or(now) + RESEND_MS;
-            resend_at.min(oldest.begun_at + GIVE_UP_MS)
-        });
-        // At least 1 ms from now: the last call has done all that was due.
-        [role_timer, beat_timer, act_timer].into_iter().flatten().min().map(|at| at.max(now + 1))
-    }
-}
-
-/// What the coordinator makes of a member's act.
-enum Verdict {
-    /// It is an event now.
-    Counted,
-    /// It was an event before: the device sent it again.
-    CountedBefore,
-    Refused(Refusal),
-}
-
-/// Whether a device is there: it was heard within [`SILENT_MS`].
-fn is_live(peer: &Peer, now: u64) -> bool {
-    now < peer.last_heard + SILENT_MS
 }

@@ -1,4 +1,9 @@
-//! Every limit and time of the stage, with its unit.
+//! Every limit and time of the live stage, where members look at one picture together and vote on a style for it.
+//!
+//! Members send acts, such as votes. One device, the coordinator, puts them in order as events. An election chooses it: among the
+//! candidates, the device with the highest key wins. Each new coordinator has a higher number, its term.
+
+// Sizes and counts. Each is the most that is allowed.
 
 /// Bytes of one message.
 pub const MESSAGE_BYTES_MAX: usize = 256 * 1024;
@@ -25,6 +30,8 @@ pub const NUMBER_MAX: u64 = (1 << 53) - 1;
 /// How far the term or the clock of a message may lie ahead of those known here.
 pub const JUMP_MAX: u64 = 1_000_000;
 
+// Load on one device.
+
 /// Other devices whose messages are accepted.
 pub const PEERS_MAX: usize = 128;
 /// Messages that a device may send at once.
@@ -35,6 +42,8 @@ pub const MESSAGE_MS: u64 = 20;
 pub const WANT_COST: u64 = 10;
 /// Acts of this device's user that may wait for the coordinator.
 pub const PENDING_MAX: usize = 64;
+
+// The election, and the exchange of acts and events.
 
 /// Milliseconds between signs of life.
 pub const BEAT_MS: u64 = 500;
@@ -62,6 +71,8 @@ pub const GIVE_UP_MS: u64 = 10_000;
 /// Milliseconds for which a device still gives signs of life after the last act or election, or after it closed a forgotten
 /// stage.
 pub const AWAKE_MS: u64 = 5_000;
+
+// Times that people notice.
 
 /// Milliseconds for which a member may propose.
 pub const TURN_MS: u64 = 60_000;

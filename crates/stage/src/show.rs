@@ -1,6 +1,18 @@
-//! The show: what is on the stage, whose turn it is, and how the vote stands. It results from the events alone, so it is the same
-//! on every device. All rules of the vote are here; every device applies them to each event, and so checks what the coordinator
-//! decided.
+//! The show: the state of an album's live stage, where members look at one picture together and vote on a style for it.
+//!
+//! ```text
+//! a member opens the stage with an image
+//!   → members ask for a turn, and wait in a queue               apply_act
+//!   → the first of them becomes the performer                   change_turn
+//!   → the performer proposes recipes, which opens a round       apply_act
+//!   → members vote                                              apply_act
+//!   → the round ends, and its winner is the stage's style       end_vote
+//!   → a member may keep the result; the next turn begins
+//! ```
+//!
+//! `apply_act` takes the acts of members. The other steps are decisions of the coordinator, the one device that puts all of this in
+//! order. Every device applies the same events by the rules in this file. So all have the same show, and each checks what the
+//! coordinator decided.
 
 use std::collections::BTreeMap;
 
@@ -69,7 +81,7 @@ pub struct Round {
     pub ballots: BTreeMap<UserId, String>,
     /// How long it is open, milliseconds.
     pub vote_ms: u64,
-    /// Whether the vote has not ended yet. Ballots are taken as long as the stage is open, too.
+    /// Whether the vote has not ended yet. It stays `true` if the stage is closed during the vote.
     pub is_open: bool,
     /// The recipe with most ballots; of equal ones, the one proposed first. `None` before the end, or if nobody voted.
     pub winner: Option<String>,
@@ -195,7 +207,8 @@ impl Show {
         Ok(())
     }
 
-    /// Adds recipes to the open vote, which keeps its deadline; or opens one with them, for `vote_ms`. There is at least one recipe.
+    /// Adds recipes to the open vote, which keeps its deadline; or opens one with them, for `vote_ms`. There is at least one
+    /// recipe.
     fn propose(&mut self, user: UserId, recipes: &[String], vote_ms: u64) -> Result<(), Refusal> {
         if self.performer != Some(user) {
             return Err(Refusal::Turn);

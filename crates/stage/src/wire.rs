@@ -1,4 +1,8 @@
-//! What devices say to each other about a stage: gossip of the kind `stage` on the album's topic (docs/protocol.md §17).
+//! The messages that devices send each other about an album's live stage, and their encoding (docs/protocol.md §17).
+//!
+//! One device, the coordinator, puts the members' acts (such as votes) into a list of events, which all others copy. The messages
+//! choose the coordinator, bring acts to it, and spread its events. Each is published to all connected devices of the album, as
+//! JSON: `{"v":1,"kind":"stage","say":{"answer":{"to":…}}}`.
 
 use crdt::id::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
@@ -8,7 +12,7 @@ use crate::limits::{DEPTH_MAX, MESSAGE_BYTES_MAX, NUMBER_MAX};
 use crate::log::Page;
 use crate::show::Refusal;
 
-/// A coordinator and its term. The newer of two is the greater one.
+/// A coordinator and its term, a number that grows with each new coordinator. The newer of two is the greater one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Leadership {
     pub term: u64,
