@@ -26,6 +26,12 @@ pub fn fold(text: &str, columns: usize) -> String {
     out
 }
 
+/// Folds one line. Its continuation lines are indented by two columns more than it is. With 20 columns:
+///
+/// ```text
+/// one word more than twenty   →   one word more than
+///                                   twenty
+/// ```
 fn fold_line(line: &str, columns: usize) -> String {
     let indent = line.len() - line.trim_start_matches(' ').len();
     // An indent of more than half the width would leave too little room, so it is dropped.

@@ -9,19 +9,34 @@ const BEGINNING_MIN: usize = 3;
 /// word that was not typed to its end is more likely than one with a few wrong letters.
 pub fn nearest<'a>(typed: &str, known: &'a [String]) -> Option<&'a str> {
     let typed = typed.to_lowercase();
-    let may_be_beginning = typed.chars().count() >= BEGINNING_MIN;
-    let rank = |name: &String| {
-        let lowercase_name = name.to_lowercase();
-        let is_completion = may_be_beginning && lowercase_name.starts_with(&typed);
-        let distance = strsim::damerau_levenshtein(&typed, &lowercase_name);
-        // At most one letter in four may be wrong, and one more.
-        let is_near = is_completion || distance <= 1 + lowercase_name.chars().count() / 4;
-        // The least rank is the best. Each field decides only where those before it are equal.
-        let common_letters = common_prefix_len(&typed, &lowercase_name);
-        is_near.then_some((!is_completion, distance, Reverse(common_letters), name.len()))
-    };
-    let candidates = known.iter().filter_map(|name| Some((rank(name)?, name)));
+    let candidates = known.iter().filter_map(|name| Some((rank(&typed, name)?, name)));
     candidates.min_by_key(|(rank, _)| *rank).map(|(_, name)| name.as_str())
+}
+
+/// How well a name fits what was typed. The least rank is the best; each field decides only where those before it are equal.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// `false` if the name begins with what was typed.
+    is_misspelt: bool,
+    /// How many letters must be inserted, removed, replaced or swapped.
+    distance: usize,
+    common_beginning: Reverse<usize>,
+    name_bytes: usize,
+}
+
+/// `None` if the name is not near. `typed` is in lower case.
+fn rank(typed: &str, name: &str) -> Option<Rank> {
+    let lowercase_name = name.to_lowercase();
+    let is_completion = typed.chars().count() >= BEGINNING_MIN && lowercase_name.starts_with(typed);
+    let distance = strsim::damerau_levenshtein(typed, &lowercase_name);
+    // At most one letter in four may be wrong, and one more.
+    let is_near = is_completion || distance <= 1 + lowercase_name.chars().count() / 4;
+    is_near.then_some(Rank {
+        is_misspelt: !is_completion,
+        distance,
+        common_beginning: Reverse(common_prefix_len(typed, &lowercase_name)),
+        name_bytes: name.len(),
+    })
 }
 
 /// Number of characters at the beginning that both have in common.

@@ -1,4 +1,7 @@
 //! Tables whose columns line up, and shrink on a narrow screen.
+//!
+//! A caller makes cells with [`left`] and [`right`], and passes rows of them to [`lay_out_rows`]. The width of the screen is no
+//! argument of that: whoever prints a whole answer (a page) sets it once, with [`with_screen_width`].
 
 use std::cell;
 
@@ -53,12 +56,40 @@ impl Cell {
         Some(Cell { painted, plain, is_right_aligned: self.is_right_aligned })
     }
 
-    /// Colours the cell: `paint` returns its plain text in one piece, with colours around it. Otherwise the cell could
-    /// not be cut.
+    /// Colours the cell. `paint` must keep the text in one piece and only put colours around it, because `cut_to` looks for
+    /// the plain text within the coloured one.
     pub fn paint(mut self, paint: impl Fn(&str) -> String) -> Self {
         self.painted = paint(&self.plain);
         self
     }
+}
+
+/// Lays out rows in columns, with two spaces between columns and none at the end of a line.
+pub fn lay_out_rows(indent: &str, rows: &[Vec<Cell>]) -> String {
+    let widths = column_widths(indent, rows);
+    let mut out = String::new();
+    for row in rows {
+        out.push_str(indent);
+        push_row(&mut out, row, &widths);
+        out.push('\n');
+    }
+    out
+}
+
+/// The width of each column: that of its widest cell, or less if the table must shrink to the screen.
+fn column_widths(indent: &str, rows: &[Vec<Cell>]) -> Vec<usize> {
+    let column_count = rows.iter().map(Vec::len).max().unwrap_or(0);
+    let cells_of_column = |i: usize| rows.iter().filter_map(move |row| row.get(i));
+    let mut widths: Vec<usize> = (0..column_count)
+        .map(|i| cells_of_column(i).map(|cell| cell.plain.width()).max().unwrap_or(0))
+        .collect();
+    if let Some(screen_width) = SCREEN_WIDTH.get() {
+        // Columns of numbers are right-aligned, and are never cut.
+        let text_columns: Vec<usize> =
+            (0..column_count).filter(|i| cells_of_column(*i).all(|cell| !cell.is_right_aligned)).collect();
+        shrink(&mut widths, &text_columns, screen_width.saturating_sub(indent.width()));
+    }
+    widths
 }
 
 /// Narrows the widest columns of text until the table is at most `width_max` wide. If that is not possible, `widths`
@@ -77,39 +108,21 @@ fn shrink(widths: &mut [usize], text_columns: &[usize], width_max: usize) {
     widths.copy_from_slice(&shrunk);
 }
 
-/// Lays out rows in columns, with two spaces between columns and none at the end of a line.
-pub fn lay_out_rows(indent: &str, rows: &[Vec<Cell>]) -> String {
-    let column_count = rows.iter().map(Vec::len).max().unwrap_or(0);
-    let cells_of_column = |i: usize| rows.iter().filter_map(move |row| row.get(i));
-    let mut widths: Vec<usize> = (0..column_count)
-        .map(|i| cells_of_column(i).map(|cell| cell.plain.width()).max().unwrap_or(0))
-        .collect();
-    if let Some(screen_width) = SCREEN_WIDTH.get() {
-        let text_columns: Vec<usize> =
-            (0..column_count).filter(|i| cells_of_column(*i).all(|cell| !cell.is_right_aligned)).collect();
-        shrink(&mut widths, &text_columns, screen_width.saturating_sub(indent.width()));
-    }
-    let mut out = String::new();
-    for row in rows {
-        // Empty cells at the end of a row are left out.
-        let cell_count = row.iter().rposition(|cell| !cell.plain.is_empty()).map_or(0, |i| i + 1);
-        out.push_str(indent);
-        for (i, cell) in row.iter().take(cell_count).enumerate() {
-            let shortened = cell.cut_to(widths[i]);
-            let cell = shortened.as_ref().unwrap_or(cell);
-            let space = " ".repeat(widths[i].saturating_sub(cell.plain.width()));
-            let (before, after) =
-                if cell.is_right_aligned { (space.as_str(), "") } else { ("", space.as_str()) };
-            out.push_str(before);
-            out.push_str(&cell.painted);
-            if i + 1 < cell_count {
-                out.push_str(after);
-                out.push_str("  ");
-            }
+/// Appends the cells of a row, each cut or padded to the width of its column. Empty cells at the end are left out.
+fn push_row(out: &mut String, row: &[Cell], widths: &[usize]) {
+    let cell_count = row.iter().rposition(|cell| !cell.plain.is_empty()).map_or(0, |i| i + 1);
+    for (i, cell) in row.iter().take(cell_count).enumerate() {
+        let shortened = cell.cut_to(widths[i]);
+        let cell = shortened.as_ref().unwrap_or(cell);
+        let space = " ".repeat(widths[i].saturating_sub(cell.plain.width()));
+        let (before, after) = if cell.is_right_aligned { (space.as_str(), "") } else { ("", space.as_str()) };
+        out.push_str(before);
+        out.push_str(&cell.painted);
+        if i + 1 < cell_count {
+            out.push_str(after);
+            out.push_str("  ");
         }
-        out.push('\n');
     }
-    out
 }
 
 #[cfg(test)]
