@@ -1,5 +1,8 @@
-//! The messages between the node and the programs that ask it: failures, progress, news, and the lines of the control
-//! socket. They travel as JSON, and `--json` prints the same JSON.
+//! The messages between the node (the running peer) and the programs that ask it, such as the prompt and the gallery.
+//!
+//! They talk over the control socket, a local socket of the node, with one JSON object on each line. A program sends a
+//! [`RequestLine`]. The node sends [`Answer`]s: `Accepted`, any number of `Progress`, and then a `Reply` or a `Failure`. `--json`
+//! prints the same JSON. The types of requests and replies are in the crate `commands`, so they are type parameters here.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]

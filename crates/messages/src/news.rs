@@ -1,4 +1,8 @@
-//! Messages that the node sends without being asked: progress of long work, and news.
+//! Messages that the node (the running peer) sends without being asked: [`Progress`] while it works on a request, and a [`Notice`]
+//! for each piece of [`News`] to programs that watch it, such as the prompt and the gallery.
+//!
+//! A *home* is the folder with one user's account and albums on this device. A *version* is an image that a recipe, a chain of
+//! filters, has made from another image, its source.
 
 use serde::{Deserialize, Serialize};
 
@@ -30,8 +34,8 @@ pub struct Progress {
     pub doing: String,
     pub done: u64,
     pub total: u64,
-    /// What `done` and `total` count, for example `images`. With `share` people see only a percentage, with `nothing` no
-    /// number.
+    /// What `done` and `total` count, for example `images`. Two values are special: with `share` people see only a
+    /// percentage, and with `nothing` they see no number.
     pub unit: String,
     /// A line for each member who shares the work.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -106,7 +110,7 @@ pub enum News {
     MemberRemoved { user: String, by: String },
     /// This home's user may now enter an album.
     Invited { by: String, owner: String },
-    /// Somebody joined by a code of this home's user.
+    /// Somebody joined by an invitation code that this home's user has made. `number` tells that user's codes apart.
     CodeUsed { number: u32, user: String },
     /// Somebody tried a code of this home's user with wrong words. That uses up one of its places; `left` people can
     /// still join by it.
@@ -140,12 +144,13 @@ pub enum News {
     /// The central server cannot be reached. Albums work without it.
     CentralDown { reason: String },
     /// Edits of a member are on hold and change nothing: they were not allowed, or no longer count. `count` is the number
-    /// of ops, `images` that of the images in them.
+    /// of edits (signed operations), `images` that of the images in them.
     Held { user: String, count: u64, images: u64, why: String },
     /// A device of this member has written two different histories, for example because its home was copied. The proof
     /// is kept.
     Fork { user: String },
-    /// A member put an image on the album's stage.
+    /// A member put an image on the album's stage: there the connected members look at it together, take turns to propose
+    /// recipes, and vote on them.
     StageOpened { user: String, name: String, hash: String },
     /// A member asks for the right to propose.
     StageAsked { user: String },
