@@ -1,5 +1,9 @@
-//! Adds the pictures that appear in a folder to an album. It looks into the folder again and again, as network drives do not
-//! report new files.
+//! Watches a folder, and adds the pictures that appear in it to an album. It looks into the folder again and again, as network
+//! drives do not report new files.
+//!
+//! A file that is still being copied must not be added. So [`KnownFiles`] remembers the size and time of each file, and a file
+//! counts as complete once these have not changed for a while. The complete ones go to the node (the running peer), which imports
+//! them.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -57,7 +61,7 @@ pub async fn run(
     Ok(())
 }
 
-/// By this it is noticed that a file has changed.
+/// Size and time of a file. If one of them differs from the last look, the file has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct FileState {
     len: u64,
@@ -72,9 +76,9 @@ struct WatchedFile {
     state: FileState,
     /// When the file was first seen in this state.
     since: Instant,
-    /// See [`is_cut`].
+    /// Whether the end of the picture is missing.
     is_cut: bool,
-    /// Whether it was returned as complete in this state.
+    /// Whether `take_complete` has returned it since it last changed.
     was_returned: bool,
 }
 

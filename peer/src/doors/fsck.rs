@@ -1,4 +1,5 @@
-//! `fsck`: checks the files of the home for damage, and repairs what it can. It works without a node.
+//! `calotype fsck`: checks the home (the folder with the user's account and albums) for damaged files, and repairs what it can.
+//! `node::check` does the work, while no peer runs in the home. This file shows its progress, and turns damage into a failure.
 
 use std::time::Duration;
 

@@ -1,4 +1,8 @@
-//! The node that a door talks to. If none runs in this home, one is started in this process, and ends with the door.
+//! Finds the node for a command, a script, the prompt or the gallery.
+//!
+//! The node is the running peer. There is at most one for each home (the folder with the user's account and albums), which it keeps
+//! locked. If another process runs it, [`Host::open`] connects to that one. Otherwise it starts a node in this process, which runs
+//! until [`Host::close`].
 
 use std::time::{Duration, Instant};
 
@@ -15,21 +19,9 @@ pub const LOCK_WAIT: Duration = Duration::from_secs(5);
 /// How long each try waits for the lock. Then it is checked again whether there is a node to connect to.
 const LOCK_TRY: Duration = Duration::from_millis(100);
 
-/// Warns if the settings name another central server than the one that has the home's account.
-pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
-    let Some(account_central) = running.unused_central() else { return };
-    let configured_central = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
-    let line = format!(
-        "this home's account is at the central {account_central}; {configured_central} is used ({})\n",
-        settings.central.origin
-    );
-    // It goes to standard error, for people; `--json` is about standard output.
-    let as_json = false;
-    Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(&line);
-}
-
-/// The node that a door talks to.
+/// A connection to the node.
 pub struct Host {
+    /// Sends requests to the node.
     pub control: Control,
     /// The node, if it runs in this process.
     own_node: Option<RunningNode>,
@@ -71,9 +63,9 @@ impl Host {
         }
     }
 
-    /// As [`Host::close`], after a command that may have changed an album. `sync` is the request that waits until other members
-    /// have that change; `None` if nothing was changed. It is asked only of our own node, as any other goes on by itself. The wait
-    /// ends early at Ctrl-C, or if nobody is online.
+    /// As [`Host::close`], after a command that may have changed an album. A node in this process is about to end,
+    /// so it first gets `sync`: the request that waits until other members have the change (`None` if nothing was changed). The
+    /// wait ends early at Ctrl-C, or if nobody is online. A node of another process goes on running, and needs no such wait.
     pub async fn close_after(self, sync: Option<Request>, interrupt: &mut Interrupt) {
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             tokio::select! {
@@ -91,4 +83,17 @@ impl Host {
             running.stop().await;
         }
     }
+}
+
+/// Warns if the settings name another central server (the server for accounts) than the one that has the home's account.
+pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
+    let Some(account_central) = running.unused_central() else { return };
+    let configured_central = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
+    let line = format!(
+        "this home's account is at the central {account_central}; {configured_central} is used ({})\n",
+        settings.central.origin
+    );
+    // It goes to standard error, for people; `--json` is about standard output.
+    let as_json = false;
+    Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(&line);
 }

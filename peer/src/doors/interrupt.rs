@@ -4,7 +4,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use commands::api::{Code, Failure, Result};
 
-/// Ctrl-C, for doors that run one command after the other. It listens all the time, so that no key press is lost between two commands.
+/// Ctrl-C, for the prompt, scripts and single commands. It listens all the time, so that no key press is lost between two commands.
 pub struct Interrupt(Signal);
 
 impl Interrupt {
@@ -27,7 +27,7 @@ impl Interrupt {
     }
 }
 
-/// SIGTERM or Ctrl-C, for doors that run until they are told to end.
+/// SIGTERM or Ctrl-C, for commands such as `up` and `gallery`, which run until they are told to end.
 pub struct StopSignal {
     terminate: Signal,
     interrupt: Signal,

@@ -1,46 +1,28 @@
-//! `join` for a person who has no account yet. This makes the account, shows its recovery words at once, and then enters the
-//! album to which the code leads. So the person has the words even if entering the album fails.
+//! `join CODE` for a person who has an invitation code for an album, but no account yet.
+//!
+//! It sends two requests to the node (the running peer): one makes the account, the other enters the album. Between the two it
+//! shows the account's recovery words, so the person has them even if entering the album fails. With `--json` a command prints only
+//! one object, so there the account is a part of the final reply or failure.
 
 use tokio_util::sync::CancellationToken;
 
 use super::password;
 use super::perform::{CommandError, ask_with_progress};
 use commands::Newcomer;
-use commands::api::{Code, Join, NewAccount, Reply, Session};
+use commands::api::{Code, Failure, Join, NewAccount, Reply, Session};
 use commands::control::{self, Control};
 use commands::ui::Ui;
 
-/// Makes the account and enters the album. If `stop` is cancelled before the node has asked the central for the account, none is
-/// made. After that the account is finished, as the central may have it already. The album is left out in both cases.
+/// Makes the account and enters the album. If `stop` is cancelled, the album is not entered. The account is still finished if the
+/// node has asked the central server for it by then, because the server may have it already.
 pub(super) async fn join_with_new_account(
     mut newcomer: Newcomer,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let session = loop {
-        match ask_with_progress(newcomer.begin.clone().into(), control, ui, stop).await {
-            Ok(Reply::Session(session)) => break session,
-            Ok(_) => return Err(control::unexpected_reply().into()),
-            // Stopped before the account was made. A failure after that has the account as its reply.
-            Err(failure) if failure.reply.is_none() && stop.is_cancelled() => return Ok(()),
-            // The name is taken, so ask the person for another one.
-            Err(failure) if failure.code == Code::Exists && newcomer.was_asked_for_name => {
-                let other_name =
-                    tokio::task::spawn_blocking(move || password::ask_other_name(&failure.message));
-                match other_name.await {
-                    Ok(Some(name)) => newcomer.begin.account.user = name,
-                    // The person gives up. By `stop` the caller knows that this was not done.
-                    _ => {
-                        stop.cancel();
-                        return Ok(());
-                    }
-                }
-            }
-            Err(failure) => return Err(failure.into()),
-        }
-    };
-    // With `--json` a command prints one object, so the account is shown together with the result.
+    let Some(session) = make_account(&mut newcomer, control, ui, stop).await? else { return Ok(()) };
+    // A failure to print does not keep the person out of the album, so it is returned only afterwards.
     let account_printed = if ui.json { Ok(()) } else { ui.print_reply(&new_account(&session)) };
     let join = Join { code: newcomer.begin.code, host: None, account: None, timeout_ms: newcomer.timeout_ms };
     let join_result = tokio::select! {
@@ -49,6 +31,46 @@ pub(super) async fn join_with_new_account(
         result = ask_with_progress(join.into(), control, ui, stop) => Some(result),
     };
     account_printed?;
+    print_outcome(join_result, session, ui)
+}
+
+/// Makes the account. Returns `None` if that was stopped, or if the person gave up.
+async fn make_account(
+    newcomer: &mut Newcomer,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<Option<Session>, CommandError> {
+    loop {
+        match ask_with_progress(newcomer.begin.clone().into(), control, ui, stop).await {
+            Ok(Reply::Session(session)) => return Ok(Some(session)),
+            Ok(_) => return Err(control::unexpected_reply().into()),
+            // Stopped before the account was made. A failure after that has the account as its reply.
+            Err(failure) if failure.reply.is_none() && stop.is_cancelled() => return Ok(None),
+            // The name is taken, so ask the person for another one.
+            Err(failure) if failure.code == Code::Exists && newcomer.was_asked_for_name => {
+                let other_name =
+                    tokio::task::spawn_blocking(move || password::ask_other_name(&failure.message));
+                match other_name.await {
+                    Ok(Some(name)) => newcomer.begin.account.user = name,
+                    // The person gives up. Cancelling `stop` makes the command end as after Ctrl-C.
+                    _ => {
+                        stop.cancel();
+                        return Ok(None);
+                    }
+                }
+            }
+            Err(failure) => return Err(failure.into()),
+        }
+    }
+}
+
+/// Shows how entering the album went. `join_result` is `None` if it was stopped.
+fn print_outcome(
+    join_result: Option<Result<Reply, Failure>>,
+    session: Session,
+    ui: &Ui,
+) -> Result<(), CommandError> {
     match join_result {
         None if ui.json => ui.print_reply(&new_account(&session))?,
         None => {}

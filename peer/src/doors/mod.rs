@@ -1,6 +1,18 @@
-//! The doors: the ways in which a person or a script reaches the node. These are single commands from the shell, the prompt,
-//! scripts from a pipe, `up` and the gallery. All of them use the node's control socket, even if the node runs in the same
-//! process.
+//! The entry of the program `calotype`: reads the command line, and hands over to one of the *doors*.
+//!
+//! The *node* is the running peer: it owns the *home* (the folder with the user's account and albums), and talks to other members.
+//! A door is a way in which a person or a script reaches it:
+//!
+//! | started as | door |
+//! |---|---|
+//! | `calotype COMMAND` | `oneshot`: one command |
+//! | `calotype`, at a terminal | `repl`: the interactive prompt |
+//! | `calotype < FILE` | `script`: one command on each line |
+//! | `calotype up` | `up`: the node as a service |
+//! | `calotype gallery` | `gallery`: a page for the browser |
+//!
+//! All doors send requests to the node's control socket, even if the node runs in the same process. Commands that bring their own
+//! machinery, such as `apply`, `demo` and `fsck`, start here too. The file ends with helpers that all of them share.
 
 use std::ffi::OsString;
 use std::io::IsTerminal;
@@ -15,14 +27,14 @@ use commands::{self, Cli, Color, Context, GlobalFlags, ShellCommand};
 use perform::CommandError;
 
 mod apply;
-mod clip;
+mod compare;
 mod demo;
 mod encoding;
-mod ffmpeg;
 mod folder;
 mod fsck;
 mod gallery;
 mod host;
+mod image_file;
 mod interrupt;
 mod join;
 mod man_pages;
@@ -59,7 +71,7 @@ impl Invocation {
         Ui::new(self.flags.json, Spelling::Shell, self.settings.color.value)
     }
 
-    /// The context for reading a command. `flags` are those of its line.
+    /// What is needed to turn a parsed command into a task. `flags` are those of its line.
     fn context<'a>(&'a self, flags: &'a GlobalFlags) -> Context<'a> {
         Context {
             flags,
@@ -96,6 +108,7 @@ pub fn main() -> ExitCode {
     ExitCode::from(run(words))
 }
 
+/// Runs the program with these arguments. Returns the exit code.
 fn run(words: Vec<OsString>) -> u8 {
     // If the flags cannot be read, the failure is still printed as JSON if `--json` is among them.
     let wants_json = words.iter().any(|word| word == "--json");
@@ -136,6 +149,7 @@ fn run(words: Vec<OsString>) -> u8 {
     result.unwrap_or_else(|failure| report_failure(&invocation.ui(), &failure))
 }
 
+/// Reads the settings and starts logging. Also returns the command, if one was given.
 fn read_invocation(cli: Cli) -> Result<(Invocation, Option<ShellCommand>)> {
     let cwd = std::env::current_dir().map_err(|e| {
         let hint = "go to another folder first";
@@ -177,7 +191,7 @@ fn start_logging(verbosity: u8, is_service: bool) {
     let filter = match (filter_set, verbosity) {
         (Some(filter), _) => filter,
         (None, 0) if !is_service => return,
-        // After a logout the file of a socket is gone already. zeromq warns of that, but nothing is wrong.
+        // zeromq's warnings are left out: after a logout it warns that the file of a socket is gone, but nothing is wrong.
         (None, 0) => "warn,zeromq=error".to_owned(),
         (None, 1) => "info".to_owned(),
         (None, _) => "debug".to_owned(),
@@ -198,6 +212,13 @@ fn block_on(work: impl Future<Output = Result<u8>>) -> Result<u8> {
     let code = runtime.block_on(work);
     runtime.shutdown_background();
     code
+}
+
+/// Runs slow work on a thread of its own, so that it does not hold up the async runtime.
+async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+    // This happens only if the work has panicked.
+    let failure = |_| Failure::new(Code::Internal, "the work failed", "please report this");
+    tokio::task::spawn_blocking(work).await.map_err(failure)
 }
 
 /// Shows a failure and returns its exit code.

@@ -1,5 +1,12 @@
-//! Runs one command from the shell, such as `calotype list`: connects to the home's node or starts one, runs the command, waits
-//! until other members have the change, and ends.
+//! Runs one command from the shell, such as `calotype list`.
+//!
+//! 1. It reads the password, if the command needs one.
+//! 2. It connects to the node (the running peer), or starts one in this process if none runs.
+//! 3. It carries out the command, and prints the answer.
+//! 4. A node of its own ends with the process, so it first waits a moment until other members have the change.
+//!
+//! The second half of the file turns the ways in which a command or the node can end into exit codes. Scripts, the prompt and the
+//! gallery use these too.
 
 use std::time::Instant;
 
@@ -48,6 +55,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
         };
         break (host, code);
     };
+    // Only a running node can let an invited person in, and this one is about to end.
     if code == 0 && host.is_own() && !ui.json && matches!(task, DoorTask::Ask(Request::Invite { .. })) {
         ui.print_message("it is answered while a calotype runs here, or another curator's: calotype up\n");
     }
@@ -56,6 +64,18 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     let sync = sync_request(&task).filter(|_| !invocation.no_sync && has_changed);
     host.close_after(sync, &mut interrupt).await;
     Ok(code)
+}
+
+/// The request to wait for other members, for commands that change something.
+pub fn sync_request(task: &DoorTask) -> Option<Request> {
+    let album = match task {
+        DoorTask::Ask(request) if request.changes() => request.album().map(str::to_owned),
+        // `None` is the current album. Joining an album makes it that.
+        DoorTask::Join(_) => None,
+        _ => return None,
+    };
+    let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true };
+    Some(sync.into())
 }
 
 /// The exit code of a command. A failure is shown.
@@ -87,22 +107,10 @@ pub fn exit_code_without_answer(node_result: Result<()>, ui: &Ui) -> u8 {
     report_failure(ui, &node_result.err().unwrap_or_else(shut_down))
 }
 
-/// The exit code when the node of this process ends before its door: 0 if a request has shut it down, else the code of
-/// its failure, which is shown.
+/// The exit code when the node of this process ends while no command waits for it: 0 if a request has shut it down, else the code
+/// of its failure, which is shown.
 pub fn exit_code_of_early_end(node_result: Result<()>, ui: &Ui) -> u8 {
     node_result.map_or_else(|failure| report_failure(ui, &failure), |()| 0)
-}
-
-/// The request to wait for other members, for commands that change something.
-pub fn sync_request(task: &DoorTask) -> Option<Request> {
-    let album = match task {
-        DoorTask::Ask(request) if request.changes() => request.album().map(str::to_owned),
-        // `None` is the current album. Joining an album makes it that.
-        DoorTask::Join(_) => None,
-        _ => return None,
-    };
-    let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true };
-    Some(sync.into())
 }
 
 #[cfg(test)]

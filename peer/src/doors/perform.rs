@@ -1,4 +1,8 @@
-//! Runs a command after it was read: asks the node, and shows the answer. One-shots, scripts and the prompt use this.
+//! Carries out one command that was parsed into a [`DoorTask`], and shows its answer. The shell command, scripts and the prompt
+//! all use this.
+//!
+//! [`run_until_interrupt`] is the entry point, and decides what Ctrl-C does. [`run_door_task`] has one case for each kind of task.
+//! Most send a request to the node (the running peer) over its control socket, and show a progress line until the reply comes.
 
 use std::cell::RefCell;
 use std::io::ErrorKind;
@@ -10,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
 use super::preview::{self, PreviewOptions};
-use super::{folder, join, repeat};
+use super::{compare, folder, join, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
@@ -52,9 +56,10 @@ impl From<std::io::Error> for CommandError {
     }
 }
 
-/// Runs a command and shows the answer. Returns `None` if Ctrl-C stopped it. After the first Ctrl-C some commands are waited for, until
-/// they have shown what was done by then; if that is a failure, it is returned. A second Ctrl-C does not wait. The passwords must have
-/// been read before.
+/// Runs a command and shows the answer. Its password, if it needs one, must have been read before.
+///
+/// Returns `None` if Ctrl-C stopped it. Most commands are dropped at once then. Some are told to stop, and are waited for until
+/// they have shown what was done by then; if that is a failure, it is returned. A second Ctrl-C does not wait.
 pub async fn run_until_interrupt(
     task: DoorTask,
     control: &Control,
@@ -62,19 +67,7 @@ pub async fn run_until_interrupt(
     interrupt: &mut Interrupt,
 ) -> Option<Result<(), CommandError>> {
     let stop = CancellationToken::new();
-    let is_waited_for = match &task {
-        // These end early, and keep what is done.
-        DoorTask::Ask(
-            Request::AddImage(_)
-            | Request::FilterMany(_)
-            | Request::Export(_)
-            | Request::ExportZip(_)
-            | Request::SaveImages(_),
-        ) => true,
-        // These finish what they have begun: the central may have the new account already, and the answer has its recovery words.
-        DoorTask::Join(_) | DoorTask::Ask(Request::Register { .. }) => true,
-        _ => false,
-    };
+    let is_waited_for = is_waited_for_after_interrupt(&task);
     let work = run_door_task(task, control, ui, &stop);
     // When this function returns, work on other threads of this process is told to stop too.
     let _stop_guard = stop.clone().drop_guard();
@@ -95,6 +88,22 @@ pub async fn run_until_interrupt(
     }
 }
 
+fn is_waited_for_after_interrupt(task: &DoorTask) -> bool {
+    match task {
+        // These end early, and keep what is done.
+        DoorTask::Ask(
+            Request::AddImage(_)
+            | Request::FilterMany(_)
+            | Request::Export(_)
+            | Request::ExportZip(_)
+            | Request::SaveImages(_),
+        ) => true,
+        // These finish what they have begun: the server may have the new account already, and the answer has its recovery words.
+        DoorTask::Join(_) | DoorTask::Ask(Request::Register { .. }) => true,
+        _ => false,
+    }
+}
+
 async fn run_door_task(
     task: DoorTask,
     control: &Control,
@@ -103,26 +112,11 @@ async fn run_door_task(
 ) -> Result<(), CommandError> {
     match task {
         DoorTask::Join(newcomer) => join::join_with_new_account(newcomer, control, ui, stop).await?,
-        // Such a list has no shortfall, so it is printed without being read.
+        // These lists can be huge and never report a partial failure. So the node's JSON is printed without being parsed.
         DoorTask::Ask(request @ (Request::GetImages(_) | Request::GetMetadata(_))) if ui.json => {
             ui.print_written_reply(ask(request, control, ui, stop).await?)?;
         }
-        DoorTask::Ask(request) => {
-            let makes_account = matches!(request, Request::Register { .. });
-            let reply = match ask_with_progress(request, control, ui, stop).await {
-                // It was stopped before an account was made, so there is nothing to show.
-                Err(failure) if makes_account && failure.reply.is_none() && stop.is_cancelled() => {
-                    return Ok(());
-                }
-                reply => reply?,
-            };
-            ui.print_reply(&reply)?;
-            if let Reply::Approving(_) = reply {
-                // Show the code at once, then wait until the other device has used it. The code is valid only while somebody
-                // waits.
-                ui.print_reply(&ask_with_progress(Request::Approval, control, ui, stop).await?)?;
-            }
-        }
+        DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
             if let Reply::Saved(saved) = &reply {
@@ -159,7 +153,7 @@ async fn run_door_task(
         }
         DoorTask::Compare { request, out, width } => {
             let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.try_into()?;
-            let (result, drawing) = preview::compare(shown, out, width, *ui).await?;
+            let (result, drawing) = compare::compare(shown, out, width, *ui).await?;
             show_result(Reply::Compared(Box::new(result)), drawing.as_deref(), ui)?;
         }
         DoorTask::Watch => {
@@ -183,6 +177,29 @@ async fn run_door_task(
     Ok(())
 }
 
+/// The usual case: sends a request, and prints the reply.
+async fn ask_and_print(
+    request: Request,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let makes_account = matches!(request, Request::Register { .. });
+    let reply = match ask_with_progress(request, control, ui, stop).await {
+        // It was stopped before an account was made, so there is nothing to show.
+        Err(failure) if makes_account && failure.reply.is_none() && stop.is_cancelled() => {
+            return Ok(());
+        }
+        reply => reply?,
+    };
+    ui.print_reply(&reply)?;
+    if let Reply::Approving(_) = reply {
+        // The reply has a code by which another device joins this account. It is valid only while somebody waits for that device.
+        ui.print_reply(&ask_with_progress(Request::Approval, control, ui, stop).await?)?;
+    }
+    Ok(())
+}
+
 fn show_result(reply: Reply, drawing: Option<&str>, ui: &Ui) -> Result<(), CommandError> {
     if let Some(drawing) = drawing {
         ui.print_drawing(drawing)?;
@@ -200,7 +217,7 @@ pub(super) async fn ask_with_progress(
     fail_if_incomplete(ask(request, control, ui, stop).await?)
 }
 
-/// Asks the node and shows the progress. Returns the reply, in whatever form it is wanted.
+/// Asks the node and shows the progress. `T` is the parsed [`Reply`], or its JSON text.
 async fn ask<T: ReadReply>(
     request: Request,
     control: &Control,
@@ -223,7 +240,7 @@ async fn ask<T: ReadReply>(
 
 /// Turns a reply into a failure if it says that something was not done, so that scripts notice.
 fn fail_if_incomplete(reply: Reply) -> Result<Reply> {
-    // All replies implement `Show`, which also tells what is missing.
+    // A reply's `shortfall` says which part of the request was not done.
     match reply.as_show().shortfall() {
         None => Ok(reply),
         Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),

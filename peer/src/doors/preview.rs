@@ -1,18 +1,20 @@
-//! `preview`: shows what a recipe would make of an image, and adds nothing to the album. `compare`: shows how two images differ.
-//! The pictures are filtered and compared in this process; the node only says where their verified bytes are.
+//! `preview`: shows what a recipe (a chain of filters) would make of an album's image, and adds nothing to the album.
+//!
+//! The caller has asked the node, the running peer, where the image's file is ([`ShownImage`]). This process then decodes and
+//! filters it, and either writes the result to a file or returns a drawing of it for the terminal.
 
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-use codec::{Decoded, Media};
-use filters::{Raster, Recipe, Samples};
+use codec::Media;
+use filters::{Raster, Recipe};
 use tokio_util::sync::CancellationToken;
 
-use super::apply::{filter_progress, media_for, run_blocking};
+use super::apply::filter_progress;
+use super::image_file::media_for;
 use super::new_file::replace_file;
-use commands::api::{
-    Code, ComparedImage, Failure, ImageComparison, PictureFile, PreviewReport, Result, ShownImage,
-};
+use super::run_blocking;
+use commands::api::{PreviewReport, Result, ShownImage};
 use commands::ui::{Meter, Ui, picture};
 use decoder::explain::ExplainedError as _;
 use decoder::{self, Decoder};
@@ -88,183 +90,12 @@ fn filter_for_preview(
     if options.beside {
         pictures.push(for_display(&source.raster)?);
     }
-    // The report is one line, and another one names the next command.
+    // The drawing leaves room below it for the report, which is one line, and for a line that names the next command.
     let lines_below = 2;
     Ok((report, Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
 }
 
-/// Compares two pictures, and draws both and their difference. If `out` is given, the difference is written there.
-/// Errors: the bytes cannot be decoded; `usage` if their proportions differ; the file cannot be written.
-pub async fn compare(
-    shown: ShownImage,
-    out: Option<PathBuf>,
-    width: Option<u16>,
-    ui: Ui,
-) -> ReportWithDrawing<ImageComparison> {
-    let media = out.as_deref().map(media_for).transpose()?;
-    let Some(other) = &shown.source else {
-        return Err(Failure::new(Code::Internal, "there is one image only", "please report this"));
-    };
-    let decoder = Decoder::own();
-    let a = picture::decode_file(&shown.image, &decoder, None).await?;
-    // The decoder has to know that `a` is still in memory. Otherwise it could wait for ever for the memory that `a` holds.
-    let b = picture::decode_file(other, &decoder, Some(&a)).await?;
-    let output = DifferenceFile { path: out, media };
-    run_blocking(move || compare_decoded(&shown, a, b, &output, width, &ui)).await?
-}
-
-/// Where the difference of two pictures is written, if it is.
-struct DifferenceFile {
-    path: Option<PathBuf>,
-    media: Option<Media>,
-}
-
-/// The part of [`compare`] after decoding.
-fn compare_decoded(
-    shown: &ShownImage,
-    a: decoder::Picture,
-    b: decoder::Picture,
-    output: &DifferenceFile,
-    width: Option<u16>,
-    ui: &Ui,
-) -> ReportWithDrawing<ImageComparison> {
-    let (a, b) = (a.decoded, b.decoded);
-    let entry_a = &shown.image;
-    let entry_b = shown.source.as_ref().unwrap_or(entry_a);
-    let (info_a, info_b) = (picture_info(&a, entry_a), picture_info(&b, entry_b));
-    let SameSize { a, b, scaled } = to_same_size(&entry_a.name, a.raster, &entry_b.name, b.raster)?;
-    let comparison = codec::compare(&a, &b)
-        .map_err(|error| Failure::new(Code::Internal, error.to_string(), "please report this"))?;
-    // As bright as a whole factor can make it without overflow.
-    let gain = 255 / comparison.largest.max(1);
-    let difference = amplify(comparison.difference, gain);
-    if let (Some(path), Some(media)) = (&output.path, output.media) {
-        let no_metadata = codec::Metadata::default();
-        let encoded = codec::encode_file(media, &difference, &no_metadata).map_err(|e| e.failure())?;
-        replace_file(path, &encoded.bytes)?;
-    }
-    let [histogram_a, histogram_b] = comparison.histograms.map(Vec::from);
-    let report = ImageComparison {
-        album: shown.album.clone(),
-        a: ComparedImage { histogram: histogram_a, ..info_a },
-        b: ComparedImage { histogram: histogram_b, ..info_b },
-        width: a.width,
-        height: a.height,
-        scaled,
-        identical: comparison.psnr.is_none(),
-        psnr: comparison.psnr,
-        ssim: comparison.ssim,
-        mse: comparison.mse,
-        largest: comparison.largest,
-        differing: comparison.differing,
-        path: output.path.as_ref().map(|path| path.display().to_string()),
-        gain,
-    };
-    if ui.json {
-        return Ok((report, None));
-    }
-    let pictures = [for_display(&a)?, for_display(&b)?, for_display(&difference)?];
-    // The longest report, with figures and histograms (`crates/commands/src/compare.rs`).
-    let lines_below = 22;
-    Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))
-}
-
-fn picture_info(decoded: &Decoded, entry: &PictureFile) -> ComparedImage {
-    ComparedImage {
-        name: entry.name.clone(),
-        width: decoded.raster.width,
-        height: decoded.raster.height,
-        recipe: entry.recipe.clone(),
-        damaged: decoded.damaged.clone(),
-        // The caller adds it after the comparison.
-        histogram: Vec::new(),
-    }
-}
-
-/// Two pictures of the same size.
-struct SameSize {
-    a: Raster,
-    b: Raster,
-    /// Whether one of them was scaled to that size.
-    scaled: bool,
-}
-
-/// Brings both pictures to the size of the smaller one. Their proportions must be the same, except for rounding to whole pixels.
-fn to_same_size(name_a: &str, a: Raster, name_b: &str, b: Raster) -> Result<SameSize> {
-    let size = |raster: &Raster| (raster.width, raster.height);
-    if size(&a) == size(&b) {
-        return Ok(SameSize { a, b, scaled: false });
-    }
-    let other_proportions = || {
-        let describe = |name: &str, raster: &Raster| format!("{name} has {}×{}", raster.width, raster.height);
-        let message = format!(
-            "{}, {}: their proportions differ, so pixels cannot be held against each other",
-            describe(name_a, &a),
-            describe(name_b, &b)
-        );
-        Failure::new(Code::Usage, message, "/show NAME --source shows both side by side")
-    };
-    let scale_to_size_of = |small: &Raster, large: &Raster| -> Result<Raster> {
-        let recipe: Recipe =
-            format!("resize:{}x{}", small.width, small.height).parse().map_err(|_| other_proportions())?;
-        let scaled = recipe.apply(large, &mut |_| ControlFlow::Continue(()));
-        let scaled = scaled.map_err(|error| error.failure())?;
-        // `resize` keeps the proportions, so the result is smaller than wanted if these differ.
-        (size(&scaled) == size(small)).then_some(scaled).ok_or_else(other_proportions)
-    };
-    if a.width >= b.width && a.height >= b.height {
-        let scaled_a = scale_to_size_of(&b, &a)?;
-        Ok(SameSize { a: scaled_a, b, scaled: true })
-    } else if a.width <= b.width && a.height <= b.height {
-        let scaled_b = scale_to_size_of(&a, &b)?;
-        Ok(SameSize { a, b: scaled_b, scaled: true })
-    } else {
-        Err(other_proportions())
-    }
-}
-
-/// Makes a difference visible: multiplies all samples by `gain`. They have 8 bits, whatever the pictures had.
-fn amplify(mut raster: Raster, gain: u8) -> Raster {
-    if let Samples::U8(samples) = &mut raster.samples {
-        samples.iter_mut().for_each(|sample| *sample = sample.saturating_mul(gain));
-    }
-    raster
-}
-
 /// A picture as it is drawn: 8 bits each for red, green and blue, and white behind transparency.
-fn for_display(raster: &Raster) -> Result<Raster> {
+pub fn for_display(raster: &Raster) -> Result<Raster> {
     codec::shown(raster).map_err(|error| error.failure())
-}
-
-#[cfg(test)]
-mod tests {
-    use filters::Channels;
-
-    use super::*;
-
-    /// The larger picture is scaled if that gives exactly the size of the smaller one. Otherwise the error says why not.
-    #[test]
-    fn sizes_that_fit_are_made_equal() {
-        let raster = |width: u32, height: u32| {
-            let samples = Samples::U8(vec![7; (width * height) as usize]);
-            Raster::new(width, height, Channels::Gray, samples).unwrap()
-        };
-        let check = |a: (u32, u32), b: (u32, u32), expect: Option<((u32, u32), bool)>| {
-            let found = to_same_size("a.jpg", raster(a.0, a.1), "b.jpg", raster(b.0, b.1));
-            let found = found.map(|SameSize { a, b, scaled }| {
-                assert_eq!((a.width, a.height), (b.width, b.height));
-                ((a.width, a.height), scaled)
-            });
-            assert_eq!(found.ok(), expect, "{a:?} {b:?}");
-        };
-        check((40, 30), (40, 30), Some(((40, 30), false)));
-        check((80, 60), (40, 30), Some(((40, 30), true)));
-        check((40, 30), (80, 60), Some(((40, 30), true)));
-        // 41 × 30 to 20 wide is 14.6 high.
-        check((41, 30), (20, 15), Some(((20, 15), true)));
-        check((40, 30), (30, 40), None);
-        check((40, 30), (40, 20), None);
-        let failure = to_same_size("a.jpg", raster(4, 3), "b.jpg", raster(3, 4)).err().unwrap();
-        assert!(failure.message.starts_with("a.jpg has 4×3, b.jpg has 3×4: "), "{}", failure.message);
-    }
 }

@@ -23,8 +23,8 @@ const CTRL_D: u8 = 4;
 /// A read without a key normally takes a tenth of a second. If it returns sooner than this, the terminal is closed.
 const CLOSED_READ_MAX: Duration = Duration::from_millis(20);
 
-/// Asks the node for `request` each time that `every` has passed, which must not be zero. `line` is the command as it was typed.
-/// It ends with a key, or when the caller drops the future, as at Ctrl-C; without a terminal only then.
+/// Sends `request` to the running peer at intervals of `every`, which must not be zero, and shows each reply. `line` is the command
+/// as it was typed, for the heading. On a terminal the key q ends it. At Ctrl-C the caller drops the future.
 pub async fn run(
     every: Duration,
     line: &str,
@@ -100,11 +100,13 @@ impl Keys {
     }
 }
 
+/// Passes on each key, until `stop` is set or the terminal is closed.
 fn read_keys(key_sender: &mpsc::UnboundedSender<u8>, stop: &AtomicBool) {
     let mut key = [0];
     while !stop.load(Ordering::Relaxed) {
         let read_start = Instant::now();
         match rustix::io::read(std::io::stdin(), &mut key) {
+            // No key came in time. A closed terminal reads as 0 bytes too, but at once.
             Ok(0) if read_start.elapsed() > CLOSED_READ_MAX => {}
             Ok(1..) if key_sender.send(key[0]).is_ok() => {}
             Err(rustix::io::Errno::INTR) => {}

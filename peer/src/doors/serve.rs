@@ -1,5 +1,8 @@
-//! `calotype central`: runs a central server. Its subcommands show the six words of a central's key, and have the node trust a new
-//! key.
+//! `calotype central`: runs a central server, the small server where peers have their accounts and find each other. The server
+//! itself is in the crate `central`; this file fills in its arguments and explains its failures.
+//!
+//! It has two subcommands. `words` shows the server's key as six words, which people can compare. `trust` has this user's peer
+//! accept a server's new key.
 
 use std::path::{Path, PathBuf};
 
@@ -15,7 +18,7 @@ use commands::central::{Central, CentralCommand, CentralKey};
 
 /// Runs the server until it is told to end, or one of the other subcommands. Returns the exit code.
 pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
-    // The folder that `--data` names, or else that of the central server which the node brings.
+    // The folder that `--data` names, or else that of the central server which peers on this machine run by themselves.
     let server_folder = |data: Option<PathBuf>| {
         let embedded_folder = || invocation.settings.central_dir.value.clone();
         invocation.cwd.join(data.unwrap_or_else(embedded_folder))

@@ -1,7 +1,16 @@
-//! The quick way of `apply`: each piece of the picture is filtered, encoded and written as soon as it is decoded. Its rows are still
-//! in the processor's cache then, and the result is never whole in memory.
+//! The quick way of `calotype apply`: each piece of the picture is filtered, encoded and written as soon as it is decoded. Its rows
+//! are still in the processor's cache then, and the result is never whole in memory.
 //!
-//! It takes pictures with 8 bits that become a JPEG or a PNG, by a recipe that needs no step's whole source.
+//! ```text
+//! decoder (a child process) ── channel ──► row filter ──► row encoder ──► temporary file
+//!                                                     └─► hash of the pixels
+//! ```
+//!
+//! [`filter_pieces`] is all to the right of the channel. [`filter_arriving`] feeds it from the decoder, [`filter_whole`] from
+//! memory.
+//!
+//! This way takes only pictures with 8 bits that become a JPEG or a PNG, by a recipe in which no filter needs the whole picture at
+//! once. For all others it returns [`Outcome::NotPossible`], and the caller (`still.rs`) takes a slower way.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -11,8 +20,10 @@ use codec::{Metadata, Probe, RowEncoder};
 use filters::{FilterError, PixelHasher, Progress, Samples, Shape};
 use tokio::sync::mpsc;
 
-use super::{Job, Written, filter_progress, ms_since, run_blocking};
+use super::still::{Job, Written};
+use super::{filter_progress, ms_since};
 use crate::doors::new_file::{NewFile, write_failure};
+use crate::doors::run_blocking;
 use commands::api::Result;
 use commands::ui::Meter;
 use decoder::explain::ExplainedError as _;
@@ -48,33 +59,43 @@ pub fn filter_whole(job: &Job, picture: &Picture) -> Result<Outcome> {
 /// Filters a picture while it is being decoded. Also returns the most memory that the decoder had, in bytes.
 pub async fn filter_arriving(job: &Arc<Job>, mut rows: PictureRows) -> Result<(Outcome, Option<u64>)> {
     let (sender, mut pieces) = mpsc::channel(PIECES_AHEAD);
-    let (probe, metadata, job_of_filters) =
-        (rows.probe.clone(), std::mem::take(&mut rows.metadata), job.clone());
+    let (probe, metadata) = (rows.probe.clone(), std::mem::take(&mut rows.metadata));
     let shape = Shape { width: probe.width, height: probe.height, channels: rows.channels };
+    let job_of_filters = job.clone();
     let filtering = run_blocking(move || {
-        let (job, source) = (&job_of_filters, Source { probe: &probe, shape, metadata: &metadata });
-        job.pool.install(|| filter_pieces(job, &source, std::iter::from_fn(move || pieces.blocking_recv())))
+        let source = Source { probe: &probe, shape, metadata: &metadata };
+        let pieces = std::iter::from_fn(move || pieces.blocking_recv());
+        job_of_filters.pool.install(|| filter_pieces(&job_of_filters, &source, pieces))
     });
-    // Owns the sender, so that the filters see the end of the pieces however this ends.
-    let decoding = async move {
-        loop {
-            match job.stop.run_until_cancelled(rows.next()).await {
-                Some(Ok(RowsPiece::Samples(samples))) => {
-                    if sender.send(samples).await.is_err() {
-                        return Ok(None);
-                    }
-                }
-                other => return other.transpose().map_err(|error| error.failure_of(job.from.display())),
-            }
-        }
-    };
-    let (outcome, last_piece) = tokio::join!(filtering, decoding);
-    Ok(match (outcome??, last_piece?) {
-        _ if job.stop.is_cancelled() => (Outcome::Stopped, None),
-        (outcome, Some(RowsPiece::End { peak_bytes })) => (outcome, peak_bytes),
-        // The file that may have been written goes with its temporary name.
+    let (outcome, last_piece) = tokio::join!(filtering, forward_samples(job, rows, sender));
+    let (outcome, last_piece) = (outcome??, last_piece?);
+    if job.stop.is_cancelled() {
+        return Ok((Outcome::Stopped, None));
+    }
+    Ok(match last_piece {
+        Some(RowsPiece::End { peak_bytes }) => (outcome, peak_bytes),
+        // The rows did not come to their end. Dropping `outcome` deletes the temporary file, if one was written.
         _ => (Outcome::NotPossible, None),
     })
+}
+
+/// Sends the decoder's samples to the filters. Returns the first piece that is no samples, which normally marks the end; `None` if
+/// the job was cancelled or the filters take no more. It owns the sender, so the filters see the end of the pieces in any case.
+async fn forward_samples(
+    job: &Job,
+    mut rows: PictureRows,
+    sender: mpsc::Sender<Vec<u8>>,
+) -> Result<Option<RowsPiece>> {
+    loop {
+        match job.stop.run_until_cancelled(rows.next()).await {
+            Some(Ok(RowsPiece::Samples(samples))) => {
+                if sender.send(samples).await.is_err() {
+                    return Ok(None);
+                }
+            }
+            other => return other.transpose().map_err(|error| error.failure_of(job.from.display())),
+        }
+    }
 }
 
 /// Filters, encodes and writes the samples that `pieces` brings. If they end early, the file is not complete.
@@ -91,6 +112,7 @@ fn filter_pieces(
     let encoder = RowEncoder::new(job.media, shape, source.metadata, &mut out).map_err(write_failed)?;
     let Some(mut encoder) = encoder else { return Ok(Outcome::NotPossible) };
     let id = encoder.id();
+    // A machine on which the decoder, a filter or this encoder computes wrongly must not write a result.
     job.run_self_test(source.probe)?.check(id).map_err(|error| error.failure())?;
 
     let mut meter = Meter::new(&job.ui);
@@ -98,9 +120,12 @@ fn filter_pieces(
         meter.update(&filter_progress(Progress { done: rows_done.into(), total: shape.height.into() }));
         if job.stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
-    let (mut hasher, mut filter_ms, mut encode_ms) = (PixelHasher::new(shape, 8), 0.0, 0.0);
+    let bits_per_sample = 8;
+    let mut hasher = PixelHasher::new(shape, bits_per_sample);
+    let (mut filter_ms, mut encode_ms) = (0.0, 0.0);
     for piece in pieces {
         filter.add(piece.as_ref());
+        // Takes all rows of the result that the filter can make of its input so far.
         loop {
             let filter_start = Instant::now();
             let rows = match filter.next_piece(&mut on_progress) {
@@ -111,7 +136,8 @@ fn filter_pieces(
             };
             filter_ms += ms_since(filter_start);
             let encode_start = Instant::now();
-            rayon::join(|| encoder.add_rows(rows), || hasher.add(rows)).0.map_err(write_failed)?;
+            let (encoded, ()) = rayon::join(|| encoder.add_rows(rows), || hasher.add(rows));
+            encoded.map_err(write_failed)?;
             encode_ms += ms_since(encode_start);
         }
     }

@@ -1,5 +1,6 @@
-//! The demo's peers. Each is a process of this same program with its own home, and the demo talks to it through its control
-//! socket.
+//! The peers of `calotype demo`. Each is a child process that runs `calotype up` with a home (its data folder) inside the demo's
+//! folder. [`Peer`] starts, stops and kills that process, and sends it requests through its control socket, as any command does.
+//! Peers learn of each other's changes only after a moment, so the demo's steps wait for them with [`wait_until`].
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -40,7 +41,7 @@ pub async fn wait_until<T>(what: &str, mut check: impl AsyncFnMut() -> Result<T,
     }
 }
 
-/// What a peer writes into its ready file.
+/// What a peer writes into its ready file (`--ready-file`) once it has started.
 #[derive(Debug, Deserialize)]
 pub struct Ready {
     pub pid: u32,
@@ -51,6 +52,7 @@ pub struct Ready {
 pub struct Peer {
     /// Name of the account, and of the peer's folder and log.
     pub name: &'static str,
+    /// The demo's folder.
     dir: PathBuf,
     child: Option<Child>,
     control: Control,
@@ -91,6 +93,7 @@ impl Peer {
         command.arg("up").arg("--ready-file").arg(&ready_file).args(flags);
         let mut child = command.spawn().map_err(|e| io_failure(&format!("start {}", self.name), &e))?;
         let ready: Ready = wait_until(&format!("{} gets ready", self.name), async || {
+            // `Err` would mean "try again". A process that has exited ends the wait, with a failure as its result.
             if let Ok(Some(status)) = child.try_wait() {
                 return Ok(Err(self.start_failure(status)));
             }
@@ -157,7 +160,7 @@ impl Peer {
         self.ask(request).await?.try_into()
     }
 
-    /// The state of the album's OR-set, with its digest.
+    /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
     pub async fn or_set(&self) -> Result<OrSet> {
         self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).await
     }

@@ -1,6 +1,16 @@
-//! The demo's step with a hostile peer: what a member with a manipulated program tries, and how the other peers react.
+//! The step of `calotype demo` with a hostile member: what mallory tries with a manipulated program, and how the peers of alice,
+//! bob and carol react.
+//!
+//! Every edit of an album is a signed operation, an *op*. Mallory tries three things:
+//! 1. Ops that she signs rightly, but that her role does not allow. The peers *hold* them: they keep them, but the album, and so its
+//!    digest (a hash over its state), does not change.
+//! 2. An op in another member's name. The peers refuse it.
+//! 3. Bytes that are no message. The peers close their links to her.
+//!
+//! An honest edit gets through meanwhile, and at last alice removes her.
 
 use super::cast::{Peer, wait_until};
+use super::mallory::Mallory;
 use super::pictures::Seed;
 use super::report::Report;
 use super::world::{World, short};
@@ -18,6 +28,36 @@ pub async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
         links => Err(format!("{links} links")),
     })
     .await?;
+    try_forbidden_ops(world, &mut mallory, report).await?;
+    try_forged_op(&all, &mut mallory).await?;
+    report.action("she sends an op in another's name, and then bytes that are no message");
+    let added = world.alice.add(&raft, "raft.jpg").await?;
+    wait_until("nobody is linked with her", async || {
+        mallory.send_invalid_message().await.map_err(|f| f.message)?;
+        match mallory.count_links() {
+            0 => Ok(()),
+            links => Err(format!("{links} links")),
+        }
+    })
+    .await?;
+    report.check_passed("all three refused them, counted them in /status, and hung up on her");
+    world.wait_for_agreement(&all).await?;
+    let raft_at_bob = world.bob.image("raft.jpg").await?;
+    report.check(
+        raft_at_bob.is_some_and(|image| image.hash == added.hash && image.local),
+        "meanwhile alice's raft.jpg reached bob and carol",
+    );
+    world.alice.ask(RemoveUser::new("mallory".to_owned())).await?;
+    mallory.shut_down().await;
+    let (digest, images) = world.wait_for_agreement(&all).await?;
+    let result = format!("alice removed her; all three have digest {} and {images} images", short(&digest));
+    report.check(world.show_the_same(&all).await?, result);
+    Ok(())
+}
+
+/// Mallory sends ops that her role does not allow. Checks that all peers hold them, and that the album stays the same.
+async fn try_forbidden_ops(world: &World, mallory: &mut Mallory, report: &mut Report) -> Result<()> {
+    let all = world.all();
     let (digest_before, _) = world.wait_for_agreement(&all).await?;
 
     let mut held_before = Vec::new();
@@ -45,41 +85,22 @@ pub async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
     }
     let result = format!("all three received and hold both: the digest is still {}", short(&digest_before));
     report.check(has_same_digest, result);
+    Ok(())
+}
 
-    let refused_before = count_refusals(&all).await?;
+/// Mallory sends an op in another member's name. Returns when all peers have refused it.
+async fn try_forged_op(all: &[&Peer], mallory: &mut Mallory) -> Result<()> {
+    let refused_before = count_refusals(all).await?;
     mallory.send_forged_op().await?;
     wait_until("all three refuse the forged op", async || {
-        let refused_now = count_refusals(&all).await.map_err(|f| f.message)?;
+        let refused_now = count_refusals(all).await.map_err(|f| f.message)?;
         if refused_now.iter().zip(&refused_before).all(|(now, before)| now > before) {
             Ok(())
         } else {
             Err(format!("{refused_before:?} refused before, {refused_now:?} now"))
         }
     })
-    .await?;
-    report.action("she sends an op in another's name, and then bytes that are no message");
-    let added = world.alice.add(&raft, "raft.jpg").await?;
-    wait_until("nobody is linked with her", async || {
-        mallory.send_invalid_message().await.map_err(|f| f.message)?;
-        match mallory.count_links() {
-            0 => Ok(()),
-            links => Err(format!("{links} links")),
-        }
-    })
-    .await?;
-    report.check_passed("all three refused them, counted them in /status, and hung up on her");
-    world.wait_for_agreement(&all).await?;
-    let raft_at_bob = world.bob.image("raft.jpg").await?;
-    report.check(
-        raft_at_bob.is_some_and(|image| image.hash == added.hash && image.local),
-        "meanwhile alice's raft.jpg reached bob and carol",
-    );
-    world.alice.ask(RemoveUser::new("mallory".to_owned())).await?;
-    mallory.shut_down().await;
-    let (digest, images) = world.wait_for_agreement(&all).await?;
-    let result = format!("alice removed her; all three have digest {} and {images} images", short(&digest));
-    report.check(world.show_the_same(&all).await?, result);
-    Ok(())
+    .await
 }
 
 /// How many messages each peer has refused so far.

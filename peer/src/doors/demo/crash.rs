@@ -1,10 +1,12 @@
-//! The demo's crash: the peer that also serves the central is killed right after it acknowledged an image.
+//! The step of `calotype demo` with a crash. Bob's process also serves the central, the small server for accounts. It is killed
+//! right after it has acknowledged a large image. The step checks that another peer takes the central over, and that after bob's
+//! restart all three peers have the image.
 
 use super::cast::wait_until;
 use super::pictures::{self, Seed};
 use super::report::Report;
 use super::world::{World, short};
-use commands::api::Result;
+use commands::api::{ImageEntry, Result};
 use commands::ui::bytes;
 
 /// Bob is killed, another peer takes over the central, and bob starts again.
@@ -21,6 +23,14 @@ pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> 
         "bob added panorama.bmp ({}); once it was acknowledged: kill -9 bob",
         bytes(added.size)
     ));
+    report_panorama_at_others(world, report).await?;
+    world.alice.add(&camp, "camp.jpg").await?;
+    check_new_central(world, report, killed_pid).await?;
+    restart_bob(world, report, &added).await
+}
+
+/// Reports how far the panorama had got when bob died. Any state is right.
+async fn report_panorama_at_others(world: &World, report: &mut Report) -> Result<()> {
     let mut states = Vec::new();
     for peer in [&world.alice, &world.carol] {
         let image = peer.image("panorama.bmp").await?;
@@ -31,8 +41,11 @@ pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> 
         states.push(format!("at {}'s it is {state}", peer.name));
     }
     report.action(format!("with bob dead, {}", states.join("; ")));
+    Ok(())
+}
 
-    world.alice.add(&camp, "camp.jpg").await?;
+/// Waits until alice and carol are connected to a central again, and checks that one of them serves it.
+async fn check_new_central(world: &World, report: &mut Report, killed_pid: u32) -> Result<()> {
     let new_pid = wait_until("another process serves the central", async || {
         let pid = world.central_pid().filter(|pid| *pid != killed_pid).ok_or("nobody serves it")?;
         for peer in [&world.alice, &world.carol] {
@@ -52,7 +65,11 @@ pub async fn kill_central(world: &mut World, report: &mut Report) -> Result<()> 
             successor.map_or("a stranger", |peer| peer.name)
         ),
     );
+    Ok(())
+}
 
+/// Starts bob again, and checks that nothing was lost. `added` is the panorama as he acknowledged it.
+async fn restart_bob(world: &mut World, report: &mut Report, added: &ImageEntry) -> Result<()> {
     let ready = world.bob.start_again().await?;
     report.action(format!("bob started again (process {}), without a password", ready.pid));
     let resumed = ready.user.as_deref() == Some("bob") && ready.album.as_deref() == Some("trip");

@@ -1,5 +1,10 @@
-//! The demo's cheat, mallory: a member with valid keys whose program sends what calotype never would. She joins like anybody else
-//! ([`Newcomer`]), and reads the whole album, so that what she sends fits it.
+//! Mallory, the member who cheats in `calotype demo`. She has valid keys, but sends what calotype never would. So she is no process
+//! of calotype: she runs in the demo's process, and speaks the protocol with the libraries directly.
+//!
+//! 1. [`Newcomer::register`] makes her an ordinary account at the central, the server for accounts. The demo then has alice add her.
+//! 2. [`Newcomer::enter_album`] connects her to the other peers, and downloads all *ops* of the album: its signed edits. She needs
+//!    them to make ops that fit.
+//! 3. The demo's steps call the public methods of [`Mallory`] to have her cheat. `forged_ops.rs` builds her ops.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -7,11 +12,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use central::{Client, Pin};
-use crdt::fact::{Fact, Role};
-use crdt::header::{DotRun, Header};
+use crdt::fact::Role;
 use crdt::id::{AlbumId, Incarnation, PublicKey};
 use crdt::keys::{Certificate, KeyPair};
-use crdt::op::{Op, fact_hash, facts_root};
+use crdt::op::Op;
 use crdt::{Album, Author, Trust};
 use engine::limits::{LEAVES_MAX, WANTS_MAX};
 use engine::wire::{Answer, Call, Epoch, decode_answer, encode_call, encode_message};
@@ -19,9 +23,10 @@ use net::{Event, Net};
 use tokio::sync::mpsc;
 
 use super::cast::wait_until;
+use super::forged_ops;
 use commands::api::{Code, Failure, Result};
 
-/// Number of leaves of the tree that the album's heads are hashed into.
+/// A peer sorts the album's heads (the last op of each writer) into this many buckets, the leaves of a hash tree.
 const LEAVES: u16 = 64 * 64;
 /// How long her links may take to end.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -153,6 +158,7 @@ impl Mallory {
                 }
             }
         }
+        // Asks for each head and all ops of its writer before it, back to the beginning (0).
         let wants: Vec<_> = heads.into_iter().map(|(actor, _, hash)| (actor, hash, 0)).collect();
         for want in wants.chunks(WANTS_MAX) {
             let call = Call::Ops { album, want: want.to_vec() };
@@ -180,82 +186,22 @@ impl Mallory {
         Ok(answers)
     }
 
-    /// Makes an op that is well formed and signed, whether or not she may write its facts. It depends on what she has read.
-    /// `prev` is her previous op.
-    fn make_op(&self, prev: Option<&Op>, facts: &[Fact], removes: Vec<DotRun>) -> Result<Arc<Op>> {
-        // The newest heads first: an actor's first op has room for only `DEPS_INTRO_MAX` heads, and one of them must include the
-        // op that made her a member.
-        let heads = self.album.heads();
-        let mut heads: Vec<&Arc<Op>> = heads.iter().filter_map(|head| self.album.op(&head.hash)).collect();
-        heads.sort_unstable_by_key(|op| std::cmp::Reverse(op.header.lamport));
-        let deps: Vec<&Arc<Op>> = match prev {
-            // Her previous op already depends on them.
-            Some(_) => Vec::new(),
-            None => heads.into_iter().take(crdt::limits::DEPS_INTRO_MAX).collect(),
-        };
-        let lamport = deps.iter().map(|op| op.header.lamport).chain(prev.map(|op| op.header.lamport)).max();
-        let texts: Vec<String> = facts.iter().map(Fact::to_text).collect();
-        let mut deps: Vec<_> = deps.iter().map(|op| op.reference()).collect();
-        deps.sort_unstable();
-        let header = Header {
-            album: Some(self.album.id()),
-            actor: self.author.actor(),
-            first: prev.map_or(1, |op| op.last_seq() + 1),
-            count: facts.len() as u64,
-            lamport: 1 + lamport.unwrap_or(0),
-            prev: prev.map(|op| op.hash),
-            deps,
-            root: (!facts.is_empty()).then(|| facts_root(texts.iter().map(|text| fact_hash(text)))),
-            removes,
-            batch: None,
-            intro: prev.is_none().then(|| self.author.intro()),
-        };
-        Op::sign(&header, &texts, &self.author.device).map(Arc::new).map_err(failure)
-    }
-
-    /// Sends two ops: one makes herself curator, the other removes images of others. She may do neither. Returns how many images
-    /// that would remove.
+    /// Sends two ops that her role does not allow. Returns how many images of others they would remove.
     pub async fn send_forbidden_ops(&mut self) -> Result<usize> {
-        let curator = Fact::Role { user: self.author.user(), role: Role::Curator, at: 0 };
-        let role_op = self.make_op(None, &[curator], Vec::new())?;
-        let mut image_dots: Vec<DotRun> = self
-            .album
-            .images()
-            .map(|image| DotRun { actor: image.id.actor, first: image.id.seq, count: 1 })
-            .take(crdt::limits::REMOVE_RUNS_MAX)
-            .collect();
-        image_dots.sort_unstable_by_key(|run| (run.actor, run.first));
-        let image_count = image_dots.len();
-        let removal_op = self.make_op(Some(&role_op), &[], image_dots)?;
-        self.send_ops(&[role_op, removal_op]).await?;
+        let (ops, image_count) = forged_ops::forbidden_ops(&self.album, &self.author)?;
+        self.send_ops(&ops).await?;
         Ok(image_count)
     }
 
-    /// Sends an op in another member's name: it has that member's actor and next `seq`, but her signature.
+    /// Sends an op in another member's name.
     pub async fn send_forged_op(&mut self) -> Result<()> {
-        let last_op = self.album.ops().filter(|op| !op.is_genesis()).last().cloned();
-        let last_op = last_op.ok_or_else(|| failure("nobody wrote anything"))?;
-        let line = Fact::Chat { text: "I never said this".into(), at: 0 };
-        let texts = [line.to_text()];
-        let header = Header {
-            actor: last_op.header.actor,
-            first: last_op.last_seq() + 1,
-            count: 1,
-            lamport: last_op.header.lamport + 1,
-            prev: Some(last_op.hash),
-            deps: Vec::new(),
-            root: Some(facts_root(texts.iter().map(|text| fact_hash(text)))),
-            removes: Vec::new(),
-            batch: None,
-            intro: None,
-            album: Some(self.album.id()),
-        };
-        let forged_op = Op::sign(&header, &texts, &self.author.device).map_err(failure)?;
-        self.send_ops(&[Arc::new(forged_op)]).await
+        let op = forged_ops::op_in_other_name(&self.album, &self.author)?;
+        self.send_ops(&[op]).await
     }
 
-    /// Votes on the stage that was opened at the Lamport time `opening_time`. Each call is one more vote.
+    /// Votes for a recipe on the album's live stage, which is named by the Lamport time of its opening. Each call is one more vote.
     pub async fn vote(&self, opening_time: u64, round: u64, recipe: &str) -> Result<()> {
+        // A vote counts only if its number is higher than that of the device's last one.
         let number = 1 + self.votes_sent.fetch_add(1, Ordering::Relaxed);
         let act = stage::MemberAct::Vote { round, recipe: recipe.to_owned() };
         let signed = stage::SignedAct::new(&self.author, self.album.id(), opening_time, number, act);
@@ -283,6 +229,6 @@ impl Mallory {
     }
 }
 
-fn failure(error: impl std::fmt::Display) -> Failure {
+pub fn failure(error: impl std::fmt::Display) -> Failure {
     Failure::new(Code::Internal, format!("mallory: {error}"), "")
 }

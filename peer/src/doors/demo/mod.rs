@@ -1,10 +1,16 @@
 //! `calotype demo`: starts three real peers on this machine and takes them through edits, a partition, a crash, a cheat and a
 //! removal. It reports what each step proves. The peers are alice, who owns the album, bob and carol; mallory cheats.
+//!
+//! The peers are child processes of this program, with their data in a temporary folder ([`World`]). One of them also serves the
+//! central, the small server for accounts. [`play`] runs the steps, and each step writes what it did and saw into the [`Report`].
 
 mod cast;
 mod cheat;
 mod crash;
+mod forged_ops;
 mod mallory;
+mod partition;
+mod photos;
 mod pictures;
 mod report;
 mod steps;
@@ -76,7 +82,7 @@ pub fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
 async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
     let mut stop_signal = StopSignal::listen()?;
     let (photos, left_out) = match &flags.photos {
-        Some(dir) => world::photos_in(&invocation.cwd.join(dir))?,
+        Some(dir) => photos::photos_in(&invocation.cwd.join(dir))?,
         None => (Vec::new(), 0),
     };
     let folder = tempfile::Builder::new().prefix("calotype-demo-").tempdir().map_err(|e| {
@@ -120,11 +126,11 @@ async fn play(world: &mut World, report: &mut Report) {
             2 => steps::filter_image(world, report).await,
             3 => steps::verify_version(world, report).await,
             4 => steps::rate_and_chat(world, report).await,
-            5 => steps::part_and_meet(world, report).await,
+            5 => partition::part_and_meet(world, report).await,
             6 => crash::kill_central(world, report).await,
             7 => vote::vote_on_style(world, report).await,
             8 => cheat::cheat(world, report).await,
-            _ => steps::remove_member(world, report).await,
+            _ => partition::remove_member(world, report).await,
         };
         if let Err(failure) = result {
             report.check_failed(failure.message);

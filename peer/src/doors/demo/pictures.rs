@@ -1,6 +1,9 @@
 //! Paints the demo's pictures: a sky with a sun, ridges of hills, and water. The code only adds, subtracts, multiplies and
 //! divides, so the bytes are the same on every machine, and with them the sizes that the demo reports. Nothing else
 //! relies on that.
+//!
+//! [`paint`] makes a picture from a [`Scene`], which has its colours, and a seed, which shapes its hills. The bare numbers in the
+//! painting code only set the look.
 
 use std::path::Path;
 
@@ -45,6 +48,7 @@ const fn rgb(hex: u32) -> Rgb {
     [(hex >> 16 & 255) as f32, (hex >> 8 & 255) as f32, (hex & 255) as f32]
 }
 
+/// Each has its name, its four colours, the sun's centre, radius and colour, and where the water begins.
 const SCENES: [Scene; 8] = [
     scene("sunset.jpg", [0x2b1a55, 0xff9a56, 0x8a3f5f, 0x1c0f2b], [0.62, 0.47], 34.0, 0xfff0b8, 0.72),
     scene("morning.jpg", [0x6fb1e8, 0xffe3c4, 0xa6b9c9, 0x3e5b53], [0.25, 0.38], 26.0, 0xfffbe8, 1.0),
@@ -92,21 +96,14 @@ pub fn paint_one(path: &Path, seed: Seed) -> Result<()> {
     write(path, &jpeg(&paint(scene, 1_000 + seed.0))?)
 }
 
-/// Writes a large uncompressed picture, which takes a while to send.
+/// Writes a large uncompressed picture (a BMP), which takes a while to send. It is a painted one, four times as wide and high.
 pub fn paint_panorama(path: &Path) -> Result<()> {
     let small = paint(&SCENES[2], 7);
     let (width, height) = (small.width * 4, small.height * 4);
     // `paint` always makes samples of 8 bits.
     let Samples::U8(small_samples) = &small.samples else { return Ok(()) };
-    let sample_bytes = width * height * 3;
-    let mut bytes = Vec::with_capacity(54 + sample_bytes as usize);
-    // The headers BITMAPFILEHEADER and BITMAPINFOHEADER: 24 bits a pixel, the bottom row first, 2,835 pixels per metre
-    // (72 dpi). BMP pads each row to a multiple of four bytes; the width here needs no padding.
-    bytes.extend(b"BM");
-    for word in [54 + sample_bytes, 0, 54, 40, width, height, 1 | 24 << 16, 0, sample_bytes, 2835, 2835, 0, 0]
-    {
-        bytes.extend(word.to_le_bytes());
-    }
+    let mut bytes = bmp_header(width, height);
+    bytes.reserve((width * height * 3) as usize);
     for y in (0..height).rev() {
         for x in 0..width {
             let offset = ((y / 4 * small.width + x / 4) * 3) as usize;
@@ -118,6 +115,26 @@ pub fn paint_panorama(path: &Path) -> Result<()> {
         }
     }
     write(path, &bytes)
+}
+
+/// The headers of a BMP with 24 bits a pixel and the bottom row first. BMP pads each row to a multiple of four bytes; `width` must
+/// need no padding.
+fn bmp_header(width: u32, height: u32) -> Vec<u8> {
+    const HEADER_BYTES: u32 = 54;
+    const INFO_HEADER_BYTES: u32 = 40;
+    /// 72 dpi.
+    const PIXELS_PER_METRE: u32 = 2835;
+    let sample_bytes = width * height * 3;
+    // The size of the file, a reserved field, and where the pixels begin.
+    let file_header = [HEADER_BYTES + sample_bytes, 0, HEADER_BYTES];
+    // Two fields of 16 bits: 1 plane, and 24 bits a pixel.
+    let planes_and_bits = 1 | 24 << 16;
+    let no_compression = 0;
+    let info_header = [INFO_HEADER_BYTES, width, height, planes_and_bits, no_compression, sample_bytes];
+    // The resolution in both directions, and two counts of colours for a palette, which there is not.
+    let info_header_end = [PIXELS_PER_METRE, PIXELS_PER_METRE, 0, 0];
+    let words = file_header.into_iter().chain(info_header).chain(info_header_end);
+    b"BM".iter().copied().chain(words.flat_map(u32::to_le_bytes)).collect()
 }
 
 /// Writes into the demo's own temporary folder. If that fails, the disk is most likely full.
@@ -158,7 +175,7 @@ fn paint(scene: &Scene, seed: u32) -> Raster {
     Raster { width, height, channels: Channels::Rgb, samples: Samples::U8(samples) }
 }
 
-/// Height of a ridge at each column, in pixels from the top.
+/// The upper edge of a ridge at each column, in pixels from the top. Ridge 0 is the farthest; nearer ones lie lower.
 fn ridge(scene: &Scene, seed: u32, index: usize) -> Vec<f32> {
     let (width, height) = SIZE;
     let nearness = index as f32 / (RIDGES - 1) as f32;

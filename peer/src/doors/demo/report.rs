@@ -1,4 +1,13 @@
-//! The demo's output: for people each step as it happens, for scripts one JSON object at the end.
+//! The output of `calotype demo`: for people each step as it happens, for scripts (`--json`) one object at the end.
+//!
+//! For each step the demo calls `begin_step`, then `action` for what it does and `check` for what it sees, and then `end_step`:
+//!
+//! ```text
+//! 3  A filtered version is a new entry
+//!    · bob ran sepia over …
+//!    ✓ alice has …
+//!    So: a version travels like any image and stays linked to its source. (0.2 s)
+//! ```
 
 use std::path::Path;
 use std::time::Instant;

@@ -1,9 +1,14 @@
-//! The demo's live stage: four peers vote on a style, one of them votes twice, and the coordinator, which counts, is killed.
+//! The step of `calotype demo` on the live stage, where members look at one picture together and vote on a recipe of filters for
+//! it.
+//!
+//! Alice, bob, carol and the cheating member mallory take part. Mallory votes more than once. Then the coordinator, the peer that
+//! collects the votes, is killed while the vote is open. The step checks that another peer takes over, that no vote is lost, and
+//! that mallory's counts once.
 
 use std::time::Duration;
 
 use super::cast::{Peer, wait_until};
-use super::mallory::Newcomer;
+use super::mallory::{Mallory, Newcomer};
 use super::report::Report;
 use super::world::World;
 use commands::api::{AddUser, News, Result, Stage, StageAct, StageState};
@@ -37,13 +42,30 @@ pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()>
     for peer in [&world.alice, &world.bob] {
         act(peer, StageAct::Vote { recipe: RECIPE_OF_OTHERS.to_owned() }).await?;
     }
+    // A vote names its stage by the Lamport time (a logical clock) of the first event.
     let opening_time = opened.events.first().map_or(0, |event| event.lamport);
+    vote_twice(&mallory, opening_time, &world.alice).await?;
+    report.action(format!("alice and bob vote for {RECIPE_OF_OTHERS}, mallory for {RECIPE_OF_MALLORY}, and for {RECIPE_OF_MALLORY} again"));
+
+    kill_coordinator(world, report, &coordinator).await?;
+    world.peer_named(&coordinator).start_again().await?;
+    let all = world.all();
+    let has_winner = |state: &StageState| state.style.as_deref() == Some(RECIPE_OF_OTHERS);
+    wait_for_same_state(&all, "all see the same stage", has_winner).await?;
+    report.check_passed(format!("{coordinator} is back, and sees the same events in the same order"));
+    act(&world.alice, StageAct::Close).await?;
+    world.mallory = Some(mallory);
+    Ok(())
+}
+
+/// Mallory votes again and again, until `witness` shows more than one vote of hers.
+async fn vote_twice(mallory: &Mallory, opening_time: u64, witness: &Peer) -> Result<()> {
     let first_round = 1;
     wait_until("mallory's vote is counted", async || {
         // Each call sends a new act with a valid signature.
         let vote = mallory.vote(opening_time, first_round, RECIPE_OF_MALLORY);
         vote.await.map_err(|failure| failure.message)?;
-        let state = stage_state(&world.alice).await.map_err(|failure| failure.message)?;
+        let state = stage_state(witness).await.map_err(|failure| failure.message)?;
         let is_vote_of_mallory =
             |news: &News| matches!(news, News::StageVoted { user, .. } if user == MALLORY);
         if state.events.iter().filter(|event| is_vote_of_mallory(&event.news)).count() > 1 {
@@ -52,10 +74,12 @@ pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()>
             Err("not yet".to_owned())
         }
     })
-    .await?;
-    report.action(format!("alice and bob vote for {RECIPE_OF_OTHERS}, mallory for {RECIPE_OF_MALLORY}, and for {RECIPE_OF_MALLORY} again"));
+    .await
+}
 
-    world.peer_named(&coordinator).kill().await?;
+/// Kills the peer of this name, and checks how the others end the vote.
+async fn kill_coordinator(world: &mut World, report: &mut Report, coordinator: &str) -> Result<()> {
+    world.peer_named(coordinator).kill().await?;
     report.action(format!("{coordinator} counts the votes: kill -9 {coordinator}"));
     let others: Vec<&Peer> = world.all().into_iter().filter(|peer| peer.name != coordinator).collect();
     let decided = wait_for_same_state(&others, "the vote is decided", |state| state.style.is_some()).await?;
@@ -72,13 +96,6 @@ pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()>
         winner == Some(RECIPE_OF_OTHERS) && votes_of_others == 2 && votes_of_mallory == 1,
         format!("{RECIPE_OF_OTHERS} won, {votes_of_others} to {votes_of_mallory}: mallory has one vote"),
     );
-    world.peer_named(&coordinator).start_again().await?;
-    let all = world.all();
-    let has_winner = |state: &StageState| state.style.as_deref() == Some(RECIPE_OF_OTHERS);
-    wait_for_same_state(&all, "all see the same stage", has_winner).await?;
-    report.check_passed(format!("{coordinator} is back, and sees the same events in the same order"));
-    act(&world.alice, StageAct::Close).await?;
-    world.mallory = Some(mallory);
     Ok(())
 }
 

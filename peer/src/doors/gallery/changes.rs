@@ -1,4 +1,9 @@
-//! Changes that the page can ask for. The list is closed: any other request is refused before it reaches the node.
+//! `POST api/act` of the gallery's web server: the changes that the page can make to the album, such as rating or removing images.
+//! [`Change`] lists them all; any other request is refused before it reaches the node (the running peer).
+//!
+//! [`handle_change`] starts a task that has the node make the change. That task sends its progress, and at last the answer, through
+//! a channel. What comes first decides the form of the response: an answer alone is plain JSON with a fitting HTTP status. Progress
+//! begins a stream of JSON lines, of which the answer is the last.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -15,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Gallery;
 use super::limits::{CHANGE_BYTES_MAX, CHANGE_WAIT};
-use super::routes::{Answer, json_response, response};
+use super::responses::{Answer, json_response, json_text, response};
 use commands::api::{
     Code, Failure, GalleryAct, GalleryChange, PageImage, Progress, Reply, Result, Stage, StageAct,
 };
@@ -49,14 +54,12 @@ enum Change {
     Undo {
         commands: Vec<String>,
     },
-    /// The same acts as those of the command `stage`.
+    /// Takes part in a vote on filters for a picture, as the command `stage` does.
     Stage {
         act: StageAct,
     },
 }
 
-/// Makes a change for the page. If the node reports progress, the response has one JSON line for each report, and the last line
-/// is the reply. Otherwise the response is the reply alone.
 pub async fn handle_change(State(gallery): State<Arc<Gallery>>, body: Body) -> Answer {
     let Ok(permit) = gallery.change_permits.clone().try_acquire_owned() else {
         return json_response(Err(Failure::new(
@@ -168,7 +171,7 @@ impl futures_core::Stream for ResponseLines {
         self.parts.poll_recv(context).map(|part| {
             Some(Ok(match part? {
                 ResponsePart::Progress(line) => line,
-                ResponsePart::Answer(answer) => super::routes::json_text(&answer).into(),
+                ResponsePart::Answer(answer) => json_text(&answer).into(),
             }))
         })
     }

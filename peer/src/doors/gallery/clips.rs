@@ -1,8 +1,12 @@
-//! Plays clips in the browser, perhaps with a recipe applied.
+//! Plays clips (animated images) in the gallery's page, perhaps with a recipe of filters applied.
 //!
-//! As with [`pictures`](super::pictures), the browser never gets a byte of a peer's file: a decoder process reads the frames, and
-//! the gallery writes them into a new GIF. Each frame is sent as soon as it is ready, so a clip plays while the rest of it is
-//! still being filtered.
+//! The browser never gets a byte of a member's file, which may be hostile: a decoder process reads the frames, and the gallery
+//! writes them into a new GIF. Each frame is sent as soon as it is ready, so a clip plays while the rest is still being filtered:
+//!
+//! ```text
+//! decoder process ──► filters ──► StreamedGif ── channel ──► GifStream ──► browser
+//!                     (send_gif, on a blocking thread)       (the body of the response)
+//! ```
 
 use std::io::{self, Write};
 use std::ops::ControlFlow;
@@ -19,7 +23,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
 use super::node_connection::NodeConnection;
-use crate::doors::apply::run_blocking;
+use crate::doors::run_blocking;
 use commands::api::{PictureOf, ShownImage};
 use decoder::{Decoder, explain};
 use versions::VersionError;
@@ -51,13 +55,14 @@ impl Clips {
     ) -> Option<Body> {
         let permit = self.permits.clone().try_acquire_owned().ok()?;
         let has_recipe = recipe.is_some();
+        // The node (the running peer) says where the image's file is.
         let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole: true, recipe };
         let shown: ShownImage = node.ask(request.into()).await.ok()?.try_into().ok()?;
         // The clip itself is not here, only its preview, which is a still picture.
         if shown.image.preview {
             return None;
         }
-        // In the recipe that the node returns, names of images are replaced by numbers.
+        // A typed recipe may name other images of the album. The node returns the final recipe, which does not need them any more.
         let recipe: Option<Recipe> = if has_recipe { Some(shown.recipe?.parse().ok()?) } else { None };
         let (path, bytes_max) = (shown.image.path, self.decoder.limits().codec.file_bytes_max);
         let file = run_blocking(move || explain::read_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;
@@ -65,6 +70,7 @@ impl Clips {
         let response_end = gif_sender.clone();
         // When the browser goes away, `open` stops reading the clip.
         let response_ended = async move || response_end.closed().await;
+        // `open` returns `None` for a still picture.
         let clip = versions::clip::open(&self.decoder, &file, response_ended).await.ok()??;
         tokio::task::spawn_blocking(move || send_gif(clip, recipe, gif_sender));
         Some(Body::from_stream(GifStream { gif_parts, _permit: permit }))
@@ -98,7 +104,7 @@ fn copy_frames(frames: &mut dyn Frames, gif: &mut StreamedGif) -> Result<(), Ver
     Ok(())
 }
 
-/// Bytes of the GIF that were written and not sent yet.
+/// Bytes of the GIF that were written and not sent yet. The GIF writer owns its output, so this buffer is shared with it.
 #[derive(Clone, Default)]
 struct UnsentBytes(Arc<Mutex<Vec<u8>>>);
 

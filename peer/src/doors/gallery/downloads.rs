@@ -1,34 +1,31 @@
-//! Downloads of original files: one file as it is, several as a ZIP archive that is written while the browser reads it. The
-//! browser saves them and never displays them.
+//! Lets the gallery's page download original files: one file as it is, several as a ZIP archive that is written while the browser
+//! reads it. The browser saves them and never displays them.
+//!
+//! A download takes two requests. The page posts the chosen images to [`prepare`], which asks the node (the running peer) for their
+//! files, and remembers them under a number. Then the browser gets `download/NUMBER` from [`fetch`], like any file.
 
 use std::collections::VecDeque;
-use std::io::{Read as _, Write};
-use std::pin::Pin;
+use std::io::Read as _;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll};
 
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header::{self, HeaderValue};
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
-use tokio::sync::mpsc;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use super::Gallery;
 use super::changes::read_json;
+use super::download_stream::{PieceWriter, stream_body};
 use super::limits::DOWNLOADS_MAX;
 use super::pictures::{Wanted, find_file};
-use super::routes::{Answer, json_response, response};
+use super::responses::{Answer, json_response, response};
 use commands::api::{Code, Failure, OriginalFile, OriginalFiles, Originals, PageImage};
 use commands::gallery::archive_time;
 use commands::ui::json;
 
-/// Size of the pieces in which a download is sent to the browser, in bytes.
-const PIECE_BYTES: usize = 256 * 1024;
-/// How many pieces are kept for a browser that reads slowly.
-const PIECES_QUEUED_MAX: usize = 4;
 /// How many bytes at a file's start are enough to know its format.
 const HEAD_BYTES: u64 = 64;
 
@@ -90,6 +87,7 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
         let why = "this download has begun already, or is not wanted any more";
         return json_response(Err(Failure::new(Code::NotFound, why, "choose the images again")));
     };
+    // A single file goes as it is, if its name is safe. Otherwise it goes into an archive too.
     if let [file] = &originals.files[..]
         && let Some(path) = find_original(&gallery, file).await
         && has_fitting_ending(&path, &file.name)
@@ -176,56 +174,5 @@ impl Downloads {
         let mut table = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let index = table.downloads.iter().position(|(other, _)| *other == number)?;
         table.downloads.remove(index).map(|(_, originals)| originals)
-    }
-}
-
-/// A response's body that `write` writes on a thread of its own. If `write` fails, the response breaks off, so that the browser
-/// does not take the part it has for the whole file.
-fn stream_body(write: impl FnOnce(&mut PieceWriter) -> std::io::Result<()> + Send + 'static) -> Body {
-    let (piece_sender, pieces) = mpsc::channel(PIECES_QUEUED_MAX);
-    tokio::task::spawn_blocking(move || {
-        let mut writer = PieceWriter { piece_sender, piece: Vec::new() };
-        if let Err(error) = write(&mut writer).and_then(|()| writer.send_piece()) {
-            tracing::warn!("gallery: a download ended early: {error}");
-            let _ = writer.piece_sender.blocking_send(Err(error));
-        }
-    });
-    Body::from_stream(PieceStream(pieces))
-}
-
-/// Collects what is written into pieces of [`PIECE_BYTES`] and sends them to the response.
-struct PieceWriter {
-    piece_sender: mpsc::Sender<std::io::Result<Bytes>>,
-    piece: Vec<u8>,
-}
-
-impl PieceWriter {
-    fn send_piece(&mut self) -> std::io::Result<()> {
-        let piece = std::mem::take(&mut self.piece);
-        self.piece_sender.blocking_send(Ok(piece.into())).map_err(|_| std::io::ErrorKind::BrokenPipe.into())
-    }
-}
-
-impl Write for PieceWriter {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.piece.extend_from_slice(bytes);
-        if self.piece.len() >= PIECE_BYTES {
-            self.send_piece()?;
-        }
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> std::io::Result<()> {
-        Ok(())
-    }
-}
-
-struct PieceStream(mpsc::Receiver<std::io::Result<Bytes>>);
-
-impl futures_core::Stream for PieceStream {
-    type Item = std::io::Result<Bytes>;
-
-    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.get_mut().0.poll_recv(context)
     }
 }

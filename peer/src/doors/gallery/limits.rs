@@ -1,4 +1,4 @@
-//! Limits for the browser, and for anybody else who finds the port.
+//! The limits of the web server of `calotype gallery`: for the user's browser, and for anybody else who finds the port.
 
 use std::time::Duration;
 

@@ -1,6 +1,11 @@
-//! `calotype gallery`: a small web server that shows an album as a page in a browser. Like every door it talks to the node over its
-//! control socket, with the rights of the home's user. [`guard`] decides which requests are answered, [`routes`] what they can ask
-//! for, and [`limits`] how much. The page's own files are in `page/`.
+//! `calotype gallery`: a small web server that shows an album as a page in a browser.
+//!
+//! It connects to the node (the running peer) or starts one, listens on a port, and prints a secret link that lets one browser in.
+//! It serves the page until Ctrl-C. With `--phone` it listens in the local network instead of on this machine only, uses TLS, and
+//! ends after a set time. Whatever the page does becomes a request to the node, with the rights of the user who is logged in.
+//!
+//! [`guard`] decides which requests are answered, [`routes`] what they can ask for, and [`limits`] how much. The page's own files
+//! are in `page/`.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -24,12 +29,18 @@ use uploads::Uploads;
 
 mod changes;
 mod clips;
+mod download_stream;
 mod downloads;
 mod guard;
 mod limits;
+mod news;
 mod node_connection;
 mod phone;
+mod picture_cache;
+mod picture_routes;
 mod pictures;
+mod queries;
+mod responses;
 mod routes;
 mod serve;
 mod uploads;
@@ -52,7 +63,10 @@ struct Gallery {
     strip_gps: bool,
 }
 
+type GalleryState = axum::extract::State<Arc<Gallery>>;
+
 impl Gallery {
+    /// The album, as requests to the node name it.
     fn album(&self) -> Option<String> {
         Some(self.album.clone())
     }
@@ -88,9 +102,9 @@ async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery,
         downloads: Downloads::default(),
         strip_gps: invocation.settings.strip_gps.value,
     });
-    let (tls, fingerprint) =
-        certificate.map(|certificate| (certificate.acceptor, certificate.fingerprint)).unzip();
-    let phone = fingerprint.map(|fingerprint| {
+    let tls = certificate.as_ref().map(|certificate| certificate.acceptor.clone());
+    // For a phone, the printed text also has the certificate's fingerprint and the time when the page ends.
+    let phone = certificate.map(|phone::PageCertificate { fingerprint, .. }| {
         let until = std::time::SystemTime::now() + flags.lasts;
         PhonePage { fingerprint, until: humantime::format_rfc3339_seconds(until).to_string() }
     });
@@ -124,6 +138,7 @@ struct AlbumName {
     name: String,
 }
 
+/// Opens the port and finds the album.
 async fn prepare(
     invocation: &Invocation,
     flags: &commands::gallery::Gallery,

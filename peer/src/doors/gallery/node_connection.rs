@@ -1,5 +1,7 @@
-//! The gallery's connection to the node. The node runs in this process or in another one. If that other process ends, the
-//! gallery finds or starts a new node.
+//! The gallery's connection to the node, the running peer that has the albums.
+//!
+//! The node runs in this process or in another one, such as a prompt. That other process may end while the gallery goes on. Then
+//! the first request that fails connects to a new node or starts one, and is sent again.
 
 use std::sync::PoisonError;
 
@@ -13,8 +15,9 @@ use commands::settings::Settings;
 
 pub struct NodeConnection {
     settings: Settings,
+    /// Sends requests to the present node. It is a copy of that in `host`, so that requests need not wait for that lock.
     control: std::sync::RwLock<Control>,
-    /// `None` after [`NodeConnection::close`].
+    /// Knows whether the node runs in this process, and if so owns it. `None` after [`NodeConnection::close`].
     host: RwLock<Option<Host>>,
     /// Held while a request looks for a new node. Other requests wait for the result instead of looking too.
     replacement: Mutex<()>,

@@ -1,4 +1,5 @@
-//! The page for a phone in the same network. It is served over TLS, with a certificate that is made for this run only.
+//! What `calotype gallery --phone` needs to show its page on a phone in the same network: an address at which the phone reaches
+//! this machine, and a self-signed TLS certificate that is made for this run only.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ pub struct PageCertificate {
 }
 
 /// The address at which a phone in the same network finds this machine. `lan` is the address that the settings allow for the
-/// network, or `None` if they keep the home to this machine.
+/// network, or `None` if they allow no connections from other machines.
 pub fn address(lan: Option<IpAddr>) -> Result<IpAddr> {
     let lan = lan.ok_or_else(|| {
         let why = "this home keeps to this machine: lan = false, or --no-lan";

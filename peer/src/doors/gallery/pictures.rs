@@ -1,7 +1,11 @@
-//! Pictures for the browser. It never gets the bytes of a member's file: a separate decoder process decodes the file within
-//! limits, and this process encodes the pixels as a new JPEG. Pictures are made on request and cached.
+//! Makes the JPEGs that the gallery's page shows, on request.
+//!
+//! The browser never gets the bytes of a member's file, which may be hostile. The node (the running peer) says where the file is, a
+//! separate decoder process decodes it within limits, and this process encodes the pixels as a new JPEG.
+//!
+//! An image may have two files here: the original, and a small preview that its author has made. Either may be missing or unusable,
+//! and then the other one stands in for it.
 
-use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -13,7 +17,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::limits::{DECODES_MAX, PICTURE_SIDE_MAX, PICTURES_BYTES_MAX};
 use super::node_connection::NodeConnection;
-use crate::doors::apply::run_blocking;
+use super::picture_cache::Cache;
+use crate::doors::run_blocking;
 use commands::api::{Code, Failure, PictureOf, Result, ShownImage};
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
@@ -27,59 +32,11 @@ pub enum Size {
     Large,
 }
 
-/// An image's hash, and the size of the picture.
-type Key = (String, Size);
-
 pub struct Pictures {
     cache: Mutex<Cache>,
     decoder: Decoder,
     /// One permit for each picture that may be decoded at the same time.
     decode_permits: Semaphore,
-}
-
-/// The cache. It drops the pictures that were not used for the longest time.
-#[derive(Default)]
-struct Cache {
-    /// Size of all pictures together.
-    bytes: usize,
-    /// How often pictures were used so far. This number serves as the time of a use.
-    use_count: u64,
-    pictures: HashMap<Key, CachedPicture>,
-    /// The same pictures by the time of their last use.
-    by_last_use: BTreeMap<u64, Key>,
-}
-
-struct CachedPicture {
-    last_use: u64,
-    jpeg: Bytes,
-}
-
-impl Cache {
-    fn get(&mut self, key: &Key) -> Option<Bytes> {
-        let picture = self.pictures.get_mut(key)?;
-        self.use_count += 1;
-        self.by_last_use.remove(&picture.last_use);
-        self.by_last_use.insert(self.use_count, key.clone());
-        picture.last_use = self.use_count;
-        Some(picture.jpeg.clone())
-    }
-
-    /// Adds a picture, and then drops old ones until at most `bytes_max` bytes are left.
-    fn put(&mut self, key: Key, jpeg: Bytes, bytes_max: usize) {
-        if jpeg.len() > bytes_max || self.get(&key).is_some() {
-            return;
-        }
-        self.use_count += 1;
-        self.bytes += jpeg.len();
-        self.by_last_use.insert(self.use_count, key.clone());
-        self.pictures.insert(key, CachedPicture { last_use: self.use_count, jpeg });
-        while self.bytes > bytes_max
-            && let Some((_, oldest)) = self.by_last_use.pop_first()
-        {
-            let dropped = self.pictures.remove(&oldest);
-            self.bytes -= dropped.map_or(0, |picture| picture.jpeg.len());
-        }
-    }
 }
 
 impl Pictures {
@@ -156,18 +113,15 @@ impl Pictures {
         hash: &str,
         recipe: String,
     ) -> Result<Bytes> {
-        let draft: Draft = recipe
-            .parse()
-            .map_err(|error: RecipeError| Failure::new(Code::Usage, error.to_string(), error.hint()))?;
+        let usage_failure = |error: RecipeError| Failure::new(Code::Usage, error.to_string(), error.hint());
+        let draft: Draft = recipe.parse().map_err(usage_failure)?;
         let _permit = self.decode_permits.acquire().await;
-        let (album, hash, whole) = (Some(album.to_owned()), hash.to_owned(), !draft.shows_small());
-        let request = PictureOf { album, hash, whole, recipe: Some(recipe) };
+        let needs_original = !draft.shows_small();
+        let (album, hash) = (Some(album.to_owned()), hash.to_owned());
+        let request = PictureOf { album, hash, whole: needs_original, recipe: Some(recipe) };
         let shown: ShownImage = node.ask(request.into()).await?.try_into()?;
-        let recipe: Recipe = shown
-            .recipe
-            .unwrap_or_default()
-            .parse()
-            .map_err(|error: RecipeError| Failure::new(Code::Usage, error.to_string(), error.hint()))?;
+        // A typed recipe may name other images of the album. The node returns the final recipe, which does not need them any more.
+        let recipe: Recipe = shown.recipe.unwrap_or_default().parse().map_err(usage_failure)?;
         let picture = self.decode(shown.image.path).await?;
         // If the browser drops this request, because the user chose another filter, the work stops too.
         let stop = CancellationToken::new();
@@ -206,32 +160,4 @@ pub async fn find_file(node: &NodeConnection, album: &str, hash: &str, wanted: W
     let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole, recipe: None };
     let shown: ShownImage = node.ask(request.into()).await?.try_into()?;
     Ok(ImageFile { path: shown.image.path, is_preview: shown.image.preview })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Pictures used last stay in the cache, and it never exceeds its size.
-    #[test]
-    fn the_longest_unused_goes_first() {
-        let key = |name: &str| (name.to_owned(), Size::Small);
-        let picture = |len| Bytes::from(vec![0; len]);
-        let mut cache = Cache::default();
-        for name in ["a", "b", "c"] {
-            cache.put(key(name), picture(10), 30);
-        }
-        assert_eq!(cache.bytes, 30);
-        assert!(cache.get(&key("a")).is_some());
-        cache.put(key("d"), picture(1), 30);
-        let has = |cache: &Cache, name: &str| cache.pictures.contains_key(&key(name));
-        assert!(!has(&cache, "b") && has(&cache, "a") && has(&cache, "c") && has(&cache, "d"));
-        assert_eq!((cache.bytes, cache.by_last_use.len()), (21, 3));
-        // Adding the same picture again takes no more space. A picture larger than the whole cache is not kept.
-        cache.put(key("d"), picture(1), 30);
-        cache.put(key("e"), picture(31), 30);
-        assert_eq!((cache.bytes, cache.pictures.len()), (21, 3));
-        cache.put(key("f"), picture(30), 30);
-        assert_eq!((cache.bytes, cache.pictures.len(), cache.by_last_use.len()), (30, 1, 1));
-    }
 }

@@ -1,4 +1,5 @@
-//! Accepts connections from browsers, within limits.
+//! The accept loop of the gallery's web server. It uses hyper directly, because `axum::serve` sets no limits on the number of
+//! connections, the size of headers, or the time that they may take.
 
 use std::sync::Arc;
 
@@ -28,6 +29,7 @@ pub async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, router: Rout
                 continue;
             }
         };
+        // A connection beyond the limit is closed without an answer.
         let Ok(permit) = connections.clone().try_acquire_owned() else { continue };
         let (tls, service) = (tls.clone(), service.clone());
         tokio::spawn(async move {

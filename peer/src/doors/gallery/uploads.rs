@@ -1,5 +1,8 @@
-//! Files that the browser uploads. Each is written to the home's folder for temporary files while it arrives, and never held in
-//! memory. When the page asks for it, the node adds the received files to the album like the files of a command.
+//! `POST api/upload` of the gallery's web server: receives a file from the browser.
+//!
+//! Adding files to the album takes two steps. First the page uploads each file and gets a number for it; the file is written to a
+//! temporary folder while it arrives, and is never held in memory. Then the page asks to add these numbers (`changes.rs`), which
+//! takes the files out with [`Uploads::take`]. The number and the size of the waiting files are limited, and old ones are deleted.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -21,12 +24,12 @@ use super::Gallery;
 use super::limits::{
     UPLOAD_KEEP_TIME, UPLOAD_PAUSE_MAX, UPLOADS_AT_ONCE_MAX, UPLOADS_BYTES_MAX, UPLOADS_MAX,
 };
-use super::routes::{Answer, QUERY_HINT, json_response, response};
+use super::responses::{Answer, QUERY_HINT, json_response, response};
 use commands::api::{Code, Failure, Result};
 use commands::ui::json;
 
 pub struct Uploads {
-    /// The home's folder `tmp`. It is on the same disk as the images, and the node empties it when it opens the home.
+    /// The folder `tmp` beside the user's albums. It is on the same disk as the images, and the peer empties it when it starts.
     folder: PathBuf,
     /// Size of the largest file that can be added, in bytes.
     pub file_bytes_max: u64,

@@ -1,12 +1,15 @@
-//! Decides what the history keeps of a line: everything except secrets.
+//! Decides what the prompt's history (the up arrow, and its file) keeps of a typed line: everything except secrets.
 
 use commands::bare;
 
 /// Most lines of the history.
 pub const LINES_MAX: usize = 5_000;
 
-/// The lines that the history keeps for a typed one, the newest last. For `/register`, `/login` and `/recover` only the user's name is
-/// kept, whatever else was typed. For a command without its slash both possible meanings are kept.
+/// The lines that the history keeps for a typed one, the newest last. For `/register`, `/login` and `/recover` only the user's
+/// name is kept, whatever else was typed: it may be a password.
+///
+/// A line without a slash is chat. If it looks like a command whose slash was forgotten (a bare command), the prompt refuses it,
+/// and the history gets both lines that may have been meant: `/getImages` and `/say getImages`.
 pub fn lines_to_keep(line: &str) -> Vec<String> {
     let line = line.trim();
     // A paste of several lines is kept as it is.

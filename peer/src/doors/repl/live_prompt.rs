@@ -1,6 +1,14 @@
-//! Changes the prompt while a line is being typed. Readline cannot change a prompt that waits for a line (kkawakam/rustyline
-//! issue 417, pull request 772). So when the state has changed, readline is made to draw the line again, and is left during that
-//! by unwinding, with the text typed so far. The reader then starts it again with the new prompt in the same place.
+//! Changes the text of the prompt while a line is being typed, for example from `alice (1 peer) >` to `alice (2 peers) >`.
+//!
+//! Readline cannot change a prompt that waits for a line (kkawakam/rustyline issue 417, pull request 772). So it is left and
+//! started again:
+//! 1. The prompt's loop calls [`LivePrompt::set_prompt`] with the new text, and prints [`REDRAW`].
+//! 2. After each print readline draws its line again, and calls our helper for that (`helper.rs`), which calls
+//!    [`LivePrompt::on_draw`].
+//! 3. That sees that the prompt is out of date. The helper leaves readline by unwinding, with the text typed so far.
+//! 4. The reader (`reader.rs`) catches this, calls [`LivePrompt::take_prompt`], and starts readline again in the same place.
+//!
+//! [`LivePrompt`] is the state that the loop and readline's thread share for this. Only a drawing that no key has caused is left.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -34,6 +42,7 @@ struct PromptState {
     wanted: String,
     /// The prompt that is shown.
     shown: String,
+    /// Whether nothing is typed. Readline does not tell that when Ctrl-C ends a line.
     line_is_empty: bool,
     /// Whether a key was pressed since the line was last drawn, and so causes the next drawing.
     key_pressed: bool,
@@ -46,7 +55,7 @@ impl LivePrompt {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sets the prompt that should be shown. Returns whether another one is shown now.
+    /// Sets the prompt that should be shown. Returns whether it differs from the one on the screen.
     pub fn set_prompt(&self, prompt: String) -> bool {
         let mut state = self.state();
         state.wanted = prompt;

@@ -1,23 +1,25 @@
-//! Shows at the prompt what happens in the albums meanwhile, such as new images and chat. News appears above the line that is being
-//! typed, and while a command runs, between its lines. While a password is typed, or a command uses the whole screen, it is
-//! kept for later. News is collected for a moment, so that an import of another member becomes one line.
+//! Prints news at the prompt, such as new images and chat, without tearing what else is on the terminal.
+//!
+//! A task (`news_feed.rs`) gets the news from the node, the running peer, and sends lines to a thread that prints them. How that
+//! prints depends on who uses the terminal, which the prompt tells with [`NewsDisplay::use_terminal`]:
+//!
+//! | [`TerminalUse`] | a line of news |
+//! |---|---|
+//! | `Typing` | goes through readline's printer, which puts it above the line that is being typed |
+//! | `Command` | is printed at once, between the lines of the command |
+//! | `Exclusive` | is kept until the terminal is free again |
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
-use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
+use super::live_prompt;
+use super::news_feed::NewsFeed;
 use super::reader::Printer;
-use super::{live_prompt, result};
-use commands::api::{self, Notice};
 use commands::control::Control;
-use commands::ui::{self, Ui, notice};
-
-/// How long news is collected before it is shown.
-const COLLECT_TIME: Duration = Duration::from_millis(100);
+use commands::ui::{self, Ui};
 
 /// Who is using the terminal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +33,7 @@ pub enum TerminalUse {
 }
 
 /// What should appear above the input line.
-enum Output {
+pub enum Output {
     News(String),
     /// Lines that have their own colours.
     Drawing(String),
@@ -39,6 +41,7 @@ enum Output {
     Redraw,
 }
 
+/// What the prompt and the thread that prints share.
 struct Terminal {
     state: Mutex<TerminalState>,
     /// Whether the line should be drawn again and this has not happened yet.
@@ -64,44 +67,30 @@ impl Terminal {
 
 /// Prints the news of a node when the terminal is free for it.
 pub struct NewsDisplay {
-    own_user: Arc<Mutex<Option<String>>>,
-    /// To the thread that prints.
-    outputs: std::sync::mpsc::Sender<Output>,
     terminal: Arc<Terminal>,
-    news_arrived: Arc<Notify>,
-    /// Runs [`forward_news`].
+    feed: NewsFeed,
+    /// Runs the feed.
     news_task: JoinHandle<()>,
 }
 
 impl NewsDisplay {
+    /// Starts the task and the thread. `printer` is `None` on a terminal whose cursor cannot be moved.
     pub fn start(control: &Control, printer: Option<Printer>, ui: Ui) -> Self {
-        let own_user = Arc::new(Mutex::new(None));
-        let terminal = Arc::new(Terminal {
-            state: Mutex::new(TerminalState {
-                current_use: TerminalUse::Command,
-                postponed_lines: Vec::new(),
-            }),
-            redraw_requested: AtomicBool::new(false),
-            ui,
-        });
-        let news_arrived = Arc::new(Notify::new());
+        let state = TerminalState { current_use: TerminalUse::Command, postponed_lines: Vec::new() };
+        let terminal =
+            Arc::new(Terminal { state: Mutex::new(state), redraw_requested: AtomicBool::new(false), ui });
         let (outputs, output_queue) = std::sync::mpsc::channel();
         let terminal_of_thread = terminal.clone();
         // Printing blocks while readline is busy, so it has its own thread and does not hold up the runtime.
         std::thread::spawn(move || print_outputs(&output_queue, &terminal_of_thread, printer));
-        let news_task = tokio::spawn(forward_news(
-            control.clone(),
-            outputs.clone(),
-            own_user.clone(),
-            news_arrived.clone(),
-            ui,
-        ));
-        NewsDisplay { own_user, outputs, terminal, news_arrived, news_task }
+        let feed = NewsFeed { outputs, own_user: Arc::default(), news_arrived: Arc::default(), ui };
+        let news_task = tokio::spawn(feed.clone().run(control.clone()));
+        NewsDisplay { terminal, feed, news_task }
     }
 
     /// Sets the user of this prompt. What they do themselves is no news for them.
     pub fn set_user(&self, user: Option<String>) {
-        *self.own_user.lock().unwrap_or_else(PoisonError::into_inner) = user;
+        *self.feed.own_user.lock().unwrap_or_else(PoisonError::into_inner) = user;
     }
 
     /// Says who uses the terminal from now on. It must be called before they begin. Postponed lines are shown first.
@@ -113,34 +102,28 @@ impl NewsDisplay {
         }
     }
 
-    /// Has the line drawn again.
+    /// Has readline draw its line again. That is when it notices a changed prompt.
     pub fn redraw(&self) {
         // Ask only once. The drawing may come late, as a search in the history delays it.
         if !self.terminal.redraw_requested.swap(true, Ordering::Relaxed) {
-            let _ = self.outputs.send(Output::Redraw);
+            let _ = self.feed.outputs.send(Output::Redraw);
         }
     }
 
     /// Shows a line.
     pub fn show_line(&self, line: &str) {
-        let _ = self.outputs.send(Output::News(line.to_owned()));
+        let _ = self.feed.outputs.send(Output::News(line.to_owned()));
     }
 
     /// Waits until there is news.
     pub async fn wait_for_news(&self) {
-        self.news_arrived.notified().await;
+        self.feed.news_arrived.notified().await;
     }
 
-    /// Shows the news of another node from now on.
+    /// Shows the news of another node from now on, because the old one has ended.
     pub fn follow(&mut self, control: &Control) {
         self.news_task.abort();
-        self.news_task = tokio::spawn(forward_news(
-            control.clone(),
-            self.outputs.clone(),
-            self.own_user.clone(),
-            self.news_arrived.clone(),
-            self.terminal.ui,
-        ));
+        self.news_task = tokio::spawn(self.feed.clone().run(control.clone()));
     }
 
     pub fn stop(&self) {
@@ -155,6 +138,7 @@ fn print_outputs(
     mut printer: Option<Printer>,
 ) {
     while let Ok(output) = output_queue.recv() {
+        // `None`: nothing is printed, and the input line is only drawn again.
         let line = match output {
             Output::Redraw => {
                 terminal.redraw_requested.store(false, Ordering::Relaxed);
@@ -179,77 +163,5 @@ fn print_outputs(
             (TerminalUse::Exclusive | TerminalUse::Typing, _, Some(line)) => state.postponed_lines.push(line),
             (_, _, None) => {}
         }
-    }
-}
-
-/// Collects the news of a node and has it printed.
-async fn forward_news(
-    control: Control,
-    outputs: std::sync::mpsc::Sender<Output>,
-    own_user: Arc<Mutex<Option<String>>>,
-    news_arrived: Arc<Notify>,
-    ui: Ui,
-) {
-    // If the node cannot be reached, the prompt finds that out when it next checks the state, as it does regularly.
-    let Ok(mut news_stream) = control.watch().await else { return };
-    while let Ok(Some(first)) = news_stream.next().await {
-        let mut notices = vec![first];
-        let deadline = tokio::time::Instant::now() + COLLECT_TIME;
-        while let Ok(Ok(Some(notice))) = tokio::time::timeout_at(deadline, news_stream.next()).await {
-            notices.push(notice);
-        }
-        let user = own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        notices.retain(|notice| !is_own_action(notice, user.as_deref()) && !is_left_out(notice));
-        for line in notice::summary(&notices) {
-            if outputs.send(Output::News(line)).is_err() {
-                return;
-            }
-        }
-        let last_winner = notices.iter().rev().find_map(|notice| match &notice.news {
-            api::News::StageDecided { winner: Some(recipe), .. } => {
-                Some((notice.album.clone(), recipe.clone()))
-            }
-            _ => None,
-        });
-        if let Some((album, recipe)) = last_winner {
-            let (control, outputs) = (control.clone(), outputs.clone());
-            tokio::spawn(async move {
-                // If the picture cannot be drawn, the news line has at least told which recipe has won.
-                if let Ok(Some(drawing)) = result::draw_winner(&control, album, &recipe, ui).await {
-                    let _ = outputs.send(Output::Drawing(drawing.trim_end_matches('\n').to_owned()));
-                }
-            });
-        }
-        news_arrived.notify_one();
-    }
-    // The node has ended. Wake up whoever waits for news, so that they notice.
-    news_arrived.notify_one();
-}
-
-/// Whether people at a prompt are not told this: how much of the stage's result is made, as the prompt shows that, and which device
-/// coordinates the stage.
-fn is_left_out(notice: &Notice) -> bool {
-    matches!(notice.news, api::News::StageMade { percent: ..100, .. } | api::News::StageCoordinator { .. })
-}
-
-/// Whether this is about something that the user did themselves. The answer to their command has told them. Names are enough
-/// to tell, because the node shows another user of the same name with digits behind it.
-fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
-    let Some(own_user) = own_user else { return false };
-    match &notice.news {
-        api::News::ImageAdded { author, .. } | api::News::BytesReady { author, .. } => author == own_user,
-        api::News::ImageRemoved { by, .. } | api::News::Rated { by, .. } => by == own_user,
-        api::News::MemberAdded { by, .. }
-        | api::News::MemberRemoved { by, .. }
-        | api::News::RoleChanged { by, .. }
-        | api::News::MoreChanges { by, .. } => by == own_user,
-        api::News::Chat { user, .. }
-        | api::News::StageOpened { user, .. }
-        | api::News::StageAsked { user }
-        | api::News::StageProposed { user, .. }
-        | api::News::StageVoted { user, .. }
-        | api::News::StageKept { user, .. }
-        | api::News::StageClosed { user: Some(user) } => user == own_user,
-        _ => false,
     }
 }

@@ -1,15 +1,20 @@
-//! Runs readline on its own thread. It reads one line at a time, when asked, so that a running command has the terminal to
-//! itself.
+//! Reads the lines that a person types at the prompt, with readline (the crate `rustyline`).
+//!
+//! Readline blocks, so it has a thread of its own. That thread reads one line for each call of [`Reader::start_line`], and rests in
+//! between, so that a running command has the terminal to itself. [`Reader::next`] returns the line.
+//!
+//! Readline can neither change its prompt nor handle Ctrl-Z as we need it while it waits for keys. In both cases one of our
+//! callbacks leaves it by unwinding with a [`LeftReadline`]. [`read_line`] catches that, and starts readline again with the same
+//! text.
 
 use std::any::Any;
 use std::io::{self, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::process::{Signal, kill_current_process_group};
-use rustix::termios::{self, InputModes, LocalModes, OptionalActions, Termios};
 use rustyline::config::Configurer as _;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
@@ -19,10 +24,11 @@ use rustyline::{
 };
 use tokio::sync::mpsc;
 
-use super::completion_facts::CompletionSource;
+use super::completion_source::CompletionSource;
 use super::helper::Helper;
 use super::history;
 use super::live_prompt::{LeftReadline, LivePrompt, TypedText};
+use super::terminal_modes::RawMode;
 use commands::api::{Code, Failure, Result};
 use commands::ui::Paint;
 
@@ -55,38 +61,22 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Starts the thread. The printer is `None` if the terminal's cursor cannot be moved.
+    /// Starts the thread. `history` is the file with earlier lines. The printer is `None` if the terminal's cursor cannot be moved.
     pub fn start(
         completion_source: CompletionSource,
         history: &Path,
         paint: Paint,
     ) -> Result<(Self, Option<Printer>)> {
-        let no_terminal = |e: ReadlineError| {
-            let hint = "give commands one by one (calotype --help), or as a script on standard input";
-            Failure::new(Code::Usage, format!("this terminal cannot be used: {e}"), hint)
-        };
-        let config = Config::builder()
-            .completion_type(CompletionType::List)
-            .completion_prompt_limit(COMPLETIONS_LISTED_MAX)
-            .auto_add_history(false)
-            .history_ignore_dups(true)
-            .and_then(|c| c.max_history_size(history::LINES_MAX))
-            .map_err(no_terminal)?
-            .build();
         let completion_source = Arc::new(completion_source);
         let live_prompt = Arc::new(LivePrompt::default());
-        let mut editor: Editor<Helper, FileHistory> = Editor::with_config(config).map_err(no_terminal)?;
-        // With synchronized output the terminal would wait for the end of a drawing. But a prompt that changes leaves readline in
-        // the middle of one (see `live_prompt`).
-        editor.enable_synchronized_output(false);
-        editor.set_helper(Some(Helper::new(completion_source.clone(), live_prompt.clone(), paint)));
-        editor.bind_sequence(KeyEvent::ctrl('Z'), EventHandler::Conditional(Box::new(SuspendHandler)));
+        let helper = Helper::new(completion_source.clone(), live_prompt.clone(), paint);
+        let mut editor = new_editor(helper)?;
         let _ = editor.load_history(history);
         let printer = editor.create_external_printer().ok().map(|p| Box::new(p) as Printer);
         let (line_requests, request_queue) = std::sync::mpsc::channel::<()>();
         let (result_sender, results) = mpsc::unbounded_channel();
         let can_move_cursor = printer.is_some();
-        let (history, live_prompt_of_thread): (PathBuf, _) = (history.to_owned(), live_prompt.clone());
+        let (history, live_prompt_of_thread) = (history.to_owned(), live_prompt.clone());
         std::thread::spawn(move || {
             while request_queue.recv().is_ok() {
                 let raw_mode = can_move_cursor.then(RawMode::begin);
@@ -102,7 +92,7 @@ impl Reader {
         Ok((Reader { line_requests, results, completion_source, live_prompt }, printer))
     }
 
-    /// Starts to read a line. [`Reader::next`] returns it.
+    /// Starts to read a line after this prompt. [`Reader::next`] returns it.
     pub fn start_line(&self, prompt: String) {
         self.live_prompt.set_prompt(prompt);
         let _ = self.line_requests.send(());
@@ -119,6 +109,28 @@ impl Reader {
     pub fn live_prompt(&self) -> &LivePrompt {
         &self.live_prompt
     }
+}
+
+fn new_editor(helper: Helper) -> Result<Editor<Helper, FileHistory>> {
+    let no_terminal = |e: ReadlineError| {
+        let hint = "give commands one by one (calotype --help), or as a script on standard input";
+        Failure::new(Code::Usage, format!("this terminal cannot be used: {e}"), hint)
+    };
+    let config = Config::builder()
+        .completion_type(CompletionType::List)
+        .completion_prompt_limit(COMPLETIONS_LISTED_MAX)
+        .auto_add_history(false)
+        .history_ignore_dups(true)
+        .and_then(|c| c.max_history_size(history::LINES_MAX))
+        .map_err(no_terminal)?
+        .build();
+    let mut editor: Editor<Helper, FileHistory> = Editor::with_config(config).map_err(no_terminal)?;
+    // With synchronized output the terminal would wait for the end of a drawing. But a prompt that changes leaves readline in
+    // the middle of one (see `live_prompt`).
+    editor.enable_synchronized_output(false);
+    editor.set_helper(Some(helper));
+    editor.bind_sequence(KeyEvent::ctrl('Z'), EventHandler::Conditional(Box::new(SuspendHandler)));
+    Ok(editor)
 }
 
 /// Reads one line. If the prompt changes meanwhile, or the process was suspended and continued, readline starts again with the
@@ -182,47 +194,5 @@ fn add_to_history(editor: &mut Editor<Helper, FileHistory>, line: &str, path: &P
         if editor.add_history_entry(entry).unwrap_or(false) {
             let _ = editor.append_history(path);
         }
-    }
-}
-
-/// The terminal's modes at some time, to restore them later. Without a terminal this does nothing.
-pub struct SavedModes(Option<Termios>);
-
-impl SavedModes {
-    pub fn save() -> Self {
-        SavedModes(termios::tcgetattr(io::stdin()).ok())
-    }
-
-    pub fn restore(&self) {
-        if let Some(modes) = &self.0 {
-            let _ = termios::tcsetattr(io::stdin(), OptionalActions::Now, modes);
-        }
-    }
-}
-
-/// Raw mode: the terminal gives single keys instead of lines, until this is dropped.
-struct RawMode(SavedModes);
-
-impl RawMode {
-    /// Starts raw mode, with the same settings as readline.
-    fn begin() -> Self {
-        let saved = SavedModes::save();
-        if let Some(mut modes) = saved.0.clone() {
-            modes.input_modes -= InputModes::BRKINT
-                | InputModes::ICRNL
-                | InputModes::INPCK
-                | InputModes::ISTRIP
-                | InputModes::IXON;
-            modes.local_modes -=
-                LocalModes::ECHO | LocalModes::ICANON | LocalModes::IEXTEN | LocalModes::ISIG;
-            SavedModes(Some(modes)).restore();
-        }
-        RawMode(saved)
-    }
-}
-
-impl Drop for RawMode {
-    fn drop(&mut self) {
-        self.0.restore();
     }
 }

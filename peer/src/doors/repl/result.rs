@@ -1,4 +1,5 @@
-//! Draws the picture that has won a vote on the stage, above the line that is being typed.
+//! Draws the result of a vote on an album's stage, where members look at one picture together and vote on a recipe of filters for
+//! it. The prompt shows the drawing above the line that is being typed.
 
 use commands::api::{Picture, Result, ShownImage, Stage, StageAct, StageState};
 use commands::control::Control;

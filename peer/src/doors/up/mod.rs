@@ -1,6 +1,12 @@
-//! `calotype up`: runs a node without a prompt until it is told to end, for example as a service of the system.
+//! `calotype up`: runs the node (the peer itself) without a prompt until it is told to end, for example as a service of the system.
+//!
+//! It starts the node, which locks the home (the folder with the user's account and albums). It logs in if `--user` asks for that,
+//! enters the album of `--album`, and says that it is ready: in the ready file, to systemd, and on the screen. From then on it only
+//! watches the folder that the settings may name, until SIGTERM or Ctrl-C comes or the node ends.
 
-use std::io::{IsTerminal as _, Write};
+mod login;
+
+use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,14 +17,11 @@ use tokio_util::sync::CancellationToken;
 use super::host::warn_other_central;
 use super::interrupt::StopSignal;
 use super::perform::CommandError;
-use super::{Invocation, block_on, folder, password};
-use commands::api::{
-    Code, EnterAlbum, Failure, NewAccount, PromptFacts, Reply, Request, Result, WatchedFolder,
-};
+use super::{Invocation, block_on, folder};
+use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, WatchedFolder};
 use commands::control::Control;
-use commands::ui::{Ui, clean};
+use commands::ui::Ui;
 use commands::up::Up;
-use commands::{DoorTask, PasswordCommand, PasswordSource};
 use node::{self, RunningNode};
 
 /// How long to wait for another process that is just leaving the home.
@@ -65,10 +68,11 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
 /// Logs in, enters the album and writes the ready file. Then waits until the node ends.
 async fn run_node(invocation: &Invocation, flags: &Up, running: &RunningNode, ui: &Ui) -> Result<()> {
     let control = Control::for_own_node(&invocation.settings.home.value, running);
-    log_in(invocation, flags, &control, ui).await?;
+    login::log_in(invocation, flags, &control, ui).await?;
     if let Some(album) = &invocation.flags.album {
         control.ask_at_once(EnterAlbum::new(album).into()).await?;
     }
+    // What the prompt would show has the names of the user and the album.
     let facts: PromptFacts = control.get(Request::Prompt).await?;
     let ready = Ready {
         control: running.control_socket(),
@@ -118,67 +122,6 @@ async fn watch_folder(invocation: &Invocation, control: &Control, ui: &Ui) {
         }
         tokio::time::sleep(WATCH_RETRY).await;
     }
-}
-
-/// Logs in or registers the named user. If this home belongs to that user already, neither a password nor a central is needed.
-async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
-    let Some(user) = flags.user.clone() else { return Ok(()) };
-    if control.get::<PromptFacts>(Request::Prompt).await?.user.as_ref() == Some(&user) {
-        return Ok(());
-    }
-    let source = invocation.context(&invocation.flags).password_source("calotype up --user", &user)?;
-    let read_request = |command| {
-        let task = DoorTask::NeedsPassword { command, from: source.clone() };
-        async move {
-            let completed_task = tokio::task::spawn_blocking(move || password::complete_task(task)).await;
-            match completed_task {
-                Ok(Ok(DoorTask::Ask(request))) => Ok(request),
-                Ok(Err(password::NoPassword::Failure(failure))) => Err(failure),
-                _ => {
-                    let hint = "give it with --password-file FILE";
-                    Err(Failure::new(Code::Auth, "no password was given", hint))
-                }
-            }
-        }
-    };
-    if !flags.register {
-        let login = read_request(PasswordCommand::Login(user.clone())).await?;
-        return control.ask_at_once(login).await.map(drop);
-    }
-    let register = read_request(PasswordCommand::Register(user.clone())).await?;
-    match show_recovery_words(control.ask_at_once(register).await, ui) {
-        // Standard input can be read only once.
-        Err(name_taken) if name_taken.code == Code::Exists && source != PasswordSource::Stdin => {
-            // The account may be this home's own, from an earlier start that did not end. Then a login works.
-            let login = read_request(PasswordCommand::Login(user.clone())).await?;
-            show_recovery_words(control.ask_at_once(login).await, ui).map_err(|_| name_taken)
-        }
-        result => result,
-    }
-}
-
-/// Shows a new account's recovery words, if stdout is a terminal. Otherwise it may be a log, and the words must not get into one.
-/// `answer` is that to a registration or login. If it is a failure, this returns it.
-fn show_recovery_words(answer: Result<Reply>, ui: &Ui) -> Result<()> {
-    let (reply, failure) = match answer {
-        Ok(reply) => (Some(reply), None),
-        // The account may have been made although something after that has failed.
-        Err(failure) => (Reply::from_failure(&failure), Some(failure)),
-    };
-    if let Some(Reply::Session(session)) = reply
-        && session.recovery_words.is_some()
-    {
-        if std::io::stdout().is_terminal() {
-            // This fails only if the terminal is gone.
-            let _ = ui.print_reply(&Reply::Begun(NewAccount { session }));
-        } else {
-            ui.print_message(&format!(
-                "registered {}; `calotype recovery-words` shows the 24 words that bring the account back\n",
-                clean(&session.user)
-            ));
-        }
-    }
-    failure.map_or(Ok(()), Err)
 }
 
 /// Writes the ready file. It appears with all its content at once, so whoever sees it can read it.

@@ -1,4 +1,4 @@
-//! Asks the node for the names that Tab can complete.
+//! Asks the node (the running peer) for the names of images, albums and members that Tab can complete at the prompt.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -17,6 +17,7 @@ pub struct CompletionSource {
     control: Mutex<Control>,
     cwd: PathBuf,
     user_home: Option<PathBuf>,
+    /// The album that the program was started with (`--album`).
     album: Option<String>,
 }
 
@@ -31,7 +32,7 @@ impl CompletionSource {
         }
     }
 
-    /// Asks another node from now on.
+    /// Asks another node from now on, because the old one has ended.
     pub fn follow(&self, control: Control) {
         *self.control.lock().unwrap_or_else(PoisonError::into_inner) = control;
     }

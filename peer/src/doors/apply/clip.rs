@@ -1,4 +1,8 @@
-//! `apply` for clips: applies a recipe to each frame of a GIF, a WebP or a video, and writes a new clip.
+//! `calotype apply` for clips: applies a recipe to each frame of a GIF, a WebP or a video, and writes a new clip.
+//!
+//! [`apply`] opens the source, which a child process decodes: calotype's own decoder, or ffmpeg for a video. On a blocking thread,
+//! [`filter`] then runs the self-test, opens a writer for the new file, and passes the frames one by one through the filters into
+//! it. The new file gets its name only when it is complete.
 
 use std::io::{BufWriter, Read as _};
 use std::ops::ControlFlow;
@@ -14,9 +18,11 @@ use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 use versions::clip::{DecodedFrames, Frames};
 
-use super::apply::{ms_since, read_file, run_blocking};
 use super::ffmpeg::{self, SoundSource};
-use super::new_file::NewFile;
+use super::ms_since;
+use crate::doors::image_file::read_file;
+use crate::doors::new_file::{NewFile, write_failure};
+use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Progress, Result};
 use commands::ui::{Meter, Ui};
 use decoder::Decoder;
@@ -41,6 +47,15 @@ impl ClipKind {
             _ => None,
         }
     }
+
+    /// The name of the encoder that writes this type.
+    fn encoder(self) -> &'static str {
+        match self {
+            ClipKind::Gif => codec::clip::ENCODER_GIF,
+            ClipKind::Webp => codec::clip::ENCODER_CLIP,
+            ClipKind::Mp4 => "ffmpeg",
+        }
+    }
 }
 
 /// What to filter, and how.
@@ -53,7 +68,7 @@ pub struct ClipOptions {
     pub kind: ClipKind,
     pub recipe: Recipe,
     pub pool: Arc<rayon::ThreadPool>,
-    /// Height of a band in rows; `None` leaves the choice to the filters.
+    /// How many rows the filters work on at a time; `None` leaves the choice to them.
     pub tile: Option<u32>,
 }
 
@@ -93,7 +108,7 @@ pub async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Re
         source = open_source(&options, stop) => source?,
         () = stop.cancelled() => return Ok(Outcome::Stopped),
     };
-    // A video is never filtered as a picture. One whose length is not known counts as one frame here.
+    // A video whose length is not known says that it has one frame, but it is no still picture.
     let is_video = source.media.is_none();
     if options.kind == ClipKind::Webp && source.info.frames == 1 && !is_video {
         return Ok(Outcome::StillPicture);
@@ -137,7 +152,7 @@ async fn open_source(options: &ClipOptions, stop: &CancellationToken) -> Result<
     Ok(Source { frames, info, metadata, engine, media, location_unsure, sound: None })
 }
 
-/// Filters all frames and writes the file.
+/// Filters all frames and writes the file. `decode_ms` is how long it took to open the source, for the report.
 fn filter(
     options: ClipOptions,
     source: Source,
@@ -147,27 +162,21 @@ fn filter(
 ) -> Result<Outcome> {
     let ClipOptions { from, to, kind, recipe, pool, tile, .. } = options;
     let Source { mut frames, info, metadata, engine, media, location_unsure, sound } = source;
-    // Tries the decoder, the filters and, for a WebP, the encoder, since a wrong result should not be written.
+    // The self-test tries the decoder, the filters and, for a WebP, the encoder. A machine that computes wrongly writes no file.
     let written_media = (kind == ClipKind::Webp).then_some(Media::Webp);
     let tested_media: Vec<Media> = media.into_iter().chain(written_media).collect();
     let self_test = codec::SelfTest::of(&recipe, &tested_media);
     self_test.check_recipe(&engine, &recipe).map_err(|error| error.failure())?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = NewFile::beside(&to)?;
-    let write_failure = |error: std::io::Error| super::new_file::write_failure(&to, &error);
-    let buffered_file = || file.second_handle().map(BufWriter::new).map_err(write_failure);
+    let buffered_file = || file.second_handle().map(BufWriter::new).map_err(|e| write_failure(&to, &e));
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
         ClipKind::Webp => Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata)),
         ClipKind::Mp4 => Box::new(ffmpeg::VideoWriter::new(file.path(), sound)?),
     };
-    let encoder = match kind {
-        ClipKind::Gif => codec::clip::ENCODER_GIF,
-        ClipKind::Webp => codec::clip::ENCODER_CLIP,
-        ClipKind::Mp4 => "ffmpeg",
-    };
     if kind == ClipKind::Webp {
-        self_test.check(encoder).map_err(|error| error.failure())?;
+        self_test.check(kind.encoder()).map_err(|error| error.failure())?;
     }
 
     let filter_start = Instant::now();
@@ -195,7 +204,7 @@ fn filter(
     let clip = match result {
         _ if stop.is_cancelled() => return Ok(Outcome::Stopped),
         Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(Outcome::Stopped),
-        Err(VersionError::WriteClip(codec::ClipError::Io(error))) => return Err(write_failure(error)),
+        Err(VersionError::WriteClip(codec::ClipError::Io(error))) => return Err(write_failure(&to, &error)),
         result => result.map_err(|error| error.failure_of(from.display()))?,
     };
     drop(writer);
@@ -211,7 +220,7 @@ fn filter(
         megapixels: clip.source_pixels as f64 / 1e6,
         pixel_hash: blake3::Hash::from_bytes(clip.pixels).to_hex().to_string(),
         pixel_engine: engine,
-        encoder: encoder.to_owned(),
+        encoder: kind.encoder().to_owned(),
         damaged: frames.damaged(),
         location_unsure,
         decode_ms,

@@ -1,0 +1,89 @@
+//! Reads and writes videos for `calotype apply`, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
+//! decodes no video. [`VideoReader`] gets frames from ffmpeg through a pipe, and [`VideoWriter`] sends frames to it. This file has
+//! what both need: the child process, and safe ways to name a file and its format to it.
+
+mod matroska;
+mod reader;
+mod writer;
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, ErrorKind, Read as _, Seek as _};
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::{Child, Command};
+
+use codec::UndecodedMedia;
+
+use commands::api::{Code, Failure, Result};
+
+pub use reader::VideoReader;
+pub use writer::{SoundSource, VideoWriter};
+
+/// Longest error message of ffmpeg that is shown, in characters.
+const MESSAGE_MAX: usize = 300;
+/// Most bytes of ffprobe's answer or of ffmpeg's messages that are read.
+const TEXT_BYTES_MAX: u64 = 1 << 16;
+
+/// ffmpeg's name for the format of a video, from the first bytes of the file; `None` if the file is no video.
+///
+/// ffmpeg must be told the format. Otherwise it might take the file for a list of other files, and open those.
+pub fn video_format(head: &[u8]) -> Option<&'static str> {
+    match UndecodedMedia::sniff(head) {
+        Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov) => Some("mov"),
+        _ if head.starts_with(matroska::EBML_HEADER) => Some("matroska"),
+        _ if head.starts_with(b"RIFF") && head.get(8..12) == Some(b"AVI ") => Some("avi"),
+        _ => None,
+    }
+}
+
+/// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
+fn file_argument(path: &Path) -> OsString {
+    let mut name = OsString::from("file:");
+    name.push(path);
+    name
+}
+
+/// A running ffmpeg or ffprobe, and the file that gets its error messages. Dropping it ends the process.
+struct FfmpegProcess {
+    child: Child,
+    messages: File,
+}
+
+impl FfmpegProcess {
+    fn start(command: &mut Command) -> Result<FfmpegProcess> {
+        let start_failure = |error: io::Error| match error.kind() {
+            ErrorKind::NotFound => Failure::new(
+                Code::NotFound,
+                "ffmpeg is not installed, but videos need it",
+                "install ffmpeg, or use .gif or .webp files",
+            ),
+            _ => Failure::new(Code::Internal, format!("cannot start ffmpeg: {error}"), ""),
+        };
+        let messages = tempfile::tempfile().map_err(start_failure)?;
+        let stderr = messages.try_clone().map_err(start_failure)?;
+        // A process group of its own: Ctrl-C at the terminal reaches only calotype, which then ends ffmpeg.
+        let child = command.stderr(stderr).process_group(0).spawn().map_err(start_failure)?;
+        Ok(FfmpegProcess { child, messages })
+    }
+
+    /// Waits until the process ends. If it failed, the inner error is the last line of its error messages.
+    fn wait(&mut self) -> io::Result<std::result::Result<(), String>> {
+        if self.child.wait()?.success() {
+            return Ok(Ok(()));
+        }
+        let mut messages = Vec::new();
+        self.messages.rewind()?;
+        (&self.messages).take(TEXT_BYTES_MAX).read_to_end(&mut messages)?;
+        let messages = String::from_utf8_lossy(&messages);
+        let last_line = messages.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no reason given");
+        Ok(Err(last_line.chars().filter(|c| !c.is_control()).take(MESSAGE_MAX).collect()))
+    }
+}
+
+impl Drop for FfmpegProcess {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}

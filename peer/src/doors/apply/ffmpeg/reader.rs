@@ -1,0 +1,207 @@
+//! Reads the frames of a video, for `calotype apply`.
+//!
+//! [`VideoReader::open`] first asks `ffprobe` for the size, frame rate and duration, and checks them against the limits of clips.
+//! Then it starts `ffmpeg`, which writes the frames into a pipe at a constant rate, each as an uncompressed picture (PPM). Each
+//! call of `next` reads one.
+
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
+use std::path::Path;
+use std::process::{ChildStdout, Command, Stdio};
+
+use codec::clip::ClipInfo;
+use codec::{ClipLimits, CodecError};
+use filters::{Channels, Raster, Samples};
+use versions::VersionError;
+use versions::clip::Frames;
+
+use super::{FfmpegProcess, TEXT_BYTES_MAX, file_argument};
+use commands::api::{Code, Failure, Result};
+use decoder::DecodeError;
+use decoder::explain::ExplainedError as _;
+
+/// Frames per second where a video does not say.
+const DEFAULT_RATE: FrameRate = FrameRate { frames: 25, seconds: 1 };
+/// Nobody sees more frames per second than this, so no more are read.
+const RATE_MAX: FrameRate = FrameRate { frames: 60, seconds: 1 };
+
+/// Frames per second as a fraction: so many frames in so many seconds. Videos often have rates such as 30000/1001.
+#[derive(Clone, Copy)]
+struct FrameRate {
+    frames: u64,
+    seconds: u64,
+}
+
+impl FrameRate {
+    /// Reads a rate as ffprobe writes it: `30000/1001`. `0/0` means that it is not known.
+    fn parse(text: &str) -> Option<FrameRate> {
+        let (frames, seconds) = text.split_once('/')?;
+        let rate = FrameRate { frames: frames.parse().ok()?, seconds: seconds.parse().ok()? };
+        (rate.frames > 0 && rate.seconds > 0).then_some(rate)
+    }
+}
+
+/// Reads the frames of a video at a constant rate.
+pub struct VideoReader {
+    ffmpeg: FfmpegProcess,
+    output: BufReader<ChildStdout>,
+    /// The last frame that was read.
+    frame: Option<Raster>,
+    frames_read: u64,
+    rate: FrameRate,
+    /// ffmpeg's error message, if it failed after some frames.
+    damaged: Option<String>,
+}
+
+impl VideoReader {
+    /// Starts to read a video. Fails if ffmpeg is missing or finds no video in the file, or if the video exceeds the limits of
+    /// clips. `format` is ffmpeg's name for the file's format, such as `mov`.
+    pub fn open(path: &Path, format: &str) -> Result<(VideoReader, ClipInfo)> {
+        let (rate, info) = probe_video(path, format)?;
+        let mut ffmpeg = FfmpegProcess::start(
+            Command::new("ffmpeg")
+                .args(["-nostdin", "-v", "error", "-f", format, "-i"])
+                .arg(file_argument(path))
+                .args(["-map", "0:v:0", "-vf", &format!("fps={}/{}", rate.frames, rate.seconds)])
+                .args(["-f", "image2pipe", "-c:v", "ppm", "-pix_fmt", "rgb24", "-"])
+                .stdin(Stdio::null())
+                .stdout(Stdio::piped()),
+        )?;
+        let output = ffmpeg.child.stdout.take();
+        let output = output.ok_or_else(|| damaged_file(path, "ffmpeg has no pipe"))?;
+        let output = BufReader::with_capacity(1 << 20, output);
+        Ok((VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate, damaged: None }, info))
+    }
+
+    /// When a frame begins, in milliseconds after the start of the video.
+    fn frame_time(&self, frame: u64) -> u64 {
+        frame * 1000 * self.rate.seconds / self.rate.frames
+    }
+
+    /// Reads the next frame as PPM: `P6`, width and height, and 255, each on a line of its own, then the samples. `None` after
+    /// the last one.
+    fn read_frame(&mut self) -> io::Result<Option<Raster>> {
+        // `P6` is no number, so the three numbers are width, height and 255.
+        let mut numbers = Vec::new();
+        while numbers.len() < 3 {
+            let mut line = String::new();
+            if self.output.by_ref().take(64).read_line(&mut line)? == 0 && numbers.is_empty() {
+                return Ok(None);
+            }
+            numbers.extend(line.split_whitespace().filter_map(|word| word.parse::<u32>().ok()));
+            if line.is_empty() {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
+        }
+        let (width, height) = (numbers[0], numbers[1]);
+        let pixels = u64::from(width) * u64::from(height);
+        if pixels == 0 || pixels > ClipLimits::default().frame_pixels_max {
+            return Err(ErrorKind::InvalidData.into());
+        }
+        let mut samples = vec![0; 3 * pixels as usize];
+        self.output.read_exact(&mut samples)?;
+        Ok(Some(Raster { width, height, channels: Channels::Rgb, samples: Samples::U8(samples) }))
+    }
+
+    /// Waits for ffmpeg after its last frame. Fails only if there was no frame at all.
+    fn end_video(&mut self) -> std::result::Result<(), VersionError> {
+        match self.ffmpeg.wait().unwrap_or_else(|error| Err(error.to_string())) {
+            Ok(()) if self.frames_read > 0 => Ok(()),
+            Ok(()) => Err(damaged_video("there is no frame in it".to_owned())),
+            Err(why) if self.frames_read == 0 => Err(damaged_video(why)),
+            // The frames up to here are kept.
+            Err(why) => {
+                self.damaged = Some(why);
+                Ok(())
+            }
+        }
+    }
+}
+
+impl Frames for VideoReader {
+    /// The next frame, and how long it is shown in milliseconds.
+    fn next(&mut self) -> std::result::Result<Option<(&Raster, u32)>, VersionError> {
+        let frame = self.read_frame();
+        if frame.as_ref().is_err_and(|error| error.kind() == ErrorKind::InvalidData) {
+            // The frame's size was refused. ffmpeg goes on writing it, and would wait for ever for somebody to read it.
+            let _ = self.ffmpeg.child.kill();
+        }
+        let Ok(Some(frame)) = frame else { return self.end_video().map(|()| None) };
+        // `open` has checked the number that follows from the duration. That is not exact, so this limit is higher.
+        if self.frames_read >= 2 * ClipLimits::default().frames_max {
+            return Err(damaged_video("it has more frames than it says".to_owned()));
+        }
+        let frame_ms = self.frame_time(self.frames_read + 1) - self.frame_time(self.frames_read);
+        self.frames_read += 1;
+        Ok(Some((self.frame.insert(frame), frame_ms as u32)))
+    }
+
+    fn damaged(&self) -> Option<String> {
+        self.damaged.clone()
+    }
+}
+
+/// The frame rate at which a video is read, and its length. Fails if the video exceeds the limits of clips.
+fn probe_video(path: &Path, format: &str) -> Result<(FrameRate, ClipInfo)> {
+    let text = run_ffprobe(path, format)?;
+    // Each line of the answer is KEY=VALUE.
+    let value = |key: &str| text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+    let number = |key| value(key).and_then(|text| text.parse::<u32>().ok()).filter(|it| *it > 0);
+    let (Some(width), Some(height)) = (number("width"), number("height")) else {
+        return Err(damaged_file(path, "the file has no video"));
+    };
+    let rate = value("avg_frame_rate").and_then(FrameRate::parse).unwrap_or(DEFAULT_RATE);
+    let is_too_fast = rate.frames > RATE_MAX.frames * rate.seconds;
+    let rate = if is_too_fast { RATE_MAX } else { rate };
+    let seconds = value("duration").and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0).max(0.0);
+    // Without a duration this is 1, and more frames come.
+    let frames = (seconds * rate.frames as f64 / rate.seconds as f64).round().max(1.0) as u64;
+    let info = ClipInfo { frames, length_ms: (seconds * 1000.0) as u64, plays: None };
+    let within_limits = ClipLimits::default().check((width, height), &info);
+    within_limits.map_err(|error| error.failure_of(path.display()))?;
+    Ok((rate, info))
+}
+
+/// What ffprobe says of the first video stream of a file.
+fn run_ffprobe(path: &Path, format: &str) -> Result<String> {
+    let mut ffprobe = FfmpegProcess::start(
+        Command::new("ffprobe")
+            .args(["-v", "error", "-f", format, "-select_streams", "v:0", "-show_entries"])
+            .args(["stream=width,height,avg_frame_rate:format=duration", "-of", "default=noprint_wrappers=1"])
+            .arg(file_argument(path))
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped()),
+    )?;
+    let mut text = String::new();
+    if let Some(out) = ffprobe.child.stdout.take() {
+        let read = out.take(TEXT_BYTES_MAX).read_to_string(&mut text);
+        read.map_err(|error| damaged_file(path, error))?;
+    }
+    let exit = ffprobe.wait().map_err(|error| damaged_file(path, error))?;
+    exit.map_err(|last_message| damaged_file(path, last_message))?;
+    Ok(text)
+}
+
+fn damaged_file(path: &Path, why: impl std::fmt::Display) -> Failure {
+    Failure::new(Code::Damaged, format!("{}: {why}", path.display()), "")
+}
+
+fn damaged_video(reason: String) -> VersionError {
+    VersionError::from(DecodeError::File(CodecError::Damaged { media: "video", reason }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_frame_beyond_the_limit_ends_the_video() {
+        let endless_frame = r"printf 'P6\n99999 99999\n255\n'; exec cat /dev/zero";
+        let mut command = Command::new("sh");
+        let mut ffmpeg =
+            FfmpegProcess::start(command.args(["-c", endless_frame]).stdout(Stdio::piped())).unwrap();
+        let output = BufReader::new(ffmpeg.child.stdout.take().unwrap());
+        let mut video =
+            VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate: DEFAULT_RATE, damaged: None };
+        assert!(video.next().is_err());
+    }
+}

@@ -1,0 +1,192 @@
+//! `apply` for a still picture: decodes it in a child process, filters it, writes the new file, and reports on all that.
+//!
+//! It takes the quickest of three ways that the picture, the recipe and the new file allow:
+//! 1. It filters and writes the rows while the decoder still sends them (`in_rows::filter_arriving`).
+//! 2. It decodes the whole picture, and then filters and writes it piece by piece (`in_rows::filter_whole`).
+//! 3. It decodes, filters and encodes the whole picture, one step after the other ([`filter_at_once`]). This always works.
+
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Instant;
+
+use codec::{Media, Probe, SelfTest};
+use filters::{Recipe, Shape};
+use tokio_util::sync::CancellationToken;
+
+use super::in_rows::{self, Outcome};
+use super::{filter_progress, ms_since, round_ms};
+use crate::doors::image_file::read_file;
+use crate::doors::new_file::NewFile;
+use crate::doors::run_blocking;
+use commands::api::{ApplyReport, Result};
+use commands::ui::{Meter, Ui};
+use decoder::child::Memory;
+use decoder::explain::ExplainedError as _;
+use decoder::{Decoder, Decoding, Picture};
+
+/// What is to be made of a still picture.
+pub struct Job {
+    pub from: PathBuf,
+    pub to: PathBuf,
+    /// The type of the new file.
+    pub media: Media,
+    pub recipe: Recipe,
+    /// How many rows the filters work on at a time (`--tile`); `None` leaves the choice to them.
+    pub tile: Option<u32>,
+    pub pool: Arc<rayon::ThreadPool>,
+    pub ui: Ui,
+    pub stop: CancellationToken,
+}
+
+impl Job {
+    /// Runs the self-test of the decoder, the filters and the encoder that this job uses, so that a machine which computes wrongly
+    /// writes no file. Fails if the decoder or a filter is wrong. The caller checks the encoder's result, once it knows its id.
+    pub fn run_self_test(&self, source: &Probe) -> Result<SelfTest> {
+        let self_test = SelfTest::of(&self.recipe, &[source.media, self.media]);
+        self_test
+            .check_recipe(&codec::pixel_engine(source.media), &self.recipe)
+            .map_err(|error| error.failure())?;
+        Ok(self_test)
+    }
+}
+
+/// The new file, which does not have its name yet, and what is in it.
+pub struct Written {
+    pub file: NewFile,
+    pub shape: Shape,
+    pub pixel_hash: [u8; 32],
+    pub encoder: &'static str,
+    pub filter_ms: f64,
+    pub encode_ms: f64,
+}
+
+/// What the report says of the source and of decoding it.
+struct SourceReport {
+    probe: Probe,
+    damaged: Option<String>,
+    peak_bytes: Option<u64>,
+}
+
+/// Does the job. With `strip_gps` the new file leaves out where the photo was taken. Returns `None` if it was cancelled.
+pub async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Option<ApplyReport>> {
+    let Some(read) = job.stop.run_until_cancelled(read_file(decoder, &job.from, strip_gps)).await else {
+        return Ok(None);
+    };
+    let (bytes, location_unsure) = read?;
+    let job = Arc::new(job);
+    let start = Instant::now();
+    let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
+    let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
+    let decode_ms = ms_since(start) - filter_ms - encode_ms;
+    Ok(Some(ApplyReport {
+        path: job.to.display().to_string(),
+        size: run_blocking(move || file.finish()).await??,
+        recipe: job.recipe.to_string(),
+        width: shape.width,
+        height: shape.height,
+        frames: None,
+        length_ms: None,
+        megapixels: f64::from(source.probe.width) * f64::from(source.probe.height) / 1e6,
+        pixel_hash: blake3::Hash::from_bytes(pixel_hash).to_hex().to_string(),
+        pixel_engine: codec::pixel_engine(source.probe.media),
+        encoder: encoder.to_owned(),
+        damaged: source.damaged,
+        location_unsure,
+        decode_ms: round_ms(decode_ms),
+        filter_ms: round_ms(filter_ms),
+        encode_ms: round_ms(encode_ms),
+        peak_bytes: source.peak_bytes,
+    }))
+}
+
+/// Decodes, filters and writes a picture in the quickest way possible. Returns `None` if it was cancelled.
+async fn filter_file(
+    job: &Arc<Job>,
+    decoder: &Decoder,
+    bytes: Vec<u8>,
+) -> Result<Option<(Written, SourceReport)>> {
+    let decode_failed = |error: decoder::DecodeError| error.failure_of(job.from.display());
+    let Some(decoding) = job.stop.run_until_cancelled(decoder.start_decoding(&bytes)).await else {
+        return Ok(None);
+    };
+    let picture = match decoding.map_err(decode_failed)? {
+        Decoding::Whole(picture) => picture,
+        Decoding::InRows(rows) => {
+            let probe = rows.probe.clone();
+            let (outcome, decoder_peak) = in_rows::filter_arriving(job, rows).await?;
+            match outcome {
+                Outcome::Done(written) => {
+                    // Both processes worked at the same time, so their memory adds up.
+                    let peak_bytes = own_peak_bytes().zip(decoder_peak).map(|(own, decoder)| own + decoder);
+                    return Ok(Some((*written, SourceReport { probe, damaged: None, peak_bytes })));
+                }
+                Outcome::Stopped => return Ok(None),
+                Outcome::NotPossible => {}
+            }
+            // The rows that came are gone, so the file is decoded again.
+            let Some(picture) = job.stop.run_until_cancelled(decoder.decode(&bytes)).await else {
+                return Ok(None);
+            };
+            picture.map_err(decode_failed)?
+        }
+    };
+    drop(bytes);
+    let job = job.clone();
+    run_blocking(move || filter_decoded(&job, picture)).await?
+}
+
+/// Filters and writes a picture that was decoded whole. Returns `None` if it was cancelled.
+fn filter_decoded(job: &Job, picture: Picture) -> Result<Option<(Written, SourceReport)>> {
+    let written = match job.pool.install(|| in_rows::filter_whole(job, &picture))? {
+        Outcome::Done(written) => Some(*written),
+        Outcome::Stopped => None,
+        Outcome::NotPossible => job.pool.install(|| filter_at_once(job, &picture))?,
+    };
+    // The pixels have moved from one process to the other, so the two did not have them at the same time.
+    let peak_bytes = own_peak_bytes().max(picture.peak_bytes);
+    let source = SourceReport { probe: picture.decoded.probe, damaged: picture.decoded.damaged, peak_bytes };
+    Ok(written.filter(|_| !job.stop.is_cancelled()).map(|written| (written, source)))
+}
+
+/// Filters a whole picture, and then encodes the whole result. Returns `None` if it was cancelled.
+fn filter_at_once(job: &Job, picture: &Picture) -> Result<Option<Written>> {
+    let source = &picture.decoded;
+    let self_test = job.run_self_test(&source.probe)?;
+    let filter_start = Instant::now();
+    let mut meter = Meter::new(&job.ui);
+    let mut on_progress = |progress| {
+        meter.update(&filter_progress(progress));
+        if job.stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    };
+    let result = match job.tile {
+        Some(rows) => job.recipe.apply_in_bands(&source.raster, rows, &mut on_progress),
+        None => job.recipe.apply(&source.raster, &mut on_progress),
+    };
+    drop(meter);
+    let result = match result {
+        Err(filters::FilterError::Cancelled) => return Ok(None),
+        result => result.map_err(|error| error.failure())?,
+    };
+    let filter_ms = ms_since(filter_start);
+
+    let encode_start = Instant::now();
+    let (encoded, pixel_hash) =
+        rayon::join(|| codec::encode_file(job.media, &result, &source.metadata), || result.pixel_hash());
+    let codec::Encoded { bytes, encoder, .. } = encoded.map_err(|error| error.failure())?;
+    self_test.check(encoder).map_err(|error| error.failure())?;
+    let file = NewFile::with_bytes(&job.to, &bytes)?;
+    Ok(Some(Written {
+        file,
+        shape: result.shape(),
+        pixel_hash,
+        encoder,
+        filter_ms,
+        encode_ms: ms_since(encode_start),
+    }))
+}
+
+/// The most memory that this process has had so far, if the system tells.
+fn own_peak_bytes() -> Option<u64> {
+    Memory::of_this_process().peak()
+}

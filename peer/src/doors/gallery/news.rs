@@ -1,0 +1,116 @@
+//! `GET api/events` of the gallery's web server: tells the page what happens in the album, as a stream of server-sent events.
+//!
+//! Each open stream has a task that watches the node (the running peer), and passes on the news that concerns the page. If the
+//! node ends, the task says `offline`, finds or starts another node, and says `online` again.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::response::IntoResponse as _;
+use axum::response::sse::{Event, KeepAlive, Sse};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+
+use super::limits::NEWS_QUEUE_MAX;
+use super::responses::{Answer, json_response};
+use super::{Gallery, GalleryState};
+use commands::api::{Code, Failure, News, Notice, Result};
+use commands::control::NewsStream;
+use commands::ui::json;
+
+/// Pause between two attempts to find a node.
+const NODE_RETRY: Duration = Duration::from_secs(1);
+
+/// Sends news as `watch --json` prints them, until the browser closes the stream. The events `online` and `offline` say whether
+/// there is a node.
+pub async fn stream_news(State(gallery): GalleryState) -> Answer {
+    let Ok(permit) = gallery.news_permits.clone().try_acquire_owned() else {
+        let why = "this album is open in too many windows";
+        return json_response(Err(Failure::new(Code::Busy, why, "close some of them")));
+    };
+    let (event_sender, events) = mpsc::channel(NEWS_QUEUE_MAX);
+    tokio::spawn(async move {
+        tokio::select! {
+            () = send_news(&gallery, &event_sender) => {}
+            // The browser has closed the stream.
+            () = event_sender.closed() => {}
+        }
+    });
+    Sse::new(EventStream { events, _permit: permit }).keep_alive(KeepAlive::default()).into_response()
+}
+
+/// Sends the node's news to one browser. If that browser reads slowly, the others are not delayed.
+async fn send_news(gallery: &Gallery, event_sender: &mpsc::Sender<Event>) {
+    let send_state = |name: &str| event_sender.send(Event::default().event(name).data("{}"));
+    loop {
+        if let Ok(mut news) = start_watching(gallery).await {
+            if send_state("online").await.is_err() {
+                return;
+            }
+            while let Ok(Some(notice)) = news.next().await {
+                if !changes_page(&notice) {
+                    continue;
+                }
+                let line = json::notice(&notice);
+                if event_sender.send(Event::default().data(line.trim_end())).await.is_err() {
+                    return;
+                }
+            }
+        }
+        if send_state("offline").await.is_err() {
+            return;
+        }
+        if gallery.node.replace_lost_node().await.is_err() {
+            tokio::time::sleep(NODE_RETRY).await;
+        }
+    }
+}
+
+async fn start_watching(gallery: &Gallery) -> Result<NewsStream> {
+    let mut news = gallery.node.control().watch().await?;
+    news.wait_until_accepted().await.map(|()| news)
+}
+
+/// Whether the news changes what the page shows.
+fn changes_page(notice: &Notice) -> bool {
+    matches!(
+        notice.news,
+        News::ImageAdded { .. }
+            | News::ImageRemoved { .. }
+            | News::BytesReady { .. }
+            | News::Rated { .. }
+            | News::MemberAdded { .. }
+            | News::MemberRemoved { .. }
+            | News::RoleChanged { .. }
+            | News::PeerJoined { .. }
+            | News::PeerLeft { .. }
+            | News::VersionFalse { .. }
+            | News::StageOpened { .. }
+            | News::StageAsked { .. }
+            | News::StageTurn { .. }
+            | News::StageProposed { .. }
+            | News::StageVoted { .. }
+            | News::StageDecided { .. }
+            | News::StageMade { .. }
+            | News::StageKept { .. }
+            | News::StageClosed { .. }
+            | News::StageCoordinator { .. }
+            | News::StageDropped { .. }
+    )
+}
+
+/// A stream of events, which holds its permit while it is open. The permits limit the number of open streams.
+struct EventStream {
+    events: mpsc::Receiver<Event>,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl futures_core::Stream for EventStream {
+    type Item = Result<Event, Infallible>;
+
+    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.get_mut().events.poll_recv(context).map(|event| event.map(Ok))
+    }
+}

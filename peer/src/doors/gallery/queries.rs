@@ -1,0 +1,139 @@
+//! The `GET api/…` handlers of the gallery's web server, by which the page reads the album. They change nothing.
+//!
+//! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the same JSON that
+//! `--json` prints. `routes.rs` has their addresses.
+
+use axum::body::Body;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Path, Query, State};
+use serde::{Deserialize, Serialize};
+
+use super::GalleryState;
+use super::limits::PAGE_IMAGES_MAX;
+use super::responses::{Answer, json_response, refuse_query, response};
+use commands::LocalAnswer;
+use commands::api::{
+    Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort, Stage, StageAct,
+    StageState, Standing, Trash,
+};
+use commands::ui::json;
+
+/// Number of images in an answer if the request does not say how many.
+const PAGE_IMAGES_DEFAULT: usize = 60;
+
+/// The query of `api/images`. Its words mean the same as the flags of `get-images`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImagesQuery {
+    sort: Option<Sort>,
+    #[serde(default)]
+    reverse: bool,
+    name: Option<String>,
+    limit: Option<usize>,
+    #[serde(default)]
+    offset: usize,
+}
+
+pub async fn list_images(
+    State(gallery): GalleryState,
+    query: Result<Query<ImagesQuery>, QueryRejection>,
+) -> Answer {
+    let query = match query {
+        Ok(Query(query)) => query,
+        Err(rejection) => return refuse_query(&rejection.body_text()),
+    };
+    let limit = query.limit.unwrap_or(PAGE_IMAGES_DEFAULT);
+    if limit > PAGE_IMAGES_MAX {
+        return refuse_query(&format!("{limit} images at once; the most is {PAGE_IMAGES_MAX}"));
+    }
+    let select = SelectFlags {
+        sort: query.sort,
+        reverse: query.reverse,
+        name: query.name.filter(|name| !name.is_empty()),
+        limit: Some(limit),
+        offset: query.offset,
+        ..SelectFlags::default()
+    };
+    let album = gallery.album();
+    json_response(gallery.node.ask(GetImages { album, select }.into()).await)
+}
+
+pub async fn show_image(State(gallery): GalleryState, Path(hash): Path<String>) -> Answer {
+    let album = gallery.album();
+    json_response(gallery.node.ask(Details { album, hash }.into()).await)
+}
+
+pub async fn list_members(State(gallery): GalleryState) -> Answer {
+    let album = gallery.album();
+    json_response(gallery.node.ask(Members { album }.into()).await)
+}
+
+pub async fn show_status(State(gallery): GalleryState) -> Answer {
+    json_response(gallery.node.ask(Request::Status).await)
+}
+
+/// What the user may do in the album (their standing), and what else the page needs to make changes.
+pub async fn show_standing(State(gallery): GalleryState) -> Answer {
+    #[derive(Serialize)]
+    struct StandingAnswer<'a> {
+        #[serde(flatten)]
+        standing: MyStanding,
+        /// A secret that the page must send with every change, to prove that no other website sent it.
+        word: &'a str,
+        /// Size of the largest file that can be uploaded, in bytes. The page checks it before it sends a file, because a browser
+        /// whose upload is refused halfway does not read the reason.
+        largest: u64,
+    }
+    let standing = gallery.node.ask(Standing { album: gallery.album() }.into()).await;
+    match standing.and_then(MyStanding::try_from) {
+        Ok(standing) => {
+            let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
+            let answer = StandingAnswer { standing, word, largest };
+            response("application/json", Body::from(json::to_line(&answer)))
+        }
+        Err(failure) => json_response(Err(failure)),
+    }
+}
+
+/// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
+/// are in this machine's time, which may differ from a phone's clock.
+pub async fn show_stage(State(gallery): GalleryState) -> Answer {
+    #[derive(Serialize)]
+    struct StageAnswer {
+        #[serde(flatten)]
+        stage: Box<StageState>,
+        now: String,
+    }
+    let request = Stage { album: gallery.album(), act: StageAct::Look };
+    let stage = gallery.node.ask(request.into()).await;
+    match stage.and_then(Box::<StageState>::try_from) {
+        Ok(stage) => {
+            let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
+            response("application/json", Body::from(json::to_line(&StageAnswer { stage, now })))
+        }
+        Err(failure) => json_response(Err(failure)),
+    }
+}
+
+/// The query of `api/trash`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TrashQuery {
+    #[serde(default)]
+    offset: usize,
+}
+
+pub async fn list_trash(
+    State(gallery): GalleryState,
+    query: Result<Query<TrashQuery>, QueryRejection>,
+) -> Answer {
+    let Ok(Query(TrashQuery { offset })) = query else {
+        return refuse_query("offset is a number");
+    };
+    let trash = Trash { album: gallery.album(), limit: Some(PAGE_IMAGES_DEFAULT), offset };
+    json_response(gallery.node.ask(trash.into()).await)
+}
+
+pub async fn list_filters() -> Answer {
+    response("application/json", Body::from(json::local_answer(&LocalAnswer::Filters(FilterList::all()))))
+}

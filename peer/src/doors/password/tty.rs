@@ -1,0 +1,98 @@
+//! Asks a person for one line at the terminal (`/dev/tty`), such as a password, which is not shown while it is typed.
+//!
+//! [`ask_line`] changes the terminal's modes, reads the keys, and restores the modes. Meanwhile Ctrl-C is a key and no signal:
+//! a signal would end the program and leave the terminal without echo.
+
+use std::fs::File;
+use std::io::{Read as _, Write as _};
+
+use rustix::termios::{self, LocalModes, OptionalActions, SpecialCodeIndex};
+
+use super::{BYTES_MAX, NoPassword};
+use commands::api::{Code, Failure, Secret};
+
+/// Whether the terminal shows what is typed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Echo {
+    On,
+    Off,
+}
+
+/// Shows a line on the terminal, also if the program's output goes elsewhere.
+pub fn print_line(line: &str) {
+    if let Ok(mut tty) = File::options().write(true).open("/dev/tty") {
+        let _ = tty.write_all(format!("{}\n", commands::ui::clean(line)).as_bytes());
+    }
+}
+
+/// Reads one line from the terminal, also if standard input comes from elsewhere. Afterwards the terminal has its old settings,
+/// also after Ctrl-C.
+pub fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
+    let terminal_failure = |e: std::io::Error| {
+        let why = format!("the terminal cannot be asked for a password: {e}");
+        Failure::new(Code::Auth, why, "give it with --password-file FILE")
+    };
+    let mut tty = File::options().read(true).write(true).open("/dev/tty").map_err(terminal_failure)?;
+    let saved_modes = termios::tcgetattr(&tty).map_err(|e| terminal_failure(e.into()))?;
+    let mut modes = saved_modes.clone();
+    // ISIG makes signals of keys, ECHO shows them, and ICANON collects them into lines.
+    modes.local_modes -= LocalModes::ISIG;
+    match echo {
+        // The terminal shows what is typed and lets the person edit the line.
+        Echo::On => {
+            modes.local_modes |= LocalModes::ECHO | LocalModes::ICANON;
+            // It gives the line to this program only at its end, so let Ctrl-C end it as Enter does.
+            modes.special_codes[SpecialCodeIndex::VEOL] = CTRL_C;
+        }
+        Echo::Off => modes.local_modes -= LocalModes::ECHO | LocalModes::ICANON,
+    }
+    // Switch off the echo before the question appears, as people may type at once.
+    termios::tcsetattr(&tty, OptionalActions::Flush, &modes).map_err(|e| terminal_failure(e.into()))?;
+    let typed = tty.write_all(prompt.as_bytes()).and_then(|()| read_keys(&mut tty));
+    let _ = termios::tcsetattr(&tty, OptionalActions::Flush, &saved_modes);
+    // The terminal itself shows the end of a line only for Enter, and only with echo.
+    if echo == Echo::Off || matches!(typed, Ok(None)) {
+        let _ = tty.write_all(b"\n");
+    }
+    let typed = typed.map_err(terminal_failure)?.ok_or(NoPassword::Cancelled)?;
+    String::from_utf8(typed).map(Secret).map_err(|_| {
+        Failure::new(Code::Auth, "the password is not UTF-8", "check the terminal's encoding").into()
+    })
+}
+
+// The bytes that a terminal sends for these keys.
+const CTRL_C: u8 = 3;
+const CTRL_D: u8 = 4;
+const CTRL_U: u8 = 21;
+const BACKSPACE: u8 = 127;
+/// Some terminals send this for the backspace key.
+const OTHER_BACKSPACE: u8 = 8;
+
+/// Reads keys until Enter. Ctrl-D ends the line too, if something was typed. Returns `None` if the person cancels, by Ctrl-C or by
+/// Ctrl-D in an empty line. Backspace removes a character, with all its bytes in UTF-8, and Ctrl-U removes everything. With
+/// [`Echo::On`] the terminal handles these keys itself, except Ctrl-C, and gives whole lines.
+fn read_keys(tty: &mut File) -> std::io::Result<Option<Vec<u8>>> {
+    let mut typed: Vec<u8> = Vec::new();
+    let mut key = [0u8];
+    loop {
+        if tty.read(&mut key)? == 0 {
+            return Ok(None);
+        }
+        match key[0] {
+            b'\r' | b'\n' => return Ok(Some(typed)),
+            CTRL_C => return Ok(None),
+            CTRL_D if typed.is_empty() => return Ok(None),
+            CTRL_D => return Ok(Some(typed)),
+            BACKSPACE | OTHER_BACKSPACE => remove_last_character(&mut typed),
+            CTRL_U => typed.clear(),
+            // The other bytes below 32 are control characters.
+            byte if byte >= 32 && (typed.len() as u64) < BYTES_MAX => typed.push(byte),
+            _ => {}
+        }
+    }
+}
+
+fn remove_last_character(utf_8: &mut Vec<u8>) {
+    // All bytes of a character but the first have the form 10xxxxxx.
+    while utf_8.pop().is_some_and(|byte| byte & 0xc0 == 0x80) {}
+}

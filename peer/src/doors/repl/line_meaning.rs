@@ -1,0 +1,86 @@
+//! Finds out what a line that was typed at the prompt asks for, without doing it. A line that begins with `/` is a command; any
+//! other is chat for the members of the album.
+
+use super::Prompt;
+use crate::doors::script;
+use commands::api::{Code, Failure, Result};
+use commands::command_line::{self, TypedLine};
+use commands::names::Spelling;
+use commands::ui::Ui;
+use commands::{Context, DoorTask, PromptCommand};
+
+/// What a typed line asks for.
+#[allow(clippy::large_enum_variant)] // one at a time
+pub enum LineMeaning {
+    /// It is empty.
+    Nothing,
+    Quit,
+    /// The text of the help that was asked for.
+    Help(String),
+    /// A chat line.
+    Chat(String),
+    /// A command to carry out, and how to print its answer: the line may have its own `--json`.
+    Task(DoorTask, Ui),
+}
+
+impl Prompt<'_> {
+    pub(super) fn read_line(&self, line: &str) -> Result<LineMeaning> {
+        // A terminal types the path of a file that is dropped on it. That must not go out as chat.
+        if let Some(add) = command_line::command_for_dropped_files(line) {
+            let hint = format!("{add} adds it to the album");
+            return Err(Failure::new(Code::Usage, "this is a file, not a command", hint));
+        }
+        let words = match command_line::read(line)? {
+            TypedLine::Empty => return Ok(LineMeaning::Nothing),
+            TypedLine::Chat(text) => return Ok(LineMeaning::Chat(text)),
+            // Nor must a command whose slash was forgotten. The history has the lines that may have been meant.
+            TypedLine::BareCommand(bare) => {
+                let failure = bare.failure();
+                let it_or_both = if bare.possible_lines().len() > 1 { "both" } else { "it" };
+                let hint = format!("{} (the up arrow brings {it_or_both} back)", failure.hint);
+                return Err(Failure { hint, ..failure });
+            }
+            TypedLine::Command(words) => words,
+        };
+        self.read_command(&words)
+    }
+
+    fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
+        let parsed = match commands::parse_line(words) {
+            Ok(parsed) => parsed,
+            // clap reports `--help` as an error.
+            Err(error) if commands::usage::is_answer(&error) => {
+                return Ok(LineMeaning::Help(script::help_text(
+                    words.first().map(String::as_str),
+                    &self.ui,
+                )?));
+            }
+            Err(error) => return Err(commands::usage::failure(&error, Spelling::Slash)),
+        };
+        let flags = self.invocation.line_flags(parsed.flags);
+        let ui = Ui { json: flags.json, ..self.ui };
+        match parsed.command {
+            PromptCommand::Quit => Ok(LineMeaning::Quit),
+            PromptCommand::More => match &self.next_page {
+                Some(request) => Ok(LineMeaning::Task(DoorTask::Ask(request.clone()), ui)),
+                None => Err(Failure::new(
+                    Code::NotFound,
+                    "there is no next page",
+                    "/getImages shows the first one",
+                )),
+            },
+            PromptCommand::Help { command } => {
+                Ok(LineMeaning::Help(script::help_text(command.as_deref(), &ui)?))
+            }
+            PromptCommand::Central(command) => {
+                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags))?, ui))
+            }
+            PromptCommand::Common(command) => {
+                // At the prompt, long lists come in pages that fit the screen.
+                let context =
+                    Context { lines: commands::ui::lines_per_page(), ..self.invocation.context(&flags) };
+                Ok(LineMeaning::Task(command.into_task(&context)?, ui))
+            }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Carries out a line that was typed at the prompt, and shows the answer.
+//!
+//! The steps are: parse the line, read a password if the command needs one, make sure that the node (the running peer) is still
+//! there, and run the command. A failure in any of them is shown, and the prompt goes on.
+
+use super::line_meaning::LineMeaning;
+use super::news::TerminalUse;
+use super::{AfterLine, Prompt};
+use crate::doors::interrupt::Interrupt;
+use crate::doors::password::{self, NoPassword};
+use crate::doors::perform::{CommandError, run_until_interrupt};
+use crate::doors::report_failure;
+use commands::DoorTask;
+use commands::api::{Failure, Request, Say};
+use commands::ui::{Screen, Ui};
+
+impl Prompt<'_> {
+    /// Runs a line, or the lines of a pasted text one after the other.
+    pub(super) async fn run_lines(&mut self, text: &str, interrupt: &mut Interrupt) -> AfterLine {
+        for line in text.lines() {
+            if matches!(self.run_line(line, interrupt).await, AfterLine::End) {
+                return AfterLine::End;
+            }
+        }
+        AfterLine::Continue
+    }
+
+    /// Runs one line and shows the answer. Ctrl-C stops it.
+    async fn run_line(&mut self, line: &str, interrupt: &mut Interrupt) -> AfterLine {
+        let meaning = match self.read_line(line) {
+            Ok(meaning) => meaning,
+            Err(failure) => return report_and_continue(&self.ui, &failure),
+        };
+        let is_chat = matches!(meaning, LineMeaning::Chat(_));
+        let (task, ui) = match meaning {
+            LineMeaning::Nothing => return AfterLine::Continue,
+            LineMeaning::Quit => return AfterLine::End,
+            LineMeaning::Help(text) => {
+                let _ = self.ui.print_text(&text);
+                return AfterLine::Continue;
+            }
+            LineMeaning::Chat(text) => {
+                let say = Say::new(self.invocation.flags.album.clone(), &text);
+                (DoorTask::Ask(say.into()), self.ui)
+            }
+            LineMeaning::Task(task, ui) => (task, ui),
+        };
+        let task = match self.with_password(task).await {
+            Ok(task) => task,
+            Err(NoPassword::Failure(failure)) => return report_and_continue(&ui, &failure),
+            Err(NoPassword::Cancelled) => {
+                self.ui.print_remark("cancelled");
+                return AfterLine::Continue;
+            }
+        };
+        match self.ensure_node().await {
+            Ok(None) => {}
+            Ok(Some(remark)) => self.ui.print_remark(remark),
+            Err(failure) => return report_and_continue(&ui, &failure),
+        }
+        // `/watch 2s /status` takes the whole screen, so news has to wait.
+        if matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui) {
+            self.news.use_terminal(TerminalUse::Exclusive);
+        }
+        // Ctrl-C is the normal end of these, and needs no remark.
+        let only_shows = matches!(task, DoorTask::Watch | DoorTask::Repeat { .. });
+        let result = self.run_task(task, &ui, is_chat, interrupt).await;
+        self.news.use_terminal(TerminalUse::Command);
+        match result {
+            None if only_shows => AfterLine::Continue,
+            None => {
+                self.ui.print_remark("stopped; what was done by then stays");
+                AfterLine::Continue
+            }
+            Some(Ok(())) => AfterLine::Continue,
+            Some(Err(CommandError::BrokenPipe)) => AfterLine::End,
+            Some(Err(CommandError::Failure(failure))) => report_and_continue(&ui, &failure),
+        }
+    }
+
+    /// Completes a command with its password. While that is typed, no news appears.
+    async fn with_password(&self, task: DoorTask) -> Result<DoorTask, NoPassword> {
+        if !matches!(task, DoorTask::NeedsPassword { .. }) {
+            return Ok(task);
+        }
+        self.news.use_terminal(TerminalUse::Exclusive);
+        let completed_task = tokio::task::spawn_blocking(move || password::complete_task(task)).await;
+        self.news.use_terminal(TerminalUse::Command);
+        completed_task.unwrap_or(Err(NoPassword::Cancelled))
+    }
+
+    /// Runs a command. Returns `None` if Ctrl-C stopped it. Two cases differ from a command in the shell: the answer to a chat
+    /// line is not shown, as the line itself stands right above; and a list comes page by page.
+    async fn run_task(
+        &mut self,
+        task: DoorTask,
+        ui: &Ui,
+        is_chat: bool,
+        interrupt: &mut Interrupt,
+    ) -> Option<Result<(), CommandError>> {
+        let control = &self.host.control;
+        match task {
+            DoorTask::Ask(say) if is_chat && !ui.json => tokio::select! {
+                reply = control.ask_at_once(say) => Some(reply.map(drop).map_err(CommandError::from)),
+                () = interrupt.pressed() => None,
+            },
+            DoorTask::Ask(
+                list @ (Request::GetImages(_)
+                | Request::GetMetadata(_)
+                | Request::Log { .. }
+                | Request::Trash { .. }),
+            ) if !ui.json => {
+                tokio::select! {
+                    result = self.show_page(list, ui) => Some(result),
+                    () = interrupt.pressed() => None,
+                }
+            }
+            task => run_until_interrupt(task, control, ui, interrupt).await,
+        }
+    }
+
+    /// Shows a page of a list, and remembers the request for the next one.
+    async fn show_page(&mut self, list: Request, ui: &Ui) -> Result<(), CommandError> {
+        let page = self.host.control.ask_at_once(list.clone()).await?;
+        ui.print_reply(&page)?;
+        self.next_page = list.next_page(&page);
+        if self.next_page.is_some() {
+            ui.print_remark("Next: /more");
+        }
+        Ok(())
+    }
+}
+
+fn report_and_continue(ui: &Ui, failure: &Failure) -> AfterLine {
+    report_failure(ui, failure);
+    AfterLine::Continue
+}

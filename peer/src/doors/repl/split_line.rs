@@ -1,0 +1,50 @@
+//! Splits a line that is still being typed into words, for Tab completion. Quotes and backslashes work as in a shell, but the last
+//! word may be unfinished, and its quote may be open:
+//!
+//! ```text
+//! /save 'a b.jpg' "my fo      complete words: /save, a b.jpg      last word: my fo      open quote: "
+//! ```
+
+/// A line divided into words.
+pub struct SplitLine {
+    pub complete_words: Vec<String>,
+    /// The word at the end of the line, without quotes. Empty if the line ends with a space.
+    pub last_word: String,
+    /// Where the last word starts in the line.
+    pub last_start: usize,
+    /// The quote in which the last word stands, if it is not closed yet.
+    pub open_quote: Option<char>,
+}
+
+/// Divides the line into words, from the byte `from` on.
+pub fn split_words(line: &str, from: usize) -> SplitLine {
+    let mut complete_words = Vec::new();
+    // The word that is being read; `None` between words.
+    let mut word: Option<String> = None;
+    let mut word_start = line.len();
+    let mut quote = None;
+    let mut chars = line[from..].char_indices();
+    while let Some((i, c)) = chars.next() {
+        if quote.is_none() && c.is_whitespace() {
+            complete_words.extend(word.take());
+            continue;
+        }
+        if word.is_none() {
+            word_start = from + i;
+        }
+        let text = word.get_or_insert_default();
+        match (quote, c) {
+            (Some(open), c) if c == open => quote = None,
+            (None, '\'' | '"') => quote = Some(c),
+            // A backslash takes away the meaning of the next character, except in single quotes.
+            (None | Some('"'), '\\') => text.extend(chars.next().map(|(_, c)| c)),
+            (_, c) => text.push(c),
+        }
+    }
+    match word {
+        Some(last_word) => SplitLine { complete_words, last_word, last_start: word_start, open_quote: quote },
+        None => {
+            SplitLine { complete_words, last_word: String::new(), last_start: line.len(), open_quote: None }
+        }
+    }
+}

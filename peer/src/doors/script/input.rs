@@ -1,0 +1,115 @@
+//! Reads the lines of a script from standard input. They must be UTF-8, and of a limited length.
+
+use std::io::{BufRead, Read};
+
+use tokio::sync::mpsc;
+
+use super::groups::GROUP_MAX;
+use crate::doors::encoding;
+use commands::api::{Code, Failure, Result};
+
+/// Longest line of a script, in bytes.
+const LINE_BYTES_MAX: u64 = 1 << 20;
+
+/// A line that cannot be read.
+#[derive(Debug)]
+struct LineError {
+    failure: Failure,
+    /// Whether the rest of the script cannot be read either.
+    ends_script: bool,
+}
+
+/// Reads the lines of standard input, on a thread of its own. So the process can end while the thread still waits for input.
+pub fn read_lines() -> mpsc::Receiver<Result<String>> {
+    // The thread reads ahead by as many lines as can go to the node in one request.
+    let (line_sender, lines) = mpsc::channel(GROUP_MAX);
+    std::thread::spawn(move || {
+        let mut input = std::io::stdin().lock();
+        while let Some(line) = next_line(&mut input).transpose() {
+            let ends_script = line.as_ref().is_err_and(|line_error| line_error.ends_script);
+            let line = line.map_err(|line_error| line_error.failure);
+            if line_sender.blocking_send(line).is_err() || ends_script {
+                return;
+            }
+        }
+    });
+    lines
+}
+
+/// Reads the next line, without its line end. Returns `None` after the last one. If a line is too long, the rest of it is skipped
+/// and not kept in memory.
+fn next_line(input: &mut impl BufRead) -> Result<Option<String>, LineError> {
+    let unreadable_script = |e| LineError {
+        failure: Failure::new(
+            Code::Internal,
+            format!("cannot read the script: {e}"),
+            "check the file it comes from",
+        ),
+        ends_script: true,
+    };
+    let unreadable_line = |code, why: String, hint: &str| {
+        let failure = Failure::new(code, why, hint);
+        Err(LineError { failure, ends_script: false })
+    };
+    let mut bytes = Vec::new();
+    // One byte more, for the line end. A line that has none within this limit is too long.
+    let limit = LINE_BYTES_MAX + 1;
+    input.by_ref().take(limit).read_until(b'\n', &mut bytes).map_err(unreadable_script)?;
+    if bytes.is_empty() {
+        return Ok(None);
+    }
+    // UTF-16 without a byte-order mark can be told by its zeros: there is one beside each Latin letter.
+    if encoding::is_utf_16(&bytes) || bytes.contains(&0) {
+        let failure = encoding::utf_16_failure(Code::Usage, "the script");
+        return Err(LineError { failure, ends_script: true });
+    }
+    if bytes.last() == Some(&b'\n') {
+        bytes.pop();
+    } else if bytes.len() as u64 == limit {
+        input.skip_until(b'\n').map_err(unreadable_script)?;
+        let why = format!("a line of the script is longer than {}", commands::ui::bytes(LINE_BYTES_MAX));
+        return unreadable_line(Code::TooLarge, why, "cut it into several commands");
+    }
+    String::from_utf8(bytes).map(Some).or_else(|_| {
+        let why = "a line of the script is not UTF-8".to_owned();
+        unreadable_line(Code::Usage, why, "save the script as UTF-8")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_have_a_limit() {
+        let max = LINE_BYTES_MAX as usize;
+        let fits = "x".repeat(max);
+        let text = format!("{fits}\n{fits}y\nshort\n\n{fits}");
+        let mut input = text.as_bytes();
+        let mut next = || next_line(&mut input);
+        assert_eq!(next().unwrap().unwrap(), fits);
+        assert_eq!(next().unwrap_err().failure.code, Code::TooLarge);
+        assert_eq!(next().unwrap().as_deref(), Some("short"));
+        assert_eq!(next().unwrap().as_deref(), Some(""));
+        assert_eq!(next().unwrap().unwrap(), fits);
+        assert!(next().unwrap().is_none());
+    }
+
+    #[test]
+    fn only_utf_8_is_read() {
+        let check = |mut bytes: &[u8], ends_script: bool| {
+            let line_error = next_line(&mut bytes).unwrap_err();
+            assert_eq!((line_error.failure.code, line_error.ends_script), (Code::Usage, ends_script));
+            assert!(line_error.failure.hint.ends_with("as UTF-8"), "{line_error:?}");
+        };
+        check(b"\xff\nfine", false);
+        let utf_16 = |order: fn(u16) -> [u8; 2], text: &str| -> Vec<u8> {
+            text.encode_utf16().flat_map(order).collect()
+        };
+        for order in [u16::to_le_bytes, u16::to_be_bytes] {
+            check(&utf_16(order, "\u{feff}/getImages\n"), true);
+            check(&utf_16(order, "/getImages\n"), true);
+            check(&utf_16(order, "\u{feff}写真\n"), true);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Finds out what one line of a script asks for, without doing it. A line is a command as at the prompt (`/addImage a.jpg`), a chat
+//! message, or a comment (`# …`). If a command needs a password, that is read here too.
+
+use crate::doors::Invocation;
+use crate::doors::password::{self, NoPassword};
+use commands::api::{Code, Failure, Result, Say};
+use commands::command_line::{self, TypedLine};
+use commands::names::Spelling;
+use commands::ui::Ui;
+use commands::{DoorTask, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource};
+
+/// What a line of the script asks for.
+#[allow(clippy::large_enum_variant)] // one at a time
+pub enum LineMeaning {
+    /// It is empty or a comment.
+    Nothing,
+    Quit,
+    Help(String),
+    /// A command to carry out, and how to print its answer: the line may have its own `--json`.
+    Task(DoorTask, Ui),
+}
+
+pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMeaning> {
+    if command_line::trim_invisible(line).starts_with('#') {
+        return Ok(LineMeaning::Nothing);
+    }
+    let words = match command_line::read(line)? {
+        TypedLine::Empty => return Ok(LineMeaning::Nothing),
+        TypedLine::Chat(text) => {
+            let say = Say::new(invocation.flags.album.clone(), text);
+            return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui));
+        }
+        // A command whose slash was forgotten is not sent as chat.
+        TypedLine::BareCommand(bare) => return Err(bare.failure()),
+        TypedLine::Command(words) => words,
+    };
+    let line = match commands::parse_line(&words) {
+        Ok(line) => line,
+        // clap reports `--help` as an error.
+        Err(error) if commands::usage::is_answer(&error) => {
+            return Ok(LineMeaning::Help(
+                commands::ui::help::command_help(&words[0]).unwrap_or_else(|| error.to_string()),
+            ));
+        }
+        Err(error) => return Err(commands::usage::failure(&error, Spelling::Slash)),
+    };
+    let flags = invocation.line_flags(line.flags);
+    let ui = Ui { json: flags.json, ..ui };
+    match line.command {
+        PromptCommand::Quit => Ok(LineMeaning::Quit),
+        PromptCommand::More => Err(Failure::new(
+            Code::Usage,
+            "a script has no pages: every list is printed whole",
+            "leave /more out, or ask for a part with --limit and --offset",
+        )),
+        PromptCommand::Help { command } => help_text(command.as_deref(), &ui).map(LineMeaning::Help),
+        PromptCommand::Central(command) => {
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui))
+        }
+        PromptCommand::Common(command) => {
+            let task = command.into_task(&invocation.context(&flags))?;
+            Ok(LineMeaning::Task(with_password(task)?, ui))
+        }
+    }
+}
+
+/// Reads the password of a command that needs one. It cannot come from standard input.
+fn with_password(task: DoorTask) -> Result<DoorTask> {
+    if matches!(task, DoorTask::NeedsPassword { from: PasswordSource::Stdin, .. }) {
+        let why = "standard input is the script, so it cannot be the password as well";
+        return Err(Failure::new(Code::Auth, why, "give it with --password-file FILE"));
+    }
+    if let DoorTask::NeedsPassword {
+        command: PasswordCommand::Recover { words: RecoveryWordsSource::Stdin, .. },
+        ..
+    } = &task
+    {
+        let why = "standard input is the script, so it cannot be the recovery words as well";
+        return Err(Failure::new(Code::Usage, why, "give them with --words-file FILE"));
+    }
+    match password::complete_task(task) {
+        Ok(task) => Ok(task),
+        Err(NoPassword::Failure(failure)) => Err(failure),
+        Err(NoPassword::Cancelled) => Err(Failure::new(Code::Auth, "no password was given", "try again")),
+    }
+}
+
+/// The help for a command or a group of commands, or the overview.
+pub fn help_text(name: Option<&str>, ui: &Ui) -> Result<String> {
+    let text = match name {
+        None => commands::ui::help::overview(ui.out),
+        Some(name) => commands::ui::help::command_help(name)
+            .or_else(|| commands::ui::help::group_help(name, ui.out))
+            .ok_or_else(|| commands::usage::unknown_command(name.trim_start_matches('/'), Spelling::Slash))?,
+    };
+    Ok(if ui.json { commands::ui::json::help(&text) } else { text })
+}

@@ -1,0 +1,163 @@
+//! Runs a script: `calotype < FILE`, with one command on each line. The output is the same as that of the single commands.
+//!
+//! [`input`] reads the lines, [`line`](mod@line) parses each, and this file carries them out in order, until one fails (with
+//! `--keep-going`, to the end). Lines that only add entries go out in [`groups`].
+//!
+//! The first command that needs the node (the running peer) connects to it, or starts one in this process. Such a node ends with
+//! the script, so the script first gives it a moment to pass its changes on to other members.
+
+mod groups;
+mod input;
+mod line;
+
+use std::time::Instant;
+
+use tokio::sync::mpsc;
+
+use self::line::{LineMeaning, read_line};
+use super::host::{Host, LOCK_WAIT};
+use super::interrupt::Interrupt;
+use super::oneshot::{exit_code_of_command, exit_code_of_ended_task, sync_request};
+use super::perform::run_until_interrupt;
+use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
+use commands::api::{Request, Result};
+use commands::names::Spelling;
+use commands::ui::Ui;
+use commands::{DoorTask, command_line};
+
+pub use line::help_text;
+
+/// Runs all lines. Returns the exit code of the first one that failed.
+pub fn run(invocation: &Invocation) -> u8 {
+    let ui = Ui { has_person: false, spelling: Spelling::Slash, ..invocation.ui() };
+    let code = block_on(async {
+        let mut script = Script::start(invocation)?;
+        let code = script.run_lines(&ui).await;
+        script.close(code).await;
+        Ok(code)
+    });
+    code.unwrap_or_else(|failure| report_failure(&ui, &failure))
+}
+
+/// A script while it runs.
+struct Script<'a> {
+    invocation: &'a Invocation,
+    /// The lines that are still to come. An error stands for a line that could not be read.
+    lines: mpsc::Receiver<Result<String>>,
+    /// A line that was taken from `lines` because it might have belonged to a group, and did not. It comes next.
+    line_read_ahead: Option<Result<String>>,
+    /// The number of the current line, from 1.
+    line_number: usize,
+    /// The connection to the node. `None` until a command needs it.
+    host: Option<Host>,
+    /// The request to wait for other members at the end, if a line has changed something.
+    sync: Option<Request>,
+    interrupt: Interrupt,
+}
+
+impl<'a> Script<'a> {
+    fn start(invocation: &'a Invocation) -> Result<Self> {
+        Ok(Script {
+            invocation,
+            lines: input::read_lines(),
+            line_read_ahead: None,
+            line_number: 0,
+            host: None,
+            sync: None,
+            interrupt: Interrupt::listen()?,
+        })
+    }
+
+    /// Runs the lines until the script ends. Returns its exit code.
+    async fn run_lines(&mut self, ui: &Ui) -> u8 {
+        let mut first_failure = None;
+        loop {
+            let next_line = async {
+                match self.line_read_ahead.take() {
+                    Some(line) => Some(line),
+                    None => self.lines.recv().await,
+                }
+            };
+            let line = tokio::select! {
+                line = next_line => line,
+                () = self.interrupt.pressed() => return CANCELLED,
+            };
+            let Some(line) = line else { break };
+            self.line_number += 1;
+            // If a line with `--json` cannot be parsed, the failure is still printed as JSON.
+            let ui = &Ui { json: ui.json || line.as_deref().is_ok_and(has_json_flag), ..*ui };
+            let code = match line.and_then(|line| read_line(self.invocation, &line, *ui)) {
+                Ok(LineMeaning::Nothing) => continue,
+                Ok(LineMeaning::Quit) => break,
+                Ok(LineMeaning::Help(text)) => {
+                    let _ = ui.print_text(&text);
+                    continue;
+                }
+                Ok(LineMeaning::Task(task, line_ui)) => self.run_task(task, &line_ui).await,
+                Err(failure) => report_failure(ui, &failure),
+            };
+            if code == 0 {
+                continue;
+            }
+            if code != CANCELLED && !ui.json {
+                ui.print_message(&format!("in line {} of the script\n", self.line_number));
+            }
+            first_failure = first_failure.or(Some(code));
+            if !self.invocation.keep_going || code == CANCELLED {
+                break;
+            }
+        }
+        first_failure.unwrap_or(0)
+    }
+
+    /// Carries out the command of a line, and prints its answer. Returns its exit code.
+    async fn run_task(&mut self, task: DoorTask, ui: &Ui) -> u8 {
+        if let Some(sync) = sync_request(&task) {
+            self.sync = Some(sync);
+        }
+        match task {
+            DoorTask::Local(answer) => exit_code_of_output(ui.print_local_answer(&answer)),
+            DoorTask::Ask(Request::AddClassic(entry)) if self.may_group_entries() => {
+                self.run_group(entry, ui).await
+            }
+            task => self.run_with_node(task, ui).await,
+        }
+    }
+
+    async fn run_with_node(&mut self, task: DoorTask, ui: &Ui) -> u8 {
+        let deadline = Instant::now() + LOCK_WAIT;
+        loop {
+            let host = match &self.host {
+                Some(open_host) => open_host,
+                None => match Host::open(&self.invocation.settings).await {
+                    Ok(new_host) => self.host.insert(new_host),
+                    Err(failure) => return report_failure(ui, &failure),
+                },
+            };
+            let result = tokio::select! {
+                // An answer that has arrived counts, even if the node has ended.
+                biased;
+                result = run_until_interrupt(task.clone(), &host.control, ui, &mut self.interrupt) => result,
+                ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
+            };
+            match result {
+                // The node belonged to another process and was ending. Try the next node, or start our own.
+                Some(Err(error)) if error.was_ending() && Instant::now() < deadline => self.host = None,
+                Some(result) => return exit_code_of_command(result, ui),
+                None => return CANCELLED,
+            }
+        }
+    }
+
+    /// Leaves the node. Before that it waits for other members to get the changes, unless `--no-sync` or Ctrl-C says otherwise.
+    async fn close(mut self, exit_code: u8) {
+        if let Some(host) = self.host {
+            let sync = self.sync.filter(|_| !self.invocation.no_sync && exit_code != CANCELLED);
+            host.close_after(sync, &mut self.interrupt).await;
+        }
+    }
+}
+
+fn has_json_flag(line: &str) -> bool {
+    command_line::is_command(line) && line.split_whitespace().any(|word| word == "--json")
+}
