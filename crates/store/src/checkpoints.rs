@@ -1,9 +1,12 @@
-//! Checkpoints: files that let a large album open quickly. `checkpoints/ALBUM` stands for the first ops of an album,
-//! which then need not be read one by one. It can be deleted at any time. The caller decides what is in it, and checks
-//! whether it is whole. [`crate::Db::stands_for`] tells whether it fits the stored ops.
+//! Checkpoints: files that let a large album open quickly. An album is the sum of its edits (*ops*). `checkpoints/ALBUM` in
+//! the user's data folder holds the album's state after its first ops, which then need not be read one by one. It can be
+//! deleted at any time.
 //!
-//! A checkpoint is written to a temporary file and renamed, without a sync. After a power cut it may be short or
-//! empty. Its reader notices that, and reads the ops instead.
+//! This file only stores and loads the bytes. The caller decides what is in them, and checks whether they are whole.
+//! [`crate::Db::stands_for`] tells whether a checkpoint fits the stored ops.
+//!
+//! A checkpoint is written to a temporary file and renamed, without a sync. After a power cut it may be short or empty. Its
+//! reader notices that, and reads the ops instead.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};

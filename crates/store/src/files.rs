@@ -1,4 +1,5 @@
-//! What every part of the store does with files: durable renames, noticing a full disk, hex names.
+//! Small helpers for the files in a user's data folder (the *home*): hashes as file names, private folders, durable
+//! renames, and noticing a full disk.
 
 use std::fs::{self, File};
 use std::io;

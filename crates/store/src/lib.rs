@@ -11,8 +11,8 @@
 //!   calotype.db    SQLite, WAL, synchronous=FULL
 //!   NAME           private files of the caller, such as keys ([`Home::write_private`])
 //!   blobs/xx/HASH  image bytes, HASH = 64 hex digits of BLAKE3, xx = its first two
-//!   parts/HASH.part + HASH.list   a download under way; the sparse file is the progress
-//!   checkpoints/ALBUM  stands for the first ops of an album, can be thrown away at any time
+//!   parts/HASH.part + HASH.list   a download under way: the bytes so far, and the hashes of its chunks
+//!   checkpoints/ALBUM  an album's state after its first ops, to open it quickly; can be deleted
 //!   bad/           what `fsck` found rotten: HASH, calotype.db
 //!   opened/KEY/NAME  read-only copies of image bytes for other programs ([`Blobs::lend`])
 //!   ballast        4 MiB that are given up on a full disk, so that deleting still works

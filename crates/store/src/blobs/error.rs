@@ -1,4 +1,7 @@
 //! Why the bytes of an image (a *blob*) could not be stored or read, and why a download of them failed.
+//!
+//! A blob's id is the hash of its bytes. A download (a *part*) is begun with that id and a size, which a peer has stated
+//! and which may be false. The bytes then arrive in *chunks* of 256 KiB.
 
 use std::io;
 use std::path::PathBuf;

@@ -1,4 +1,7 @@
-//! Exports images: writes copies of blobs to files of the user's. Every byte is verified before a file appears.
+//! Exports images: copies stored image files (*blobs*, named by their hash) to files of the user's.
+//!
+//! A copy is written under a temporary name in its folder, and verified on the way. Then it is synced and renamed. So a
+//! file appears only if every byte of it is right.
 
 use std::fs::Permissions;
 use std::io::{self, Write as _};
@@ -8,7 +11,7 @@ use std::path::Path;
 use tempfile::NamedTempFile;
 
 use crate::blobs::paths::write_error;
-use crate::blobs::serve::read_pieces;
+use crate::blobs::verify::read_pieces;
 use crate::blobs::{BlobError, Blobs};
 use crate::{Hash, sync_user_dir};
 

@@ -1,5 +1,6 @@
-//! Goes through all stored images: lists what is here, and finds what has rotted on the disk. `fsck` stands for "file
-//! system check", as in Unix.
+//! Goes through all stored images (*blobs*, each in a file `blobs/xx/HASH`): lists them, and finds those whose bytes no
+//! longer have their hash. Such a file is moved to `bad/`, so that the image can be fetched again from a peer. `fsck`
+//! stands for "file system check", as in Unix.
 
 use std::fs;
 use std::io;
@@ -7,49 +8,9 @@ use std::path::PathBuf;
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, write_error};
-use crate::blobs::serve::{read_pieces, verify};
+use crate::blobs::verify::{read_pieces, verify};
 use crate::blobs::{BlobError, Blobs, FsckProgress, FsckReport};
 use crate::files::{sync_dir, unhex};
-
-/// What the folder of blobs holds.
-pub(super) struct FolderContents {
-    /// Blobs with their sizes, in order of hashes.
-    pub blobs: Vec<(Hash, u64)>,
-    /// Anything else in the folder.
-    pub strays: Vec<PathBuf>,
-}
-
-/// Lists every file in `blobs/`.
-pub(super) fn list_folder(paths: &BlobPaths) -> Result<FolderContents, BlobError> {
-    let mut contents = FolderContents { blobs: Vec::new(), strays: Vec::new() };
-    for folder in read_entries(paths.blobs())? {
-        if !folder.is_dir() {
-            contents.strays.push(folder);
-            continue;
-        }
-        for file in read_entries(folder)? {
-            let hash = file.file_name().and_then(|name| unhex(name.to_str()?));
-            match (hash, fs::symlink_metadata(&file)) {
-                (Some(hash), Ok(about)) if about.is_file() && paths.blob(&hash) == file => {
-                    contents.blobs.push((hash, about.len()));
-                }
-                // It was removed meanwhile.
-                (_, Err(e)) if e.kind() == io::ErrorKind::NotFound => {}
-                _ => contents.strays.push(file),
-            }
-        }
-    }
-    contents.blobs.sort_unstable();
-    contents.strays.sort_unstable();
-    Ok(contents)
-}
-
-fn read_entries(folder: PathBuf) -> Result<Vec<PathBuf>, BlobError> {
-    let list = || -> io::Result<Vec<PathBuf>> {
-        fs::read_dir(&folder)?.map(|entry| entry.map(|e| e.path())).collect()
-    };
-    list().map_err(|source| BlobError::Io { path: folder.clone(), source })
-}
 
 impl Blobs {
     /// Reads and verifies every blob, and moves damaged ones to `bad/`. Calls `progress` after each blob, which may
@@ -104,4 +65,44 @@ impl Blobs {
         let bytes_needed = 0;
         renamed.map_err(write_error(&to, bytes_needed))
     }
+}
+
+/// What the folder of blobs holds.
+pub(super) struct FolderContents {
+    /// Blobs with their sizes, in order of hashes.
+    pub blobs: Vec<(Hash, u64)>,
+    /// Anything else in the folder.
+    pub strays: Vec<PathBuf>,
+}
+
+/// Lists every file in `blobs/`.
+pub(super) fn list_folder(paths: &BlobPaths) -> Result<FolderContents, BlobError> {
+    let mut contents = FolderContents { blobs: Vec::new(), strays: Vec::new() };
+    for folder in read_entries(paths.blobs())? {
+        if !folder.is_dir() {
+            contents.strays.push(folder);
+            continue;
+        }
+        for file in read_entries(folder)? {
+            let hash = file.file_name().and_then(|name| unhex(name.to_str()?));
+            match (hash, fs::symlink_metadata(&file)) {
+                (Some(hash), Ok(about)) if about.is_file() && paths.blob(&hash) == file => {
+                    contents.blobs.push((hash, about.len()));
+                }
+                // It was removed meanwhile.
+                (_, Err(e)) if e.kind() == io::ErrorKind::NotFound => {}
+                _ => contents.strays.push(file),
+            }
+        }
+    }
+    contents.blobs.sort_unstable();
+    contents.strays.sort_unstable();
+    Ok(contents)
+}
+
+fn read_entries(folder: PathBuf) -> Result<Vec<PathBuf>, BlobError> {
+    let list = || -> io::Result<Vec<PathBuf>> {
+        fs::read_dir(&folder)?.map(|entry| entry.map(|e| e.path())).collect()
+    };
+    list().map_err(|source| BlobError::Io { path: folder.clone(), source })
 }

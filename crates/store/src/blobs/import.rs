@@ -1,5 +1,12 @@
-//! Stores images that are added to an album. Many are stored as a group: their files are written one after the other,
-//! then synced and renamed together, which takes far fewer waits for the disk.
+//! Stores images that are added to an album. Each becomes a *blob*: a file that is named by the hash of its bytes.
+//!
+//! The `import…` methods of `Blobs` use an [`ImportGroup`], which takes many images through each step together. That needs
+//! far fewer waits for the disk than one image after the other.
+//!
+//! 1. `write` or `copy` puts each image into a temporary file, unless its blob is here already.
+//! 2. `finish` syncs all these files, renames them, and syncs their folders.
+//!
+//! An image that fails in one step is left out of the later ones, and does not hinder the others.
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write as _};
@@ -10,7 +17,7 @@ use tempfile::NamedTempFile;
 use crate::Hash;
 use crate::blobs::list::ListBuilder;
 use crate::blobs::paths::{BlobPaths, sync_all, write_error};
-use crate::blobs::serve::verify;
+use crate::blobs::verify::verify;
 use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, CHUNK_BYTES};
 
 /// One blob of the group.
@@ -33,6 +40,7 @@ impl<'a> ImportGroup<'a> {
         ImportGroup { paths, states: Vec::with_capacity(len) }
     }
 
+    /// Adds an image that is in memory to the group.
     pub fn write(&mut self, bytes: &[u8]) {
         self.states.push(self.try_write(bytes).unwrap_or_else(ImportState::Failed));
     }
@@ -62,6 +70,7 @@ impl<'a> ImportGroup<'a> {
         Ok(ImportState::Written(Blob { hash, size, was_here: false }, temp))
     }
 
+    /// Copies a file into a temporary one, and hashes it on the way.
     fn try_copy(&self, path: &Path) -> Result<ImportState, BlobError> {
         let read_failed = |source| BlobError::Io { path: path.into(), source };
         // This is asked before opening the file, since opening a pipe would wait for its writer.
@@ -75,7 +84,7 @@ impl<'a> ImportGroup<'a> {
         }
         let write_failed = write_error(&self.paths.tmp(), meta.len());
         let mut temp = self.paths.temp().map_err(&write_failed)?;
-        let mut builder = ListBuilder::new();
+        let mut hasher = ListBuilder::new();
         let mut piece = vec![0; CHUNK_BYTES];
         loop {
             let len = match source.read(&mut piece) {
@@ -85,15 +94,15 @@ impl<'a> ImportGroup<'a> {
             if len == 0 {
                 break;
             }
-            builder.update(&piece[..len]);
+            hasher.update(&piece[..len]);
             // The file may grow while it is read.
-            if builder.size() > BLOB_BYTES_MAX {
-                return Err(BlobError::TooLarge { path: path.into(), bytes: builder.size() });
+            if hasher.size() > BLOB_BYTES_MAX {
+                return Err(BlobError::TooLarge { path: path.into(), bytes: hasher.size() });
             }
             temp.write_all(&piece[..len]).map_err(&write_failed)?;
         }
-        let size = builder.size();
-        let (hash, _) = builder.finish();
+        let size = hasher.size();
+        let (hash, _chunk_list) = hasher.finish();
         Ok(match self.is_here(&hash, size) {
             true => ImportState::Named(Blob { hash, size, was_here: true }),
             false => ImportState::Written(Blob { hash, size, was_here: false }, temp),
@@ -103,15 +112,7 @@ impl<'a> ImportGroup<'a> {
     /// Syncs the files, renames them and syncs the folders. Returns the results in the order in which the blobs came.
     pub fn finish(mut self) -> Vec<Result<Blob, BlobError>> {
         self.sync_files();
-        for state in &mut self.states {
-            // A failure drops the temporary file, which removes it.
-            if let ImportState::Written(blob, temp) = state {
-                *state = match self.paths.move_to_blob_path(temp.path(), &blob.hash) {
-                    Ok(()) => ImportState::Named(*blob),
-                    Err(e) => ImportState::Failed(write_error(&self.paths.blob(&blob.hash), blob.size)(e)),
-                };
-            }
-        }
+        self.rename_files();
         let named_blobs = self.states.iter().filter_map(|state| match state {
             ImportState::Named(blob) => Some(&blob.hash),
             ImportState::Written(..) | ImportState::Failed(_) => None,
@@ -119,19 +120,18 @@ impl<'a> ImportGroup<'a> {
         // The folders of blobs that were here are synced too: another thread may have renamed such a blob just now,
         // and not have synced its folder yet.
         let synced = self.paths.sync_folders(named_blobs);
-        // None is `Written` any more.
-        self.states
-            .into_iter()
-            .map(|state| match (state, &synced) {
-                (ImportState::Failed(e), _) => Err(e),
-                (ImportState::Named(blob) | ImportState::Written(blob, _), Ok(())) => Ok(blob),
-                (ImportState::Named(blob) | ImportState::Written(blob, _), Err(e)) => {
-                    // Each blob gets the error, which cannot be cloned.
-                    let same_error = io::Error::new(e.kind(), e.to_string());
-                    Err(write_error(&self.paths.blob(&blob.hash), blob.size)(same_error))
-                }
-            })
-            .collect()
+        let result_of = |state: ImportState| {
+            let blob = match state {
+                ImportState::Failed(e) => return Err(e),
+                // After `rename_files` none is `Written` any more.
+                ImportState::Named(blob) | ImportState::Written(blob, _) => blob,
+            };
+            let Err(e) = &synced else { return Ok(blob) };
+            // Each blob gets the error, which cannot be cloned.
+            let same_error = io::Error::new(e.kind(), e.to_string());
+            Err(write_error(&self.paths.blob(&blob.hash), blob.size)(same_error))
+        };
+        self.states.into_iter().map(result_of).collect()
     }
 
     /// Syncs the files that are written. A blob whose sync fails has failed.
@@ -145,6 +145,19 @@ impl<'a> ImportGroup<'a> {
         for (state, result) in written.zip(results) {
             if let (ImportState::Written(blob, _), Err(e)) = (&*state, result) {
                 *state = ImportState::Failed(write_error(&self.paths.blob(&blob.hash), blob.size)(e));
+            }
+        }
+    }
+
+    /// Gives each written file the name of its blob.
+    fn rename_files(&mut self) {
+        for state in &mut self.states {
+            // A failure drops the temporary file, which removes it.
+            if let ImportState::Written(blob, temp) = state {
+                *state = match self.paths.move_to_blob_path(temp.path(), &blob.hash) {
+                    Ok(()) => ImportState::Named(*blob),
+                    Err(e) => ImportState::Failed(write_error(&self.paths.blob(&blob.hash), blob.size)(e)),
+                };
             }
         }
     }

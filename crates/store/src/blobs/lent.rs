@@ -1,10 +1,13 @@
-//! Copies of images for other programs, such as the viewer that opens when a user wants to see one. Whatever those
-//! programs do to a copy does not change the album.
+//! Copies of stored images (*blobs*) for other programs, such as the viewer that opens when a user wants to see one.
+//! Whatever those programs do to a copy does not change the album.
 //!
-//! A copy is `opened/KEY/NAME` and read-only; KEY is a hash of the blob's id and the name. Whenever it is handed out,
-//! the folder's modification time is set to now, and the file's to exactly [`TIMES_APART`] before. If a program writes
-//! to the file all the same, or puts another in its place, one of the two times changes. Then the file is somebody's
-//! work: it is never removed, and the next copy gets a folder of its own, `opened/KEY-2`.
+//! A copy is the read-only file `opened/KEY/NAME` in the user's data folder; KEY is a hash of the blob's id and the name.
+//! Unused copies are removed after a day. But an editor may have saved over a copy, and that work must never be removed.
+//!
+//! Two modification times tell the cases apart, so that no record is needed. Whenever a copy is handed out, its folder's
+//! time is set to now, and the file's to exactly [`TIMES_APART`] before. If a program writes to the file, or puts another
+//! in its place, one of the two times changes. Such a folder is left alone, and the next copy gets a new one,
+//! `opened/KEY-2`.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io;
@@ -15,7 +18,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
-use crate::blobs::serve::verify;
+use crate::blobs::verify::verify;
 use crate::blobs::{BlobError, Blobs};
 use crate::files::{DIR_MODE, hex, private_dir};
 
@@ -68,7 +71,7 @@ fn remove_unused_copies(paths: &BlobPaths, unused_for: Duration) -> usize {
     removed_count
 }
 
-/// Runs [`remove_unused_copies`] when a home is opened, since it may be long until somebody asks for a copy.
+/// Runs [`remove_unused_copies`] when the program starts, since it may be long until somebody asks for a copy.
 pub(super) fn remove_expired_copies(paths: &BlobPaths) {
     remove_unused_copies(paths, COPY_LIFETIME);
 }
@@ -76,6 +79,7 @@ pub(super) fn remove_expired_copies(paths: &BlobPaths) {
 /// The copy in a folder, if nothing was changed since it was handed out.
 fn unchanged_copy(folder: &Path) -> Option<PathBuf> {
     let mut entries = fs::read_dir(folder).ok()?;
+    // The folder must have exactly one entry.
     let (file, None) = (entries.next()?.ok()?.path(), entries.next()) else { return None };
     let time = |path: &Path| fs::symlink_metadata(path).and_then(|about| about.modified()).ok();
     (time(&file)? + TIMES_APART == time(folder)?).then_some(file)
@@ -85,7 +89,6 @@ fn unchanged_copy(folder: &Path) -> Option<PathBuf> {
 fn find_or_make_copy(paths: &BlobPaths, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
     let mut hasher = blake3::Hasher::new();
     let key = hex(hasher.update(hash).update(name.as_bytes()).finalize().as_bytes());
-    // Folders in which somebody changed the copy are passed over.
     let mut number = 1;
     loop {
         let folder = match number {
@@ -96,17 +99,17 @@ fn find_or_make_copy(paths: &BlobPaths, hash: &Hash, name: &str) -> Result<PathB
         let write_failed = write_error(&file, paths.size(hash).unwrap_or(0));
         if folder.symlink_metadata().is_err() {
             make_copy(paths, hash, &folder, name)?;
-            mark_handed_out(&folder, &file).map_err(write_failed)?;
-            return Ok(file);
         } else if unchanged_copy(&folder).as_ref() != Some(&file) {
+            // Somebody has changed this copy. The next folder is tried.
             number += 1;
-        } else if verify(&file, hash).is_ok() {
-            mark_handed_out(&folder, &file).map_err(write_failed)?;
-            return Ok(file);
-        } else {
-            // The bytes rotted, or a power cut came before they were on the disk.
+            continue;
+        } else if verify(&file, hash).is_err() {
+            // The bytes rotted, or a power cut came before they were on the disk. The next round makes the copy again.
             fs::remove_dir_all(&folder).map_err(write_failed)?;
+            continue;
         }
+        mark_handed_out(&folder, &file).map_err(write_failed)?;
+        return Ok(file);
     }
 }
 

@@ -5,6 +5,14 @@
 //! chunk list has the chaining values of all chunks. Any peer may send it, since only the true one merges to the id.
 //! (BLAKE3 paper, section 2.1; `blake3::hazmat`.)
 //!
+//! ```text
+//!              id
+//!           /      \
+//!       subtree     \
+//!       /     \      \
+//!    list[0] list[1] list[2]     the chunk list of a blob of three chunks
+//! ```
+//!
 //! A blob of one chunk or of no bytes has the empty list: its id is the hash of that chunk.
 
 use blake3::Hasher;

@@ -1,5 +1,9 @@
-//! The bytes of images and previews (*blobs*), each in a file that is named by its hash. They are stored durably, sent
-//! to peers and fetched from them in chunks, and verified whenever they are read.
+//! The bytes of images and previews (*blobs*), each in a file that is named by its hash, in the user's data folder (the
+//! *home*). They are stored durably, sent to peers and fetched from them in *chunks*, and verified whenever they are read.
+//!
+//! This file has [`Blobs`] with its methods for importing, reading and removing. Its other methods are in `parts.rs`
+//! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs) and `fsck.rs` (the search
+//! for damage).
 
 mod error;
 mod export;
@@ -11,6 +15,7 @@ mod part;
 mod parts;
 mod paths;
 mod serve;
+mod verify;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -76,7 +81,9 @@ pub struct FsckReport {
 #[derive(Clone)]
 pub struct Blobs {
     paths: BlobPaths,
+    /// The chunk lists of the blobs that peers have fetched lately.
     lists: Arc<ListCache>,
+    /// The downloads that are open in this process.
     open_parts: Arc<OpenParts>,
     /// Held while a copy is made for another program, so that there is one at a time.
     lending: Arc<Mutex<()>>,
@@ -144,7 +151,7 @@ impl Blobs {
         }
     }
 
-    /// The chunk list of a blob, for peers that fetch it: the chaining values of its chunks. It is empty for a blob
+    /// The chunk list of a blob, for peers that fetch it: a hash of each of its chunks. It is empty for a blob
     /// of one chunk or none, which its id alone verifies. The first call reads the whole blob, later ones answer from
     /// memory.
     pub fn chunk_list(&self, hash: &Hash) -> Result<Vec<Hash>, BlobError> {

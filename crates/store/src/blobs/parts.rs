@@ -1,8 +1,11 @@
-//! All downloads of images that are under way in a home: begins and resumes them, lists them, gives them up, and turns
-//! complete ones into stored images (*blobs*), many at once.
+//! Keeps track of all downloads under way (*parts*) of images (*blobs*): begins or resumes them, lists them and gives them
+//! up. `part/` has what one download does.
+//!
+//! On the disk a download is the file `parts/HASH.part` with the bytes so far, and `parts/HASH.list` with the hashes of its
+//! chunks (the *chunk list*). In memory, [`OpenParts`] makes sure that all callers who want the same blob share one
+//! download.
 
 use std::collections::HashMap;
-use std::fs::File;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
@@ -10,8 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use crate::Hash;
 use crate::blobs::list::verify_list;
-use crate::blobs::part::{Inner, Part, complete_blob, move_to_blob};
-use crate::blobs::paths::{BlobPaths, sync_all};
+use crate::blobs::part::{Inner, Part, finish};
+use crate::blobs::paths::BlobPaths;
 use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, Blobs, ListError, PartError};
 use crate::files::{self, unhex};
 
@@ -30,7 +33,7 @@ pub struct PartInfo {
     pub have_bytes: u64,
 }
 
-/// Downloads that somebody in this process holds.
+/// Downloads that somebody in this process holds. The references are weak, so a file closes with its last [`Part`].
 #[derive(Default)]
 pub(super) struct OpenParts {
     open: Mutex<HashMap<Hash, Weak<Inner>>>,
@@ -44,7 +47,7 @@ impl OpenParts {
         let is_list = |path: &PathBuf| path.extension().is_some_and(|ending| ending == "list");
         for list in lists.map(|entry| entry.path()).filter(is_list) {
             if !list.with_extension("part").exists() {
-                // Nothing reads it; the next sweep tries again.
+                // Nothing reads it; the next start tries again.
                 let _ = files::remove_if_there(&list);
             }
         }
@@ -61,6 +64,7 @@ impl Blobs {
         if size > BLOB_BYTES_MAX {
             return Err(PartError::TooLarge { size });
         }
+        // An empty blob has no chunk by which its hash could be verified later. So that is done now.
         if size == 0 && !verify_list(hash, size, &[]) {
             return Err(ListError { hash: *hash }.into());
         }
@@ -130,31 +134,4 @@ impl Blobs {
     pub fn finish_many(&self, parts: &[Part]) -> Vec<Result<Blob, PartError>> {
         finish(&self.paths, parts)
     }
-}
-
-/// Turns complete downloads into blobs: all files are synced, then renamed, then the folders are synced.
-pub(super) fn finish(paths: &BlobPaths, parts: &[Part]) -> Vec<Result<Blob, PartError>> {
-    let mut results: Vec<Result<Blob, PartError>> =
-        parts.iter().map(|part| complete_blob(&part.inner)).collect();
-    // The indices of the parts that have not failed so far.
-    let good_parts = |results: &[Result<Blob, PartError>]| -> Vec<usize> {
-        (0..).zip(results).filter(|(_, result)| result.is_ok()).map(|(index, _)| index).collect()
-    };
-    let complete = good_parts(&results);
-    let files: Vec<&File> = complete.iter().map(|index| &parts[*index].inner.file).collect();
-    for (index, synced) in complete.into_iter().zip(sync_all(&files)) {
-        let part = &parts[index];
-        if let Err(e) = synced.map_err(|e| part.finish_error(e)).and_then(|()| move_to_blob(part)) {
-            results[index] = Err(e);
-        }
-    }
-    let renamed = good_parts(&results);
-    if let Err(e) = paths.sync_folders(renamed.iter().map(|index| &parts[*index].inner.hash)) {
-        for index in renamed {
-            // Each part gets the error, which cannot be cloned.
-            let same_error = io::Error::new(e.kind(), e.to_string());
-            results[index] = Err(parts[index].finish_error(same_error));
-        }
-    }
-    results
 }

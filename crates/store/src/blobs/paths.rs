@@ -1,5 +1,6 @@
-//! Where blobs are stored, and how a file gets there: it is written to `tmp/`, synced, renamed, and its folder is
-//! synced.
+//! Where the files of images (*blobs*) lie in the user's data folder (the *home*), and how a file gets there safely: it is
+//! written to `tmp/`, synced, renamed to `blobs/xx/HASH`, and its folder is synced. `xx` is the first two digits of the
+//! hash. Imports and finished downloads both use these steps.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -64,7 +65,7 @@ impl BlobPaths {
         self.parts().join(format!("{}.part", hex(hash)))
     }
 
-    /// The file with the chunk list of a download under way.
+    /// The file with the hashes by which a download under way verifies each chunk that arrives.
     pub fn part_list(&self, hash: &Hash) -> PathBuf {
         self.parts().join(format!("{}.list", hex(hash)))
     }

@@ -1,23 +1,54 @@
-//! Reads stored images, as a whole or in the chunks in which peers fetch them. Each chunk is verified before a peer
-//! gets it. For that the *chunk list* is needed, which has a hash of each chunk (`list`).
+//! Serves a stored image (a *blob*) to peers, which fetch it in *chunks* of 256 KiB.
+//!
+//! Each chunk is verified before a peer gets it. That needs the blob's *chunk list*, which has a hash of each chunk
+//! (BLAKE3's *chaining value*). To make the list the whole blob must be read, so the newest lists are kept in memory
+//! ([`ListCache`]).
 
 use std::collections::{HashMap, VecDeque};
 use std::fs::File;
-use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
-use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Hash;
-use crate::blobs::list::{ListBuilder, chaining_value, chunk_begin, chunk_count, chunk_len};
+use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
 use crate::blobs::paths::{BlobPaths, read_error};
-use crate::blobs::{BlobError, Blobs, CHUNK_BYTES};
+use crate::blobs::verify::verify;
+use crate::blobs::{BlobError, Blobs};
 
 /// Most hashes in the chunk lists that are kept in memory, at 32 bytes each. That is 1 MiB, for about 8 GiB of blobs.
 const LIST_HASHES_MAX: usize = 32 * 1024;
 /// Most chunk lists that are kept in memory. This limit is for small blobs, whose lists are empty, but are kept as well
 /// when a peer asks for them ([`Blobs::chunk_list`]).
 const LISTS_MAX: usize = 4096;
+
+impl Blobs {
+    /// One chunk of at most [`crate::CHUNK_BYTES`], verified. A blob of 0 bytes has no chunks. After [`BlobError::Corrupt`]
+    /// the caller should call [`Blobs::set_aside`].
+    pub fn read_chunk(&self, hash: &Hash, index: u32) -> Result<Vec<u8>, BlobError> {
+        let path = self.paths.blob(hash);
+        let read_failed = read_error(&path, hash);
+        let file = File::open(&path).map_err(&read_failed)?;
+        let size = file.metadata().map_err(&read_failed)?.len();
+        let chunks = chunk_count(size);
+        if index >= chunks {
+            return Err(BlobError::NoSuchChunk { hash: *hash, index, chunks });
+        }
+        let mut bytes = vec![0; chunk_len(size, index)];
+        file.read_exact_at(&mut bytes, chunk_begin(index)).map_err(&read_failed)?;
+        let is_right = match chunks {
+            // A blob of one chunk has no list: its own hash verifies that chunk.
+            1 => blake3::hash(&bytes).as_bytes() == hash,
+            _ => {
+                self.lists.get_or_read(&self.paths, hash)?.get(index as usize)
+                    == Some(&chaining_value(index, &bytes))
+            }
+        };
+        match is_right {
+            true => Ok(bytes),
+            false => Err(BlobError::Corrupt { hash: *hash }),
+        }
+    }
+}
 
 /// The chunk lists that were made last, kept in memory.
 #[derive(Default)]
@@ -61,6 +92,7 @@ impl ListCache {
 }
 
 impl CachedLists {
+    /// Adds a list, and forgets the oldest ones while a limit is exceeded.
     fn insert_list(&mut self, hash: Hash, list: Arc<[Hash]>) {
         let len = list.len();
         if self.lists.insert(hash, list).is_some() {
@@ -71,67 +103,6 @@ impl CachedLists {
         while self.hash_count > LIST_HASHES_MAX || self.order.len() > LISTS_MAX {
             let Some(oldest) = self.order.pop_front() else { break };
             self.hash_count -= self.lists.remove(&oldest).map_or(0, |list| list.len());
-        }
-    }
-}
-
-/// Reads a blob in pieces and returns its chunk list. `on_piece` gets the pieces before it is known whether they are
-/// good: the last one decides. After an error the caller must not use any of them.
-pub(super) fn read_pieces(
-    path: &Path,
-    hash: &Hash,
-    on_piece: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
-) -> Result<Vec<Hash>, BlobError> {
-    let read_failed = read_error(path, hash);
-    let mut file = File::open(path).map_err(&read_failed)?;
-    let mut builder = ListBuilder::new();
-    let mut piece = vec![0; CHUNK_BYTES];
-    loop {
-        let len = match file.read(&mut piece) {
-            Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
-            other => other.map_err(&read_failed)?,
-        };
-        if len == 0 {
-            break;
-        }
-        builder.update(&piece[..len]);
-        on_piece(&piece[..len])?;
-    }
-    match builder.finish() {
-        (hash_of_bytes, list) if hash_of_bytes == *hash => Ok(list),
-        _ => Err(BlobError::Corrupt { hash: *hash }),
-    }
-}
-
-/// As [`read_pieces`], for callers that do not need the bytes.
-pub(super) fn verify(path: &Path, hash: &Hash) -> Result<Vec<Hash>, BlobError> {
-    read_pieces(path, hash, &mut |_| Ok(()))
-}
-
-impl Blobs {
-    /// One chunk of at most [`CHUNK_BYTES`], verified. A blob of 0 bytes has no chunks. After [`BlobError::Corrupt`]
-    /// the caller should call [`Blobs::set_aside`].
-    pub fn read_chunk(&self, hash: &Hash, index: u32) -> Result<Vec<u8>, BlobError> {
-        let path = self.paths.blob(hash);
-        let read_failed = read_error(&path, hash);
-        let file = File::open(&path).map_err(&read_failed)?;
-        let size = file.metadata().map_err(&read_failed)?.len();
-        let chunks = chunk_count(size);
-        if index >= chunks {
-            return Err(BlobError::NoSuchChunk { hash: *hash, index, chunks });
-        }
-        let mut bytes = vec![0; chunk_len(size, index)];
-        file.read_exact_at(&mut bytes, chunk_begin(index)).map_err(&read_failed)?;
-        let is_right = match chunks {
-            1 => blake3::hash(&bytes).as_bytes() == hash,
-            _ => {
-                self.lists.get_or_read(&self.paths, hash)?.get(index as usize)
-                    == Some(&chaining_value(index, &bytes))
-            }
-        };
-        match is_right {
-            true => Ok(bytes),
-            false => Err(BlobError::Corrupt { hash: *hash }),
         }
     }
 }

@@ -1,5 +1,6 @@
-//! A reserve of disk space (the *ballast*). Even to delete something, the database needs some room. So that people can
-//! still leave an album and delete images on a full disk, a file of 4 MiB is kept that is removed then.
+//! A reserve of disk space (the *ballast*): a file of 4 MiB without content. Even to delete something, the database needs
+//! some room. So on a full disk the thread that writes the database removes this file, and people can still leave an album
+//! and delete images. The file is made again once there is room.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
@@ -8,7 +9,7 @@ use std::path::PathBuf;
 
 use crate::files::{self, FILE_MODE};
 
-/// Size of the reserve in bytes. It is enough for about 200 small commits, each of about five pages of log.
+/// Size of the reserve in bytes. It is enough for about 200 small commits, each of about five pages in SQLite's log.
 pub(super) const BALLAST_BYTES: u64 = 4 * 1024 * 1024;
 /// The reserve is made only if this many times its size is free.
 const ROOM_FACTOR: u64 = 4;

@@ -1,4 +1,5 @@
-//! Why the database of a home could not be opened, written or read: one type for each.
+//! Why the SQLite database in a user's data folder could not be opened, written or read: one type for each. Writes come in
+//! *batches*, each stored wholly or not at all. Most writes are *ops*: edits of albums.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -72,7 +73,8 @@ pub enum CommitError {
         /// Bytes of the batch.
         needed: u64,
     },
-    /// Another program holds the database and did not release it in time. The same is not stored as on a full disk.
+    /// Another program holds the database and did not release it in time. The effect is that of
+    /// [`CommitError::DiskFull`].
     #[error("another program works on {}", .path.display())]
     Busy {
         /// The database.
@@ -102,7 +104,7 @@ pub enum CommitError {
 /// Why something could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// The value's check column does not match.
+    /// The value's checksum does not match.
     #[error("value {space}/{key:02x?} is damaged; run fsck")]
     BadValue {
         /// Kind of value.

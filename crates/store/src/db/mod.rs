@@ -1,5 +1,8 @@
-//! The database of a home: the edits of its albums (*ops*) and small values, in one SQLite file. One thread writes, and
-//! stores the changes of several callers with one sync of the disk. Every row is checked when it is read.
+//! The database in a user's data folder (the *home*): the edits of albums (*ops*) and small values, in one SQLite file.
+//!
+//! This file opens it and takes writes. A caller hands a *batch* of writes to [`Db::commit`], with a callback. The batch waits
+//! in a queue (`queue.rs`). One thread (`writer/`) stores the waiting batches with one sync of the disk, and calls their
+//! callbacks. The methods that read are in `read/`; they check every row.
 //!
 //! ```text
 //! albums (a INTEGER PRIMARY KEY, album BLOB UNIQUE)                 a = short number for an album's id in `ops`
@@ -11,12 +14,15 @@
 //! checksums of its pages.
 
 mod ballast;
+mod checksum;
+mod connect;
 mod error;
 mod model;
 mod queue;
 mod read;
 mod rebuild;
 mod rows;
+mod salvage;
 mod schema;
 mod sqlite;
 mod writer;
@@ -38,7 +44,7 @@ use ballast::Ballast;
 use model::batch_bytes;
 use queue::{PushError, Queue, Task, Work};
 use read::Reader;
-use writer::Writer;
+use writer::{WriteConnection, Writer};
 
 /// An open database, to be shared in an `Arc`. Dropping it finishes what is queued and closes the file cleanly.
 pub struct Db {
@@ -55,24 +61,19 @@ impl Db {
         let path = home.database();
         let io_error = |source| OpenError::Io { path: path.clone(), source };
         let mut ballast = Ballast::open(home.path().join("ballast"));
-        let (db, recovered) = match schema::open_writer(home) {
-            // Reading must work on a full disk too, but opening the file needs a page or two. So the reserve is given
-            // up for it.
-            Err(OpenError::DiskFull { .. }) if ballast.release() => schema::open_writer(home),
+        let (db, recovered) = match connect::open_writer(home) {
+            // Reading must work on a full disk too, but opening the file needs a page or two. So the ballast, a file
+            // that reserves disk space, is deleted for it.
+            Err(OpenError::DiskFull { .. }) if ballast.release() => connect::open_writer(home),
             other => other,
         }?;
         let file = std::fs::metadata(&path).map_err(io_error)?;
         let queue = Arc::new(Queue::default());
         let writer = Writer {
             _home: home.clone(),
-            db,
-            path: path.clone(),
+            connection: WriteConnection::new(db, path.clone(), recovered.wal_bytes),
             queue: Arc::clone(&queue),
             ballast,
-            stopped: None,
-            lock_wait: schema::BUSY_WAIT,
-            // The writer adds to this number, so it begins well below the largest one.
-            log_bytes: usize::try_from(recovered.wal_bytes).unwrap_or(usize::MAX / 2),
         };
         let thread = std::thread::Builder::new().name("store-writer".into());
         let writer = Some(thread.spawn(|| writer.run()).map_err(io_error)?);
@@ -84,7 +85,7 @@ impl Db {
     /// Queues a batch. `done` is called once it is durable or has failed. Batches are stored in the order of the
     /// calls. This call waits while the queue is full (1,024 batches or 16 MiB), which takes a few commits at most.
     ///
-    /// Ops stand on earlier ops. So once a write of an album's ops has failed, for whatever reason, every later one
+    /// Ops build on earlier ops. So once a write of an album's ops has failed, for whatever reason, every later one
     /// of that album fails too, also one that was handed in before the caller heard of the failure. This ends with
     /// [`Db::readmit`], or when the album is dropped. Later writes of other albums and of values are tried as usual.
     ///
@@ -109,15 +110,17 @@ impl Db {
     }
 
     /// Accepts ops of an album again after a write of them failed. To be called once the album was read again
-    /// ([`Db::ops`]), so that new ops stand on what is really stored. Does nothing if no write failed.
+    /// ([`Db::ops`]), so that new ops build on what is really stored. Does nothing if no write failed.
     pub fn readmit(&self, album: &Hash) {
         self.queue.readmit(album);
     }
 
+    /// Queues a batch. One that is beyond a limit fails at once.
     fn submit(&self, batch: Vec<Write>, is_urgent: bool, done: Done) {
-        let bytes = batch_bytes(&batch);
-        let task = Task { work: Work::Batch(batch), bytes: *bytes.as_ref().unwrap_or(&0), is_urgent, done };
-        match bytes {
+        let checked_bytes = batch_bytes(&batch);
+        let bytes = *checked_bytes.as_ref().unwrap_or(&0);
+        let task = Task { work: Work::Batch(batch), bytes, is_urgent, done };
+        match checked_bytes {
             Ok(_) => self.push(task),
             Err(e) => {
                 self.queue.fail_untried(&task);
@@ -127,6 +130,7 @@ impl Db {
     }
 
     fn push(&self, task: Task) {
+        // A callback that commits runs on the writer's thread. If it waited for room in the queue, it would wait for itself.
         let may_wait = !self.is_writer_thread();
         match self.queue.push(task, may_wait) {
             Ok(()) => {}
@@ -144,7 +148,7 @@ impl Db {
     /// Deletes the rows that a report names, as far as they are still damaged.
     pub fn delete_bad(&self, report: &VerifyReport) -> Result<(), CommitError> {
         let op_numbers = report.bad_ops.iter().map(|bad| bad.n).collect();
-        self.wait_for_work(Work::DeleteBad(op_numbers, report.bad_values.clone()))
+        self.wait_for_work(Work::DeleteBad { op_numbers, values: report.bad_values.clone() })
     }
 
     /// Acts as if the disk were full once the database has `pages` pages of 4 KiB, or as many as it has now if that
@@ -177,6 +181,7 @@ impl Drop for Db {
         // closes.
         self.reader.close();
         self.queue.close();
+        // A callback may drop the last `Db` on the writer's thread, which cannot wait for its own end.
         let is_writer_thread = self.is_writer_thread();
         if let Some(writer) = self.writer.take().filter(|_| !is_writer_thread)
             && writer.join().is_err()

@@ -5,13 +5,13 @@
 use crate::Hash;
 use crate::db::CommitError;
 
-/// Longest op, in bytes: an op has ≤ 200 KiB of facts, and its header and signature.
+/// Longest op, in bytes: room for 200 KiB of changes, a header and a signature.
 pub const OP_BYTES_MAX: usize = 256 * 1024;
 /// Longest value of [`Write::Put`], in bytes.
 pub const VALUE_BYTES_MAX: usize = 1024 * 1024;
 /// Longest key of [`Write::Put`], in bytes.
 pub const KEY_BYTES_MAX: usize = 512;
-/// Most writes in one batch. The longest batch is a chunk of anti-entropy or a large command.
+/// Most writes in one batch. The longest batch comes from catching up with a peer, or from a large command.
 pub const BATCH_WRITES_MAX: usize = 65_536;
 /// Most bytes (ops, keys and values) in one batch.
 pub const BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -23,14 +23,14 @@ pub enum Write {
     Op {
         /// Album id.
         album: Hash,
-        /// Header hash, the op's name.
+        /// The op's id: the hash of its header.
         hash: Hash,
         /// The op as received.
         bytes: Vec<u8>,
     },
     /// Sets a value.
     Put {
-        /// Kind of value, a word of the program.
+        /// The kind of value: a word that the caller chooses. Each space has keys of its own.
         space: &'static str,
         /// Key in that space.
         key: Vec<u8>,
@@ -56,16 +56,16 @@ pub enum Write {
 pub struct Recovered {
     /// Whether this call made the database.
     pub created: bool,
-    /// Bytes of log that the last process left. 0 after a clean end.
+    /// Bytes of SQLite's write-ahead log that the last process left. 0 after a clean end.
     pub wal_bytes: u64,
     /// Schema version before the migration. It is the present version if nothing had to change, or if the database is new.
     pub schema: u32,
 }
 
-/// An op whose check column does not match.
+/// An op whose checksum does not match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadOp {
-    /// Arrival number.
+    /// Its arrival number: the database numbers all ops in the order in which they are stored.
     pub n: u64,
     /// Album, if that is readable.
     pub album: Option<Hash>,
@@ -73,7 +73,7 @@ pub struct BadOp {
     pub hash: Option<Hash>,
 }
 
-/// A value whose check column does not match.
+/// A value whose checksum does not match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadValue {
     /// Kind of value.
@@ -82,7 +82,7 @@ pub struct BadValue {
     pub key: Vec<u8>,
 }
 
-/// What [`crate::Db::ops`] went through.
+/// What [`crate::Db::ops`] found when it read an album's ops and handed them to its caller.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Loaded {
     /// Number of ops that were handed over.

@@ -1,6 +1,12 @@
-//! The bounded queue in front of the thread that writes the database. A *batch* is what one caller wants to have stored
-//! together. The queue gathers waiting batches into groups, and each group becomes one transaction, so that many
-//! callers wait for one sync of the disk.
+//! The bounded queue between the callers of `Db::commit` and the one thread that writes the database (the *writer*).
+//!
+//! A caller pushes a *task*: mostly a *batch* of writes that must be stored together, and a callback for the outcome. The
+//! writer takes the waiting tasks as a *group* and stores them in one transaction, so that many callers share one sync of
+//! the disk.
+//!
+//! The queue also prevents gaps in albums. Each edit of an album (an *op*) builds on earlier ones. So once an op could not
+//! be stored ([`Queue::fail`]), the queue refuses further ops of that album, until its caller has read the album again from
+//! the database ([`Queue::readmit`]).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -23,18 +29,21 @@ pub(super) const GATHER_MAX: Duration = Duration::from_millis(2);
 /// What the writer can do.
 pub(super) enum Work {
     Batch(Vec<Write>),
-    /// Deletes rows if they are still damaged: ops by arrival number, and values.
-    DeleteBad(Vec<u64>, Vec<BadValue>),
-    /// Limits the file to this many pages from now on.
+    /// Deletes these rows if they are still damaged.
+    DeleteBad {
+        op_numbers: Vec<u64>,
+        values: Vec<BadValue>,
+    },
+    /// Limits the file to this many pages from now on. Tests imitate a full disk with it.
     LimitPages(u32),
 }
 
 /// One entry of the queue.
 pub(super) struct Task {
     pub work: Work,
-    /// Length of the batch.
+    /// Size of the batch, in bytes.
     pub bytes: usize,
-    /// Whether it may use the reserve when the disk is full.
+    /// Whether it may use the reserved disk space (`ballast.rs`) when the disk is full.
     pub is_urgent: bool,
     /// Called with the outcome.
     pub done: Done,
@@ -44,7 +53,7 @@ impl Task {
     fn writes(&self) -> &[Write] {
         match &self.work {
             Work::Batch(batch) => batch,
-            Work::DeleteBad(..) | Work::LimitPages(_) => &[],
+            Work::DeleteBad { .. } | Work::LimitPages(_) => &[],
         }
     }
 
@@ -56,7 +65,7 @@ impl Task {
         })
     }
 
-    /// The albums that it drops.
+    /// The albums that it deletes.
     pub fn dropped_albums(&self) -> impl Iterator<Item = &Hash> {
         self.writes().iter().filter_map(|write| match write {
             Write::DropAlbum { album } => Some(album),
@@ -76,6 +85,7 @@ pub(super) enum PushError {
 #[derive(Default)]
 struct State {
     tasks: VecDeque<Task>,
+    /// Size of all `tasks`, in bytes.
     bytes: usize,
     /// Albums with a failed write of ops, and why it failed.
     failed_albums: BTreeMap<Hash, Trouble>,
@@ -99,6 +109,21 @@ impl State {
     /// Notes that the ops of a task were not stored.
     fn note_failure(&mut self, task: &Task, trouble: Trouble) {
         self.failed_albums.extend(task.written_albums().map(|album| (*album, trouble)));
+    }
+
+    /// Takes tasks from the front, as many as fit into one transaction. The first one is taken whatever its size.
+    fn pop_group(&mut self) -> Vec<Task> {
+        let mut group = Vec::new();
+        let mut group_bytes = 0;
+        while let Some(next) = self.tasks.front() {
+            let has_room = group.len() < GROUP_BATCHES_MAX && group_bytes + next.bytes <= GROUP_BYTES_MAX;
+            if !group.is_empty() && !has_room {
+                break;
+            }
+            group_bytes += next.bytes;
+            group.extend(self.pop());
+        }
+        group
     }
 
     fn pop(&mut self) -> Option<Task> {
@@ -130,6 +155,7 @@ impl Queue {
             return Err(PushError::Ended(task));
         }
         if let Some(trouble) = state.earlier_failure(&task) {
+            // The task may have ops of other albums too, which are now lost as well.
             state.note_failure(&task, trouble);
             return Err(PushError::AlbumFailed(task, trouble));
         }
@@ -162,9 +188,9 @@ impl Queue {
         self.lock().failed_albums.remove(album);
     }
 
-    /// Takes the next group. Waits for a first task, and then up to [`GATHER_MAX`] until `expected` tasks are there. A
-    /// lone caller (`expected` ≤ 1) never waits: tasks that come during a sync are gathered while the sync takes
-    /// place. `None` once the queue is closed and empty.
+    /// Takes the next group. Waits for a first task, and then up to [`GATHER_MAX`] until `expected` tasks are there. With
+    /// `expected` ≤ 1 there is no such second wait, so a lone caller is never delayed. Returns `None` once the queue is
+    /// closed and empty.
     pub fn take_group(&self, expected: usize) -> Option<Vec<Task>> {
         let mut state = self.lock();
         while state.tasks.is_empty() {
@@ -184,16 +210,7 @@ impl Queue {
             }
             state = self.task_added.wait_timeout(state, time_left).unwrap_or_else(PoisonError::into_inner).0;
         }
-        let mut group = Vec::new();
-        let mut group_bytes = 0;
-        while let Some(next) = state.tasks.front() {
-            let has_room = group.len() < GROUP_BATCHES_MAX && group_bytes + next.bytes <= GROUP_BYTES_MAX;
-            if !group.is_empty() && !has_room {
-                break;
-            }
-            group_bytes += next.bytes;
-            group.extend(state.pop());
-        }
+        let group = state.pop_group();
         drop(state);
         self.room_made.notify_all();
         Some(group)
@@ -208,7 +225,7 @@ impl Queue {
         outcome.timed_out()
     }
 
-    /// Takes out all tasks that wait, and refuses every other one from now on.
+    /// The writer calls this when it has ended. Takes out all tasks that wait, and refuses every other one from now on.
     pub fn end(&self) -> Vec<Task> {
         self.lock().has_writer_ended = true;
         self.fail(&[], Trouble::Other)

@@ -1,35 +1,16 @@
-//! The statements that change rows of the database, and the checksums in them (column `chk`). `mod.rs` shows the tables
-//! and their columns.
+//! The SQL statements that change rows of the database. They run inside the caller's transaction: that of the writing
+//! thread, or that of a rebuild.
+//!
+//! An *op* is one edit of an album, and a row of the table `ops`. There `n` is its arrival number, and `a` is the short
+//! number that the table `albums` gives to its album. Small *values* are rows of `kv`, by space (the kind of value) and
+//! key. Each row has a checksum in `chk`; a row is *good* if that matches, and *damaged* if not.
 
 use rusqlite::{Connection, OptionalExtension, params};
 
 use crate::Hash;
+use crate::db::checksum::{op_chk, op_is_good, value_chk, value_is_good};
 use crate::db::schema::OPS_BY_HASH;
 use crate::db::{BadValue, Write};
-
-/// Bytes of a checksum: the first ones of a BLAKE3.
-pub(super) const CHK_BYTES: usize = 16;
-/// A checksum.
-pub(super) type Chk = [u8; CHK_BYTES];
-
-/// The checksum of an op. It covers album, hash and bytes, so a row that got to another album is found too.
-pub(super) fn op_chk(album: &Hash, hash: &[u8], bytes: &[u8]) -> Chk {
-    short_hash(blake3::Hasher::new().update(album).update(hash).update(bytes))
-}
-
-/// The checksum of a value. It covers space, key and value, with the lengths that tell where each ends.
-pub(super) fn value_chk(space: &str, key: &[u8], value: &[u8]) -> Chk {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&(space.len() as u64).to_le_bytes()).update(&(key.len() as u64).to_le_bytes());
-    short_hash(hasher.update(space.as_bytes()).update(key).update(value))
-}
-
-/// The first bytes of a hash.
-fn short_hash(hasher: &blake3::Hasher) -> Chk {
-    let mut chk = [0; CHK_BYTES];
-    chk.copy_from_slice(&hasher.finalize().as_bytes()[..CHK_BYTES]);
-    chk
-}
 
 /// Applies one write inside the caller's transaction.
 pub(super) fn apply(db: &Connection, write: &Write) -> rusqlite::Result<()> {
@@ -105,37 +86,6 @@ fn replace_if_damaged(
     Ok(())
 }
 
-/// Whether a row has the bytes of this op with the right checksum. `column` is that of the bytes; the checksum is in
-/// the next one.
-pub(super) fn op_is_good(album: &Hash, hash: &[u8], row: &rusqlite::Row<'_>, column: usize) -> bool {
-    bytes_and_checksum(row, column).is_some_and(|(bytes, chk)| op_chk(album, hash, bytes) == *chk)
-}
-
-/// Whether a row has the value of this key with the right checksum. `column` is that of the value; the checksum is in
-/// the next one.
-pub(super) fn value_is_good(space: &str, key: &[u8], row: &rusqlite::Row<'_>, column: usize) -> bool {
-    bytes_and_checksum(row, column).is_some_and(|(value, chk)| value_chk(space, key, value) == *chk)
-}
-
-fn bytes_and_checksum<'r>(row: &'r rusqlite::Row<'_>, column: usize) -> Option<(&'r [u8], &'r [u8])> {
-    Some((row.get_ref(column).ok()?.as_blob().ok()?, row.get_ref(column + 1).ok()?.as_blob().ok()?))
-}
-
-/// An arrival number or a count as SQLite's signed integer. One beyond its range becomes the largest, which is behind every row.
-pub(super) fn to_sql(n: u64) -> i64 {
-    i64::try_from(n).unwrap_or(i64::MAX)
-}
-
-/// An arrival number or a count from SQLite. Neither is below 0 unless the file is damaged.
-pub(super) fn from_sql(n: i64) -> u64 {
-    u64::try_from(n).unwrap_or(0)
-}
-
-/// The short number that stands for an album in its rows.
-pub(super) fn album_number(db: &Connection, album: &Hash) -> rusqlite::Result<Option<i64>> {
-    db.prepare_cached("SELECT a FROM albums WHERE album = ?1")?.query_row([album], |r| r.get(0)).optional()
-}
-
 pub(super) fn put_value(db: &Connection, space: &str, key: &[u8], value: &[u8]) -> rusqlite::Result<()> {
     let chk = value_chk(space, key, value);
     db.prepare_cached("INSERT OR REPLACE INTO kv(space, key, value, chk) VALUES (?1, ?2, ?3, ?4)")?
@@ -176,4 +126,19 @@ pub(super) fn delete_bad_value(db: &Connection, bad: &BadValue) -> rusqlite::Res
         delete_value(db, &bad.space, &bad.key)?;
     }
     Ok(is_bad == Some(true))
+}
+
+/// The short number that stands for an album in its rows.
+pub(super) fn album_number(db: &Connection, album: &Hash) -> rusqlite::Result<Option<i64>> {
+    db.prepare_cached("SELECT a FROM albums WHERE album = ?1")?.query_row([album], |r| r.get(0)).optional()
+}
+
+/// An arrival number or a count as SQLite's signed integer. One beyond its range becomes the largest, which is behind every row.
+pub(super) fn to_sql(n: u64) -> i64 {
+    i64::try_from(n).unwrap_or(i64::MAX)
+}
+
+/// An arrival number or a count from SQLite. Neither is below 0 unless the file is damaged.
+pub(super) fn from_sql(n: i64) -> u64 {
+    u64::try_from(n).unwrap_or(0)
 }

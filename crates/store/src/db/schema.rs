@@ -1,36 +1,24 @@
-//! Opens the database of a home: checks that the file is one of calotype's, sets up each connection, and brings the
-//! tables of an older release up to date (a *migration*). The *schema* version is the number of migrations that were
-//! made.
+//! The tables of the database, and how those of an older release are brought up to date (a *migration*). The *schema*
+//! version of a file is the number of migrations that it has gone through.
+//!
+//! `connect.rs` uses this when it opens the file: it reads the [`FileMarks`], checks them, and calls [`migrate`].
 
-use std::fs::OpenOptions;
-use std::io;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use std::time::Duration;
 
-use rusqlite::config::DbConfig;
-use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
+use rusqlite::{Connection, TransactionBehavior};
 
-use crate::Home;
-use crate::db::{OpenError, Recovered, Trouble, sqlite};
-use crate::files::{self, FILE_MODE};
+use crate::db::OpenError;
 
-/// The oldest SQLite that is accepted. 3.51.3 mends a reset of the log that could corrupt the file.
-const SQLITE_MIN: i32 = 3_051_003;
 /// `PRAGMA application_id` of calotype's databases: "clty".
 const APPLICATION_ID: i32 = 0x636c_7479;
-/// How long a connection waits for a lock that another one holds, unless the writer shortens it.
-pub(super) const BUSY_WAIT: Duration = Duration::from_secs(5);
-/// Page cache of the writer, in KiB.
-const WRITER_CACHE_KIB: i64 = 8 * 1024;
-/// Page cache of one reader, in KiB.
-const READER_CACHE_KIB: i64 = 2 * 1024;
 
-/// Makes the index that finds an op by its hash, as it is in the newest schema. The repair of a damaged op needs it.
+/// Makes the index `ops_by_hash`, as it is in the newest schema. The repair of a damaged row drops that index and makes it again.
 pub(super) const OPS_BY_HASH: &str = "CREATE UNIQUE INDEX ops_by_hash ON ops(a, hash)";
 
 /// The migrations. The one at index `i` leads from schema `i` to `i + 1`. They are never changed, only appended.
-/// `mod.rs` explains the columns.
+///
+/// `albums` gives each album's id a short number, `a`. `ops` has the albums' edits, numbered by `n` in the order of arrival.
+/// `kv` has small values; a `space` is a kind of value. `chk` is a checksum of the row.
 const MIGRATIONS: [&str; 1] = ["
     CREATE TABLE albums(
         a     INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -53,93 +41,11 @@ const MIGRATIONS: [&str; 1] = ["
         PRIMARY KEY (space, key)
     ) STRICT, WITHOUT ROWID;
 "];
-
-/// Opens the writer's connection, creating or migrating the file.
-pub(super) fn open_writer(home: &Home) -> Result<(Connection, Recovered), OpenError> {
-    check_library_version(rusqlite::version_number())?;
-    let path = home.database();
-    let other_error = |source: rusqlite::Error| match source.sqlite_error_code() {
-        Some(ErrorCode::NotADatabase) => OpenError::NotOurs { path: path.clone() },
-        _ => OpenError::Sqlite { path: path.clone(), source },
-    };
-    let sqlite_error = |db: &Connection, source| match Trouble::of(db, &source) {
-        Trouble::NoRoom => OpenError::DiskFull { path: path.clone() },
-        Trouble::Busy => OpenError::Busy { path: path.clone() },
-        Trouble::Other => other_error(source),
-    };
-    let io_error = |source: io::Error| match files::is_full(&source) {
-        true => OpenError::DiskFull { path: path.clone() },
-        false => OpenError::Io { path: path.clone(), source },
-    };
-    let file = OpenOptions::new().write(true).create(true).truncate(false).mode(FILE_MODE).open(&path);
-    let created = file.and_then(|file| file.metadata()).map_err(io_error)?.len() == 0;
-    let wal_bytes = std::fs::metadata(path.with_extension("db-wal")).map_or(0, |about| about.len());
-    let mut db = sqlite::open(&path, OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX)
-        .map_err(other_error)?;
-    configure(&db, WRITER_CACHE_KIB).map_err(|e| sqlite_error(&db, e))?;
-    let file_marks = FileMarks::read(&db).map_err(|e| sqlite_error(&db, e))?;
-    let schema = file_marks.check(&path, created)?;
-    switch_to_wal(&db).map_err(|e| sqlite_error(&db, e))?;
-    migrate(&mut db, schema).map_err(|e| sqlite_error(&db, e))?;
-    files::sync_dir(home.path()).map_err(io_error)?;
-    // A new database was not migrated from an older schema.
-    let schema = if created { MIGRATIONS.len() as u32 } else { schema };
-    Ok((db, Recovered { created, wal_bytes, schema }))
-}
-
-/// Makes a new database with the present schema and nothing in it, without a log. It belongs into `tmp/` until it is
-/// filled.
-pub(super) fn create(path: &Path) -> Result<Connection, (Trouble, rusqlite::Error)> {
-    let mut db = sqlite::open(path, OpenFlags::default()).map_err(|e| (Trouble::Other, e))?;
-    let empty_schema = 0;
-    configure(&db, WRITER_CACHE_KIB)
-        .and_then(|()| migrate(&mut db, empty_schema))
-        .map_err(|e| (Trouble::of(&db, &e), e))?;
-    Ok(db)
-}
-
-/// Opens a copy of a database that may be damaged anywhere.
-pub(super) fn open_damaged(path: &Path) -> rusqlite::Result<Connection> {
-    let db = sqlite::open(path, OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
-    configure(&db, WRITER_CACHE_KIB)?;
-    Ok(db)
-}
-
-pub(super) fn open_reader(path: &Path) -> rusqlite::Result<Connection> {
-    let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let db = sqlite::open(path, flags)?;
-    configure(&db, READER_CACHE_KIB)?;
-    Ok(db)
-}
-
-fn check_library_version(found: i32) -> Result<(), OpenError> {
-    if found < SQLITE_MIN { Err(OpenError::OldSqlite { found, wanted: SQLITE_MIN }) } else { Ok(()) }
-}
-
-/// Sets up a connection. This comes before anything is read of a file that may be hostile.
-fn configure(db: &Connection, cache_kib: i64) -> rusqlite::Result<()> {
-    db.busy_timeout(BUSY_WAIT)?;
-    db.set_db_config(DbConfig::SQLITE_DBCONFIG_TRUSTED_SCHEMA, false)?;
-    db.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
-    db.pragma_update(None, "cell_size_check", true)?;
-    db.pragma_update(None, "foreign_keys", true)?;
-    db.pragma_update(None, "synchronous", "FULL")?;
-    db.pragma_update(None, "temp_store", "MEMORY")?;
-    db.pragma_update(None, "cache_size", -cache_kib)?;
-    // These two settings answer with a row. SQLite must not copy the log by itself, as the writer chooses the moment.
-    db.pragma_update_and_check(None, "mmap_size", 0, |_| Ok(())).or_else(no_row_is_fine)?;
-    db.pragma_update_and_check(None, "wal_autocheckpoint", 0, |_| Ok(())).or_else(no_row_is_fine)
-}
-
-fn no_row_is_fine(e: rusqlite::Error) -> rusqlite::Result<()> {
-    match e {
-        rusqlite::Error::QueryReturnedNoRows => Ok(()),
-        other => Err(other),
-    }
-}
+/// The schema version that this program writes.
+pub(super) const NEWEST_SCHEMA: u32 = MIGRATIONS.len() as u32;
 
 /// What a file says about its origin.
-struct FileMarks {
+pub(super) struct FileMarks {
     application_id: i32,
     schema: u32,
     /// Number of tables and indices.
@@ -147,7 +53,7 @@ struct FileMarks {
 }
 
 impl FileMarks {
-    fn read(db: &Connection) -> rusqlite::Result<FileMarks> {
+    pub fn read(db: &Connection) -> rusqlite::Result<FileMarks> {
         Ok(FileMarks {
             application_id: db.pragma_query_value(None, "application_id", |row| row.get(0))?,
             schema: db.pragma_query_value(None, "user_version", |row| row.get(0))?,
@@ -155,9 +61,10 @@ impl FileMarks {
         })
     }
 
-    /// The schema version of the file, if it is a database of calotype or new.
-    fn check(&self, path: &Path, created: bool) -> Result<u32, OpenError> {
-        let known = MIGRATIONS.len() as u32;
+    /// Returns the schema version of the file. Refuses another program's file, and one of a newer calotype. `created` says
+    /// that the file was missing or empty until now.
+    pub fn check(&self, path: &Path, created: bool) -> Result<u32, OpenError> {
+        let known = NEWEST_SCHEMA;
         // A process that was killed before its first migration leaves an empty database.
         let is_blank = self.application_id == 0 && self.schema == 0 && self.object_count == 0;
         if !created && !is_blank && self.application_id != APPLICATION_ID {
@@ -170,20 +77,8 @@ impl FileMarks {
     }
 }
 
-fn switch_to_wal(db: &Connection) -> rusqlite::Result<()> {
-    let mode: String = db.pragma_update_and_check(None, "journal_mode", "WAL", |r| r.get(0))?;
-    match mode.eq_ignore_ascii_case("wal") {
-        true => Ok(()),
-        // The file system has no shared memory or no locks.
-        false => Err(rusqlite::Error::SqliteFailure(
-            rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_CANTOPEN),
-            Some(format!("journal mode stays {mode}: this file system cannot hold a WAL database")),
-        )),
-    }
-}
-
 /// Runs the missing migrations in one transaction, so that a crash leaves the old schema or the new one.
-fn migrate(db: &mut Connection, from: u32) -> rusqlite::Result<()> {
+pub(super) fn migrate(db: &mut Connection, from: u32) -> rusqlite::Result<()> {
     let missing = &MIGRATIONS[from as usize..];
     if missing.is_empty() {
         return Ok(());
@@ -193,79 +88,21 @@ fn migrate(db: &mut Connection, from: u32) -> rusqlite::Result<()> {
         change.execute_batch(migration)?;
     }
     change.pragma_update(None, "application_id", APPLICATION_ID)?;
-    change.pragma_update(None, "user_version", MIGRATIONS.len() as u32)?;
-    change.commit()
-}
-
-/// Writes a transaction of one page that changes nothing in the database. If the disk has no room for the log's index,
-/// SQLite refuses a change that is in the log already. The writer then writes this over it, so that the next start does
-/// not find the change there.
-pub(super) fn write_nothing(db: &mut Connection) -> rusqlite::Result<()> {
-    let change = db.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    let version: u32 = change.pragma_query_value(None, "user_version", |row| row.get(0))?;
-    change.pragma_update(None, "user_version", version)?;
+    change.pragma_update(None, "user_version", NEWEST_SCHEMA)?;
     change.commit()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
-
-    fn home() -> (tempfile::TempDir, Home) {
-        let dir = tempfile::tempdir().unwrap();
-        let home = Home::open(&dir.path().join("h"), Duration::ZERO).unwrap();
-        (dir, home)
-    }
-
-    #[test]
-    fn a_library_one_patch_too_old_is_refused() {
-        assert!(check_library_version(SQLITE_MIN).is_ok());
-        let refused = check_library_version(SQLITE_MIN - 1).unwrap_err();
-        assert_eq!(refused.to_string(), "SQLite 3051002 is older than 3051003");
-    }
-
-    #[test]
-    fn connections_are_set_as_the_design_says() {
-        let (_dir, home) = home();
-        let (writer, recovered) = open_writer(&home).unwrap();
-        assert_eq!(recovered, Recovered { created: true, wal_bytes: 0, schema: 1 });
-        for db in [&writer, &open_reader(&home.database()).unwrap()] {
-            let is = |name: &str| -> i64 { db.pragma_query_value(None, name, |r| r.get(0)).unwrap() };
-            assert_eq!(is("synchronous"), 2, "FULL");
-            assert_eq!(is("trusted_schema"), 0);
-            assert_eq!(is("foreign_keys"), 1);
-            assert_eq!(is("busy_timeout"), 5000);
-            assert_eq!(is("wal_autocheckpoint"), 0);
-            let mmap: Option<i64> = db.pragma_query_value(None, "mmap_size", |r| r.get(0)).ok();
-            assert_eq!(mmap.unwrap_or(0), 0);
-            let mode: String = db.pragma_query_value(None, "journal_mode", |r| r.get(0)).unwrap();
-            assert_eq!(mode, "wal");
-        }
-    }
-
-    #[test]
-    fn another_programs_or_a_newer_file_is_refused_unchanged() {
-        let (_dir, home) = home();
-        let foreign = Connection::open(home.database()).unwrap();
-        foreign.execute_batch("CREATE TABLE theirs(x)").unwrap();
-        drop(foreign);
-        let before = std::fs::read(home.database()).unwrap();
-        assert!(matches!(open_writer(&home), Err(OpenError::NotOurs { .. })));
-        assert_eq!(std::fs::read(home.database()).unwrap(), before);
-
-        std::fs::remove_file(home.database()).unwrap();
-        let (db, _) = open_writer(&home).unwrap();
-        db.pragma_update(None, "user_version", MIGRATIONS.len() as u32 + 1).unwrap();
-        drop(db);
-        assert!(matches!(open_writer(&home), Err(OpenError::Newer { found: 2, known: 1, .. })));
-
-        std::fs::write(home.database(), vec![7; 8192]).unwrap();
-        assert!(matches!(open_writer(&home), Err(OpenError::NotOurs { .. })));
-    }
+    use crate::Home;
 
     #[test]
     fn a_migration_that_fails_halfway_leaves_the_old_schema() {
-        let (_dir, home) = home();
+        let dir = tempfile::tempdir().unwrap();
+        let home = Home::open(&dir.path().join("h"), Duration::ZERO).unwrap();
         let mut db = Connection::open(home.database()).unwrap();
         // The migration's last table is there already, so its last statement fails.
         db.execute_batch("CREATE TABLE kv(x)").unwrap();

@@ -1,10 +1,16 @@
-//! What the databases of homes and of the central have in common: how SQLite opens the file, and what its failures
-//! mean.
+//! How SQLite opens a file, and what its failures mean. All three programs use this for their databases: the album program,
+//! the central server and the job service.
+//!
+//! The *log* is SQLite's write-ahead log, a file beside the database (`-wal`). The *log's index* (`-shm`) says where in the
+//! log each page is.
 
 use std::path::Path;
 
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use rustix::io::Errno;
+
+/// Bytes of one page of SQLite.
+pub(super) const PAGE_BYTES: usize = 4096;
 
 /// Opens a database.
 ///
@@ -81,9 +87,8 @@ fn system_error(db: &Connection) -> Errno {
     Errno::from_raw_os_error(unsafe { ffi::sqlite3_system_errno(db.handle()) })
 }
 
-/// Whether it was the log's index that could not be opened or made larger. The writer then empties the log and tries
-/// again. If that fails too, it writes over the refused change, which may be in the log already.
-pub(super) fn is_of_index(error: &rusqlite::Error) -> bool {
+/// Whether the log's index could not be opened or made larger. `writer/transaction.rs` treats such a failure specially.
+pub(super) fn is_failure_of_log_index(error: &rusqlite::Error) -> bool {
     let [_, index_failures @ ..] = GROWING_FAILURES;
     error.sqlite_extended_error_code().is_some_and(|code| index_failures.contains(&code))
 }

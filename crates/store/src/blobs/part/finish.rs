@@ -1,0 +1,131 @@
+//! Turns complete downloads (*parts*) into stored images (*blobs*), so that a power cut cannot leave a blob with missing
+//! bytes. Many parts go through each step together, which saves waits for the disk:
+//!
+//! 1. Check that all chunks of the download have arrived.
+//! 2. Sync its file.
+//! 3. Rename the file to the blob's name. This ends the download.
+//! 4. Sync the folders, which makes the new names durable.
+//!
+//! A part that fails in one step is left out of the later ones.
+
+use std::fs::File;
+use std::io;
+
+use super::{Inner, Part, write_error};
+use crate::blobs::paths::{BlobPaths, sync_all};
+use crate::blobs::{Blob, PartError};
+use crate::files;
+
+/// Returns one result for each part, in order.
+pub(in crate::blobs) fn finish(paths: &BlobPaths, parts: &[Part]) -> Vec<Result<Blob, PartError>> {
+    let mut results: Vec<_> = parts.iter().map(|part| complete_blob(&part.inner)).collect();
+
+    let complete = indices_of_ok(&results);
+    let files: Vec<&File> = complete.iter().map(|index| &parts[*index].inner.file).collect();
+    for (index, synced) in complete.into_iter().zip(sync_all(&files)) {
+        let part = &parts[index];
+        if let Err(e) = synced.map_err(|e| part.finish_error(e)).and_then(|()| move_to_blob(part)) {
+            results[index] = Err(e);
+        }
+    }
+
+    let renamed = indices_of_ok(&results);
+    if let Err(e) = paths.sync_folders(renamed.iter().map(|index| &parts[*index].inner.hash)) {
+        for index in renamed {
+            // Each part gets the error, which cannot be cloned.
+            let same_error = io::Error::new(e.kind(), e.to_string());
+            results[index] = Err(parts[index].finish_error(same_error));
+        }
+    }
+    results
+}
+
+/// The indices of the parts that have not failed so far.
+fn indices_of_ok(results: &[Result<Blob, PartError>]) -> Vec<usize> {
+    (0..results.len()).filter(|index| results[*index].is_ok()).collect()
+}
+
+/// The blob that a download will be, if all its chunks are here.
+fn complete_blob(inner: &Inner) -> Result<Blob, PartError> {
+    let state = inner.lock_open()?;
+    match state.is_here.iter().filter(|is_here| !**is_here).count() {
+        0 => Ok(Blob { hash: inner.hash, size: inner.size, was_here: false }),
+        missing => Err(PartError::Incomplete { hash: inner.hash, missing: missing as u32 }),
+    }
+}
+
+/// Moves a synced download to where its blob is stored, and ends it.
+fn move_to_blob(part: &Part) -> Result<(), PartError> {
+    let inner = &part.inner;
+    let mut state = inner.lock();
+    if state.has_ended {
+        // Another clone of this download was finished just now, perhaps in the same group; or it was given up.
+        let is_stored = inner.paths.size(&inner.hash).is_some();
+        return if is_stored { Ok(()) } else { Err(PartError::Ended { hash: inner.hash }) };
+    }
+    let moved = inner.paths.move_to_blob_path(&inner.paths.part(&inner.hash), &inner.hash);
+    moved.map_err(|e| part.finish_error(e))?;
+    state.has_ended = true;
+    // Nothing reads the file with the chunks' hashes any more. If it cannot be removed now, `Blobs::open` tries again.
+    let _ = files::remove_if_there(&inner.paths.part_list(&inner.hash));
+    Ok(())
+}
+
+impl Part {
+    /// Turns an error while finishing this download into a [`PartError`].
+    fn finish_error(&self, e: io::Error) -> PartError {
+        write_error(&self.inner.paths.blob(&self.inner.hash), self.inner.size)(e)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+    use std::time::Duration;
+
+    use super::*;
+    use crate::Home;
+    use crate::blobs::list::chunk_begin;
+    use crate::blobs::{Blobs, CHUNK_BYTES};
+
+    /// A download that has all its chunks and is not finished yet.
+    fn complete_part() -> (tempfile::TempDir, Blobs, Part) {
+        let dir = tempfile::tempdir().unwrap();
+        let home = Home::open(&dir.path().join("home"), Duration::ZERO).unwrap();
+        let blobs = Blobs::open(&home);
+        let part = blobs.part_begin(blake3::hash(b"photo").as_bytes(), 5).unwrap();
+        part.write_chunk(0, b"photo").unwrap();
+        (dir, blobs, part)
+    }
+
+    #[test]
+    fn a_download_given_up_while_it_is_finished_is_no_blob() {
+        let (_dir, blobs, part) = complete_part();
+        // `Part::finish` syncs the file between these two steps, while no lock is held.
+        complete_blob(&part.inner).unwrap();
+        blobs.remove_part(&part.hash()).unwrap();
+        assert!(matches!(move_to_blob(&part), Err(PartError::Ended { .. })));
+    }
+
+    #[test]
+    fn an_error_names_the_file_that_cannot_be_read() {
+        let (_dir, blobs, _) = complete_part();
+        let bytes = vec![7_u8; CHUNK_BYTES + 5];
+        let part = blobs.part_begin(blake3::hash(&bytes).as_bytes(), bytes.len() as u64).unwrap();
+        // The file ends within the second chunk.
+        part.inner.file.write_all_at(b"x", chunk_begin(1)).unwrap();
+        part.inner.file.set_len(chunk_begin(1) + 1).unwrap();
+        let error = part.set_list(&crate::chunk_list_of(&bytes)).unwrap_err();
+        let part_path = part.inner.paths.part(&part.hash());
+        assert!(matches!(&error, PartError::Io { path, .. } if *path == part_path), "{error}");
+    }
+
+    #[test]
+    fn a_download_is_finished_even_if_its_chunk_list_cannot_be_removed() {
+        let (_dir, blobs, part) = complete_part();
+        // A folder in place of the list: it cannot be removed as a file.
+        std::fs::create_dir(part.inner.paths.part_list(&part.hash())).unwrap();
+        part.finish().unwrap();
+        assert_eq!(blobs.read(&part.hash()).unwrap(), b"photo");
+    }
+}

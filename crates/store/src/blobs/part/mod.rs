@@ -1,0 +1,218 @@
+//! One download under way (a *part*) of an image's bytes (a *blob*). The blob is known by its hash, and its size was stated
+//! by a peer. The network code drives a download in four steps:
+//!
+//! 1. `Blobs::part_begin` opens it, and finds what an earlier process has left (`resume.rs`).
+//! 2. [`Part::set_list`] takes the *chunk list*, which has a hash of each *chunk* of 256 KiB. A blob of one chunk needs
+//!    none.
+//! 3. [`Part::write_chunk`] takes the [`Part::missing`] chunks, in any order and from any peer. It verifies each by the
+//!    list, and writes it to its place in the file.
+//! 4. [`Part::finish`] turns the file into a stored blob (`finish.rs`).
+
+mod finish;
+mod resume;
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use crate::Hash;
+use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len, verify_list};
+use crate::blobs::paths::BlobPaths;
+use crate::blobs::{Blob, CHUNK_BYTES, ListError, PartError};
+use crate::files;
+
+pub(super) use finish::finish;
+
+/// How far a download is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Progress {
+    /// Number of chunks that are here.
+    pub have: u32,
+    /// Number of chunks of the blob.
+    pub chunks: u32,
+    /// Number of bytes that are here.
+    pub have_bytes: u64,
+    /// Size of the blob in bytes.
+    pub size: u64,
+}
+
+impl Progress {
+    /// Whether every chunk is here, so that [`Part::finish`] can be called.
+    pub fn is_complete(&self) -> bool {
+        self.have == self.chunks
+    }
+}
+
+/// A download under way. Clones share it, so that several sources can feed it from several threads. All callers of
+/// [`crate::Blobs::part_begin`] for one blob get clones of the same download.
+#[derive(Clone)]
+pub struct Part {
+    pub(super) inner: Arc<Inner>,
+}
+
+/// What the clones of a [`Part`] share.
+pub(super) struct Inner {
+    paths: BlobPaths,
+    pub hash: Hash,
+    pub size: u64,
+    /// It has holes where chunks are missing.
+    pub file: File,
+    state: Mutex<State>,
+}
+
+/// What changes during a download. [`Part::write_chunk`] hashes and writes while its lock is free, so that several
+/// threads can do so at the same time.
+pub(super) struct State {
+    /// The chunk list, by which chunks are verified. `None` while a blob of several chunks has none.
+    list: Option<Arc<[Hash]>>,
+    /// For each chunk whether it is here.
+    is_here: Vec<bool>,
+    /// Whether the download was finished or given up.
+    pub has_ended: bool,
+}
+
+impl Part {
+    /// The blob.
+    pub fn hash(&self) -> Hash {
+        self.inner.hash
+    }
+
+    /// The blob's size in bytes.
+    pub fn size(&self) -> u64 {
+        self.inner.size
+    }
+
+    /// Whether [`Part::set_list`] must be called before the first chunk can be taken. True for a blob of several
+    /// chunks, unless an earlier process stored its list.
+    pub fn needs_list(&self) -> bool {
+        self.inner.lock().list.is_none()
+    }
+
+    /// Takes the chunk list from any peer, if it is the true one, and stores it. Calling this again does nothing. The true
+    /// list is refused too if the blob's size was stated falsely and makes another number of chunks.
+    pub fn set_list(&self, list: &[Hash]) -> Result<(), PartError> {
+        let inner = &self.inner;
+        if !verify_list(&inner.hash, inner.size, list) {
+            return Err(ListError { hash: inner.hash }.into());
+        }
+        let mut state = inner.lock_open()?;
+        if state.list.is_none() {
+            let path = inner.paths.part_list(&inner.hash);
+            let store = || inner.paths.temp_with(list.as_flattened())?.persist(&path).map_err(|e| e.error);
+            store().map_err(write_error(&path, inner.size))?;
+            state.list = Some(list.into());
+            // An earlier process may have left chunks and lost their list.
+            let part_path = inner.paths.part(&inner.hash);
+            inner.find_chunks(&mut state).map_err(write_error(&part_path, inner.size))?;
+        }
+        Ok(())
+    }
+
+    /// Numbers of the chunks that are not here, as ascending ranges.
+    pub fn missing(&self) -> Vec<Range<u32>> {
+        let state = self.inner.lock();
+        let mut ranges: Vec<Range<u32>> = Vec::new();
+        for (index, _) in (0..).zip(&state.is_here).filter(|(_, is_here)| !**is_here) {
+            match ranges.last_mut() {
+                Some(last) if last.end == index => last.end = index + 1,
+                _ => ranges.push(index..index + 1),
+            }
+        }
+        ranges
+    }
+
+    /// How far the download is.
+    pub fn progress(&self) -> Progress {
+        self.inner.progress(&self.inner.lock())
+    }
+
+    /// Verifies one chunk and writes it. A chunk that is here already is not written again. A written chunk survives
+    /// a kill at once. A power cut may lose it, which the next [`crate::Blobs::part_begin`] finds out.
+    ///
+    /// After [`PartError::FalseSize`] whoever stated the size is to blame. After [`PartError::WrongChunk`] it is the sender,
+    /// except if the stated size makes a single chunk: then that size may be false instead.
+    pub fn write_chunk(&self, index: u32, bytes: &[u8]) -> Result<Progress, PartError> {
+        let inner = &self.inner;
+        let list = {
+            let state = inner.lock_open()?;
+            match state.is_here.get(index as usize) {
+                None => return Err(PartError::NoSuchChunk { hash: inner.hash, index }),
+                Some(true) => return Ok(inner.progress(&state)),
+                Some(false) => state.list.clone().ok_or(PartError::NoList { hash: inner.hash })?,
+            }
+        };
+        inner.verify(&list, index, bytes)?;
+        let path = inner.paths.part(&inner.hash);
+        inner.file.write_all_at(bytes, chunk_begin(index)).map_err(|e| {
+            let progress = self.progress();
+            write_error(&path, progress.size - progress.have_bytes)(e)
+        })?;
+        let mut state = inner.lock_open()?;
+        state.is_here[index as usize] = true;
+        Ok(inner.progress(&state))
+    }
+
+    /// Turns the complete download into a blob, durably. After an error the download stays, unless only the last sync
+    /// failed: then the blob is stored, but a power cut may lose it.
+    pub fn finish(&self) -> Result<Blob, PartError> {
+        finish(&self.inner.paths, std::slice::from_ref(self)).swap_remove(0)
+    }
+}
+
+impl Inner {
+    pub fn lock(&self) -> MutexGuard<'_, State> {
+        // A panic cannot leave this state half changed, since each change is one assignment.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// As [`Inner::lock`], but fails if the download has ended.
+    fn lock_open(&self) -> Result<MutexGuard<'_, State>, PartError> {
+        let state = self.lock();
+        if state.has_ended { Err(PartError::Ended { hash: self.hash }) } else { Ok(state) }
+    }
+
+    pub fn progress(&self, state: &State) -> Progress {
+        let mut progress =
+            Progress { have: 0, chunks: chunk_count(self.size), have_bytes: 0, size: self.size };
+        for (index, _) in (0..).zip(&state.is_here).filter(|(_, is_here)| **is_here) {
+            progress.have += 1;
+            progress.have_bytes += chunk_len(self.size, index) as u64;
+        }
+        progress
+    }
+
+    /// Checks the bytes of a chunk by the chunk list, and their number by the blob's size.
+    fn verify(&self, list: &[Hash], index: u32, bytes: &[u8]) -> Result<(), PartError> {
+        let wrong_chunk = PartError::WrongChunk { hash: self.hash, index };
+        if bytes.is_empty() || bytes.len() > CHUNK_BYTES {
+            return Err(wrong_chunk);
+        }
+        let is_right = match list {
+            // A blob of one chunk has the empty list: its own hash verifies that chunk.
+            [] => *blake3::hash(bytes).as_bytes() == self.hash,
+            // A chaining value is BLAKE3's hash of a chunk at its position.
+            _ => list.get(index as usize) == Some(&chaining_value(index, bytes)),
+        };
+        if !is_right {
+            return Err(wrong_chunk);
+        }
+        if bytes.len() != chunk_len(self.size, index) {
+            // The chunk is the true one, so the stated size is false: the blob ends where this chunk does.
+            let actual = chunk_begin(index) + bytes.len() as u64;
+            return Err(PartError::FalseSize { hash: self.hash, size: self.size, actual });
+        }
+        Ok(())
+    }
+}
+
+/// Turns an error while writing a file that still needs `needed` bytes into a [`PartError`].
+fn write_error(path: &Path, needed: u64) -> impl Fn(io::Error) -> PartError + use<> {
+    let path = path.to_path_buf();
+    move |source| match files::is_full(&source) {
+        true => PartError::DiskFull { path: path.clone(), needed },
+        false => PartError::Io { path: path.clone(), source },
+    }
+}

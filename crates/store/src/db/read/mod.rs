@@ -1,0 +1,59 @@
+//! The connections through which the database is read. A read runs on its caller's thread with a connection of its own, so
+//! it waits neither for the writing thread nor for other reads. A few connections are kept open for later reads.
+//!
+//! The queries are methods of `Db`: `ops.rs` reads the edits of albums, `values.rs` small values, and `verify.rs` checks
+//! everything.
+
+mod ops;
+mod values;
+mod verify;
+
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use rusqlite::Connection;
+
+use crate::db::{ReadError, connect};
+
+/// Most idle connections that are kept for later reads.
+const IDLE_CONNECTIONS_MAX: usize = 4;
+
+/// The reading connections of a database.
+pub(super) struct Reader {
+    path: PathBuf,
+    idle: Mutex<Vec<Connection>>,
+}
+
+impl Reader {
+    pub fn new(path: PathBuf) -> Reader {
+        Reader { path, idle: Mutex::new(Vec::new()) }
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Closes the idle connections.
+    pub fn close(&self) {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    }
+
+    /// Runs `read` with an idle connection, or with a new one if none is idle.
+    fn with_connection<T>(
+        &self,
+        read: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+    ) -> Result<T, ReadError> {
+        let idle_connection = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
+        let run = || {
+            let db = idle_connection.map_or_else(|| connect::open_reader(&self.path), Ok)?;
+            let result = read(&db)?;
+            // After an error the connection is closed, not kept.
+            let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+            if idle.len() < IDLE_CONNECTIONS_MAX {
+                idle.push(db);
+            }
+            Ok(result)
+        };
+        run().map_err(|source| ReadError::Sqlite { path: self.path.clone(), source })
+    }
+}

@@ -1,0 +1,219 @@
+//! A *home*: the folder in which calotype keeps all that belongs to one user on this machine. It is closed to other users,
+//! and locked by the one process that works in it.
+//!
+//! [`Home::open`] checks that the folder is the user's and is a home or empty, takes the lock, and makes the subfolders.
+//! The database and the stored images are then opened from the [`Home`].
+
+mod private;
+
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use rustix::fs::{FlockOperation, flock};
+
+use crate::checkpoints;
+use crate::files::{self, FILE_MODE, private_dir, sync_dir};
+
+pub use private::{PRIVATE_BYTES_MAX, PrivateError};
+
+/// How long to wait between two tries to take a lock that another process holds.
+const LOCK_RETRY: Duration = Duration::from_millis(20);
+
+/// Names that may be in a folder before it becomes a home. The program can run the account server
+/// ("central") itself, and that server makes its folder first.
+const NAMES_BEFORE_HOME: [&str; 1] = ["central"];
+
+/// An open home. Clones share it. The lock is released when the last clone is gone, and the last [`crate::Db`] and
+/// [`crate::Blobs`] of this home.
+#[derive(Clone, Debug)]
+pub struct Home {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+struct Inner {
+    path: PathBuf,
+    /// The locked file. Its flock ends when the file is closed, by us or because the process was killed.
+    _lock: File,
+}
+
+impl Home {
+    /// Opens the folder and takes its lock. Creates it and what belongs in it where that is missing.
+    ///
+    /// Waits up to `wait` for another process that has the lock, such as one that is just ending. Empties `tmp/`. In a
+    /// home that is refused, nothing but the lock file changes.
+    pub fn open(path: &Path, wait: Duration) -> Result<Home, HomeError> {
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent).map_err(error_at(parent))?;
+        }
+        if !path.exists() {
+            private_dir(path).map_err(error_at(path))?;
+        }
+        let path = path.canonicalize().map_err(error_at(path))?;
+        refuse_foreign(&path)?;
+        let lock_path = path.join("lock");
+        let lock = take_lock(&lock_path, wait).map_err(error_at(&lock_path))?;
+        let Some(lock) = lock else {
+            return Err(HomeError::Busy { pid: lock_owner(&lock_path), path });
+        };
+        refuse_empty_database(&path)?;
+        // Only now is an existing folder closed to others: one that is refused keeps its mode.
+        private_dir(&path).map_err(error_at(&path))?;
+        for name in ["blobs", "parts", "bad", checkpoints::FOLDER, "tmp"] {
+            let folder = path.join(name);
+            private_dir(&folder).map_err(error_at(&folder))?;
+        }
+        let tmp = path.join("tmp");
+        empty_folder(&tmp).map_err(error_at(&tmp))?;
+        sync_dir(&path).map_err(error_at(&path))?;
+        Ok(Home { inner: Arc::new(Inner { path, _lock: lock }) })
+    }
+
+    /// The folder, as an absolute path without links.
+    pub fn path(&self) -> &Path {
+        &self.inner.path
+    }
+
+    /// The first bytes of BLAKE3 of [`Home::path`]. They tell the homes of one machine apart in the names of sockets.
+    pub fn id(&self) -> [u8; 4] {
+        use std::os::unix::ffi::OsStrExt;
+        let hash = blake3::hash(self.inner.path.as_os_str().as_bytes());
+        let [a, b, c, d, ..] = *hash.as_bytes();
+        [a, b, c, d]
+    }
+
+    /// The folder where unfinished files are written. It is on the same file system as the rest of the home, so that a
+    /// finished file only needs a rename.
+    pub(crate) fn tmp(&self) -> PathBuf {
+        self.inner.path.join("tmp")
+    }
+
+    /// The database.
+    pub(crate) fn database(&self) -> PathBuf {
+        self.inner.path.join("calotype.db")
+    }
+}
+
+/// Turns an error of the system at this path into a [`HomeError`].
+fn error_at(path: &Path) -> impl Fn(io::Error) -> HomeError + use<> {
+    let path = path.to_path_buf();
+    move |source| match files::is_full(&source) {
+        true => HomeError::DiskFull { path: path.clone() },
+        false => HomeError::Io { path: path.clone(), source },
+    }
+}
+
+/// Refuses a folder that belongs to another user, or that is not empty and not a home.
+fn refuse_foreign(path: &Path) -> Result<(), HomeError> {
+    let uid = fs::metadata(path).map_err(error_at(path))?.uid();
+    if uid != rustix::process::geteuid().as_raw() {
+        return Err(HomeError::NotOurs { path: path.into(), uid });
+    }
+    let is_home = path.join("lock").exists() || path.join("calotype.db").exists();
+    let is_allowed = |entry: fs::DirEntry| NAMES_BEFORE_HOME.iter().any(|name| entry.file_name() == *name);
+    for entry in fs::read_dir(path).map_err(error_at(path))? {
+        if !is_home && !entry.is_ok_and(is_allowed) {
+            return Err(HomeError::NotAHome { path: path.into() });
+        }
+    }
+    Ok(())
+}
+
+/// Takes the lock. Returns the locked file, or `None` if another process kept the lock for all of `wait`.
+fn take_lock(path: &Path, wait: Duration) -> io::Result<Option<File>> {
+    let lock =
+        OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(FILE_MODE).open(path)?;
+    let deadline = Instant::now() + wait;
+    loop {
+        match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
+            Ok(()) => break,
+            Err(rustix::io::Errno::WOULDBLOCK) => {}
+            Err(e) => return Err(e.into()),
+        }
+        let time_left = deadline.saturating_duration_since(Instant::now());
+        if time_left.is_zero() {
+            return Ok(None);
+        }
+        std::thread::sleep(time_left.min(LOCK_RETRY));
+    }
+    // This is one write of constant length, so that a reader sees the old pid or the new one, never a part.
+    lock.write_all_at(format!("{:>10}\n", std::process::id()).as_bytes(), 0)?;
+    Ok(Some(lock))
+}
+
+/// The pid that a lock file names.
+fn lock_owner(lock: &Path) -> Option<u32> {
+    fs::read_to_string(lock).ok()?.trim().parse().ok()
+}
+
+/// Refuses a home whose database is empty while its log is not, as SQLite would delete the log.
+fn refuse_empty_database(home: &Path) -> Result<(), HomeError> {
+    let path = home.join("calotype.db");
+    let size = |path: &Path| fs::metadata(path).map_or(0, |about| about.len());
+    match size(&path) == 0 && size(&home.join("calotype.db-wal")) > 0 {
+        true => Err(HomeError::EmptyDatabase { path }),
+        false => Ok(()),
+    }
+}
+
+fn empty_folder(folder: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        match entry.file_type()?.is_dir() {
+            true => fs::remove_dir_all(entry.path())?,
+            false => fs::remove_file(entry.path())?,
+        }
+    }
+    Ok(())
+}
+
+/// Why a home could not be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum HomeError {
+    /// Another living process holds the lock. It is left alone and nothing is repaired.
+    #[error("{} is in use by process {}", .path.display(), .pid.map_or("unknown".into(), |p| p.to_string()))]
+    Busy {
+        /// The home.
+        path: PathBuf,
+        /// The process that the lock file names; `None` if it cannot be read.
+        pid: Option<u32>,
+    },
+    /// The folder belongs to another user of this machine.
+    #[error("{} belongs to user {uid} of this machine, not to you", .path.display())]
+    NotOurs {
+        /// The home.
+        path: PathBuf,
+        /// Its owner.
+        uid: u32,
+    },
+    /// The folder has other files in it. It is not made private, locked or filled.
+    #[error("{} holds other files and no lock file of calotype; name an empty or new folder", .path.display())]
+    NotAHome {
+        /// The folder.
+        path: PathBuf,
+    },
+    /// The database is missing or has 0 bytes, and its write-ahead log is not empty. SQLite would delete that log.
+    #[error("{} is empty or missing but its log {}-wal is not; restore the database file or move the log away", .path.display(), .path.display())]
+    EmptyDatabase {
+        /// The database.
+        path: PathBuf,
+    },
+    /// The disk is full.
+    #[error("disk full: {} needs a few more bytes", .path.display())]
+    DiskFull {
+        /// What could not be written.
+        path: PathBuf,
+    },
+    /// Anything else that the system says.
+    #[error("{}: {source}", .path.display())]
+    Io {
+        /// The file or folder.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
+}
