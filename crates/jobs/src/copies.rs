@@ -1,10 +1,15 @@
 //! Copies of slow jobs, so that one slow machine does not hold up the end of a task.
 //!
-//! When nothing else is left for an idle worker, it gets a copy of a job that has been running on another machine for
-//! some time. A copy is a second lease of the same attempt. The first result counts, and the other worker is told to
-//! stop when it renews its lease. If either of the two fails or dies, the other one has the job alone.
+//! Normally one worker has a job: it holds the job's *lease*, which is noted in the table `job` and runs out at `job.due`
+//! unless the worker renews it. When nothing else is left for an idle worker, [`copy_slow_job`] gives it a *copy* of a job
+//! that has been running on another machine for some time. A copy is a second lease of the same attempt, and a row of the
+//! table `copy`.
 //!
-//! Each function takes an open transaction, so either all of its statements take effect or none.
+//! The first result counts, and the other worker is told to stop when it renews its lease. If either of the two fails or
+//! dies, the other one has the job alone. The rules in [`queue`](crate::queue) call the other functions here for that.
+//!
+//! In the statements, `state = 0` is a job that has not ended, and `$1`, `$2` and `$3` are mostly the job's id, the number
+//! of the attempt and the worker's name. All run in the caller's transaction.
 
 use crate::db::{DbError, Sql, Value};
 use crate::queue::{LEASE_MS, Lease, OPEN_JOB_COLUMNS, OpenJob, Worker, can_run, lease_key};
@@ -16,7 +21,7 @@ const CANDIDATES_MAX: i64 = 16;
 
 /// Leases a copy of the job that has been running the longest on another machine, if there is a slow one.
 pub fn copy_slow_job(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<Lease>, DbError> {
-    // Removes copies whose job has ended or is in another attempt. State 0 is an open job, waiting or running.
+    // Removes copies whose job has ended or is in another attempt.
     let delete_finished = "DELETE FROM copy WHERE NOT EXISTS
         (SELECT 1 FROM job WHERE job.id = copy.job AND job.attempt = copy.attempt AND job.state = 0)";
     sql.execute(delete_finished, &[])?;
@@ -57,7 +62,8 @@ pub(crate) fn renew_copy(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbErr
     Ok(sql.execute(renew, &[id, attempt, worker, LEASE_MS.into()])? == 1)
 }
 
-/// Takes one of two workers off a job. Returns `false` if no second worker has the job.
+/// Called for a worker that fails at a job or gives it back. If a second worker has the job, leaves it to that one and
+/// returns `true`.
 pub(crate) fn leave_to_other(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
     let key = lease_key(lease);
     // The next copy is made after `SLOW_MS` at the earliest. Otherwise a worker that cannot do the job would get it

@@ -1,4 +1,6 @@
-//! The queue's database in an SQLite file, for one machine.
+//! The job queue's database in an SQLite file, for one machine. There is one connection, so transactions run one after the
+//! other. The queue's SQL also runs on PostgreSQL; `mod.rs` lists the few words that differ. A wake-up (news such as a new
+//! job) needs to reach only this process, so it is a plain call of the [`Bell`].
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -61,6 +63,7 @@ impl Db for Sqlite {
 struct Transaction<'a>(&'a Connection);
 
 impl Transaction<'_> {
+    /// Prepares a statement, binds `values` to `$1`, `$2`, …, and hands it to `run`.
     fn run<T>(
         &self,
         sql: &str,

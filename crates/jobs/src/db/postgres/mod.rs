@@ -1,0 +1,182 @@
+//! The job queue's database on a PostgreSQL server, for many machines.
+//!
+//! [`Db::transact`] borrows a connection from a small pool, and runs the caller's work between `BEGIN` and `COMMIT`. If the
+//! server is away or breaks the transaction off, it tries again for some seconds. [`Db::wake`] sends a `NOTIFY`, which a
+//! thread in each program receives (`listen.rs`).
+
+mod errors;
+mod listen;
+mod statements;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use postgres::{Config, Error, NoTls};
+
+use super::{Bell, Clock, Db, DbError, Sql, Value};
+use errors::{explain, failure};
+use listen::{CHANNEL, listen_for_notifications};
+use statements::{Connection, Transaction};
+
+/// Connections that this program opens at once. By default a server takes 100 from all programs together.
+const CONNECTIONS_MAX: usize = 8;
+/// How long the server may be unreachable, for example during a restart, before a call fails.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// Pause before the next attempt to reach the server.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Defines the SQL function `now_ms()`. The setting `calotype.now_ms` is there for tests, which have a clock of their
+/// own.
+const NOW_MS: &str = "CREATE OR REPLACE FUNCTION now_ms() RETURNS BIGINT LANGUAGE SQL STABLE AS $$
+    SELECT COALESCE(NULLIF(current_setting('calotype.now_ms', true), '')::BIGINT,
+                    (extract(epoch FROM statement_timestamp()) * 1000)::BIGINT) $$";
+
+/// A database on a PostgreSQL server, for many programs at a time.
+pub struct Postgres {
+    config: Config,
+    clock: Option<Clock>,
+    pool: Mutex<Pool>,
+    connection_given_back: Condvar,
+    /// Tells the thread that listens for wake-ups to end.
+    ended: Arc<AtomicBool>,
+}
+
+#[derive(Default)]
+struct Pool {
+    idle: Vec<Connection>,
+    /// Number of connections that are lent out or being opened.
+    in_use: usize,
+}
+
+impl Postgres {
+    /// Connects to `postgres://USER:PASSWORD@HOST/DATABASE`. Without `clock`, which is for tests, the server's time
+    /// counts. `bell` is called for each wake-up that any program on this database sends.
+    pub fn open(url: &str, clock: Option<Clock>, bell: Bell) -> Result<Postgres, DbError> {
+        let mut config: Config = url.parse().map_err(|error: Error| DbError::Failed(explain(&error)))?;
+        config.connect_timeout(Duration::from_secs(5)).application_name("calotype-lab");
+        let ended = Arc::new(AtomicBool::new(false));
+        let db = Postgres {
+            config: config.clone(),
+            clock,
+            pool: Mutex::default(),
+            connection_given_back: Condvar::new(),
+            ended: Arc::clone(&ended),
+        };
+        (&db as &dyn Db).run(|sql| {
+            sql.lock_exclusively()?;
+            sql.execute(NOW_MS, &[]).map(drop)
+        })?;
+        let listener = std::thread::Builder::new().name("database bell".into());
+        let listening = listener.spawn(move || listen_for_notifications(&config, &bell, &ended));
+        listening.map_err(|error| DbError::Failed(format!("cannot start a thread: {error}")))?;
+        Ok(db)
+    }
+}
+
+impl Db for Postgres {
+    fn transact(&self, work: &mut dyn FnMut(&mut dyn Sql) -> bool) -> Result<(), DbError> {
+        let started = Instant::now();
+        loop {
+            match self.try_transaction(work) {
+                Err(DbError::Away(_)) if started.elapsed() < RETRY_TIMEOUT => std::thread::sleep(RETRY_PAUSE),
+                result => return result,
+            }
+        }
+    }
+
+    fn wake(&self, topic: &str) {
+        let Ok(connection) = self.take_connection() else { return };
+        let mut lent = LentConnection { pool: self, connection: Some(connection) };
+        let connection = lent.connection.as_mut().expect("it was just taken");
+        let notified = connection.client.execute("SELECT pg_notify($1, $2)", &[&CHANNEL, &topic]);
+        if notified.is_err() {
+            // The wake-up may get lost, since programs also look for work by themselves. The broken connection is
+            // closed.
+            lent.connection = None;
+        }
+    }
+}
+
+impl Postgres {
+    /// Runs the transaction once. After [`DbError::Away`] its connection is closed, not used again.
+    fn try_transaction(&self, work: &mut dyn FnMut(&mut dyn Sql) -> bool) -> Result<(), DbError> {
+        let mut lent = LentConnection { pool: self, connection: Some(self.take_connection()?) };
+        let connection = lent.connection.as_mut().expect("it was just taken");
+        let result = self.run_transaction(connection, work);
+        if matches!(result, Err(DbError::Away(_))) {
+            lent.connection = None;
+        }
+        result
+    }
+
+    fn run_transaction(
+        &self,
+        connection: &mut Connection,
+        work: &mut dyn FnMut(&mut dyn Sql) -> bool,
+    ) -> Result<(), DbError> {
+        connection.client.batch_execute("BEGIN").map_err(|error| failure(&error))?;
+        let mut transaction = Transaction { connection, retry_reason: None };
+        if let Some(clock) = &self.clock {
+            let set_time = "SELECT set_config('calotype.now_ms', $1, true)";
+            transaction.query(set_time, &[Value::Text(clock().to_string())])?;
+        }
+        let should_commit = work(&mut transaction);
+        // Such a transaction is tried again, whatever `work` returned.
+        if let Some(why) = transaction.retry_reason {
+            return Err(DbError::Away(why));
+        }
+        let end = if should_commit { "COMMIT" } else { "ROLLBACK" };
+        connection.client.batch_execute(end).map_err(|error| failure(&error))
+    }
+
+    fn connect(&self) -> Result<Connection, DbError> {
+        let client = self.config.connect(NoTls).map_err(|error| failure(&error))?;
+        Ok(Connection::new(client))
+    }
+
+    /// Takes an idle connection from the pool, or opens a new one. Waits while [`CONNECTIONS_MAX`] are in use.
+    fn take_connection(&self) -> Result<Connection, DbError> {
+        let pool = self.pool.lock().unwrap_or_else(PoisonError::into_inner);
+        let all_in_use = |pool: &mut Pool| pool.in_use >= CONNECTIONS_MAX;
+        let mut pool =
+            self.connection_given_back.wait_while(pool, all_in_use).unwrap_or_else(PoisonError::into_inner);
+        pool.in_use += 1;
+        let idle = pool.idle.pop();
+        drop(pool);
+        match idle {
+            Some(connection) => Ok(connection),
+            None => self.connect().inspect_err(|_| self.give_back_connection(None)),
+        }
+    }
+
+    /// Puts a connection back into the pool. `None` stands for one that was lost or could not be opened: only its place
+    /// in the pool becomes free.
+    fn give_back_connection(&self, connection: Option<Connection>) {
+        let mut pool = self.pool.lock().unwrap_or_else(PoisonError::into_inner);
+        pool.in_use -= 1;
+        pool.idle.extend(connection);
+        self.connection_given_back.notify_one();
+    }
+}
+
+/// Returns a connection to its pool when dropped. After a panic in `work` the connection is in the middle of a
+/// transaction, so it is closed instead.
+struct LentConnection<'a> {
+    pool: &'a Postgres,
+    /// `None` once it turned out to be lost.
+    connection: Option<Connection>,
+}
+
+impl Drop for LentConnection<'_> {
+    fn drop(&mut self) {
+        let connection = self.connection.take();
+        self.pool.give_back_connection(connection.filter(|_| !std::thread::panicking()));
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        self.ended.store(true, Ordering::Relaxed);
+    }
+}

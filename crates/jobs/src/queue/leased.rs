@@ -1,0 +1,122 @@
+//! What can happen to a job after a worker has taken it: the worker renews its *lease* (its right to the job for a limited
+//! time), delivers a result, reports a failure, gives the job back, or is gone.
+//!
+//! A lease is known by the job's id, the number of the attempt and the worker's name: `$1`, `$2` and `$3` in most
+//! statements here. A message under an older lease matches no row, and so has no effect. `state = 0` means that the job has
+//! not ended, and `due` is the time from which another worker may take it.
+//!
+//! A slow job may have a second worker, which runs a *copy* (`copies.rs`). Then the first result counts, and if one of the
+//! two drops out, the other keeps the job.
+
+use super::tables::{DONE, OPEN, give_up_task, lease_key};
+use super::{ATTEMPTS_MAX, LEASE_MS, Lease, PAUSE_MS};
+use crate::copies;
+use crate::db::{DbError, Sql, Value};
+
+/// Makes a lease last [`LEASE_MS`] from now. Returns `false` if the worker has lost the lease and should stop.
+pub fn renew_lease(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
+    let renew =
+        "UPDATE job SET due = now_ms() + $4 WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
+    let [id, attempt, worker] = lease_key(lease);
+    Ok(sql.execute(renew, &[id, attempt, worker, LEASE_MS.into()])? == 1 || copies::renew_copy(sql, lease)?)
+}
+
+/// Stores the result of a job. A *stage* is the jobs of a task that can run at the same time. If this was the last result of
+/// its stage, returns the outputs of the stage, in the order of its jobs.
+///
+/// A lease that ran out still counts as long as no other worker has taken the job.
+pub fn finish_job(sql: &mut dyn Sql, lease: &Lease, output: &str) -> Result<Option<Vec<String>>, LeaseError> {
+    // If two workers finish the last two jobs at the same time, each must not see the other's job as open. So the rows
+    // of the stage are locked, and one worker waits here for the other.
+    let select_stage = "SELECT id, state, attempt, worker, output FROM job WHERE task = $1 AND stage = $2
+        ORDER BY place /*for update*/";
+    let jobs = sql.query(select_stage, &[Value::from(&lease.task), lease.stage.into()])?;
+    let mut outputs = Vec::new();
+    let mut all_others_done = true;
+    let mut is_lease_valid = false;
+    for job in &jobs {
+        let (id, state) = (job.text(0)?, job.int(1)?);
+        if id == lease.id {
+            let (attempt, worker) = (job.int(2)?, job.text(3)?);
+            is_lease_valid = state == OPEN
+                && attempt == lease.attempt
+                && (worker == lease.worker || copies::is_copy(sql, lease)?);
+            outputs.push(output.to_owned());
+        } else {
+            all_others_done &= state == DONE;
+            outputs.push(job.text(4)?);
+        }
+    }
+    if !is_lease_valid {
+        return Err(LeaseError::Late);
+    }
+    let store_output = "UPDATE job SET state = $2, output = $3, error = NULL WHERE id = $1";
+    sql.execute(store_output, &[Value::from(&lease.id), DONE.into(), output.into()])?;
+    Ok(all_others_done.then_some(outputs))
+}
+
+/// Notes that a job failed, and why. `may_succeed_later` says whether another attempt makes sense.
+pub fn fail_job(
+    sql: &mut dyn Sql,
+    lease: &Lease,
+    error: &str,
+    may_succeed_later: bool,
+) -> Result<FailureOutcome, LeaseError> {
+    if copies::leave_to_other(sql, lease)? {
+        return Ok(FailureOutcome::WillRetry);
+    }
+    let [id, attempt, worker] = lease_key(lease);
+    // The pause doubles with each attempt.
+    let pause_ms = PAUSE_MS << (lease.attempt - 1).clamp(0, 8);
+    // This also checks that the worker still has the lease. So it comes first, even if there is no further attempt.
+    let put_back = "UPDATE job SET due = now_ms() + $4, worker = NULL, error = $5
+        WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
+    if sql.execute(put_back, &[id, attempt, worker, pause_ms.into(), error.into()])? == 0 {
+        return Err(LeaseError::Late);
+    }
+    if may_succeed_later && lease.attempt < ATTEMPTS_MAX {
+        return Ok(FailureOutcome::WillRetry);
+    }
+    give_up_task(sql, &lease.id, &lease.task, error)?;
+    Ok(FailureOutcome::Dead)
+}
+
+/// Gives a job back undone, for example when a worker is told to end. The lease does not count as an attempt.
+pub fn give_back_job(sql: &mut dyn Sql, lease: &Lease) -> Result<(), DbError> {
+    if copies::leave_to_other(sql, lease)? {
+        return Ok(());
+    }
+    let put_back = "UPDATE job SET due = now_ms(), worker = NULL, attempt = attempt - 1
+        WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
+    sql.execute(put_back, &lease_key(lease)).map(drop)
+}
+
+/// Frees all jobs of a worker that is gone, and returns how many. If the worker comes back before another one takes a
+/// job, its result still counts.
+pub fn release_worker(sql: &mut dyn Sql, worker: &str) -> Result<u64, DbError> {
+    copies::leave_all_to_others(sql, worker)?;
+    sql.execute(
+        "UPDATE job SET due = now_ms() WHERE worker = $1 AND state = 0 AND due > now_ms()",
+        &[worker.into()],
+    )
+}
+
+/// Why a worker's message about a job is refused.
+#[derive(Debug, thiserror::Error)]
+pub enum LeaseError {
+    /// Another worker has the job now, or the job is done or cancelled.
+    #[error("the lease is over: another worker has the job, or it was cancelled")]
+    Late,
+    /// The database failed.
+    #[error(transparent)]
+    Db(#[from] DbError),
+}
+
+/// What the queue does with a job that failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureOutcome {
+    /// There will be another attempt.
+    WillRetry,
+    /// There will be no further attempt, and the task has ended.
+    Dead,
+}

@@ -1,0 +1,58 @@
+//! Cancels, deletes and counts the queue's jobs in bulk. A *task* is all jobs for one thing that a person waits for, and a
+//! *workload* is a group of tasks.
+//!
+//! In the statements, `state = 0` is a job that waits or runs, and `state = 2` a *dead* one, which has failed for good. A
+//! job runs if it has a worker whose lease ends in the future, at `due`.
+
+use super::tables::{CANCELLED, first_row};
+use crate::db::{DbError, Row, Sql};
+
+/// Cancels all unfinished jobs of a workload, and returns how many. Workers that run one of them learn it when they
+/// renew their lease.
+pub fn cancel_workload(sql: &mut dyn Sql, workload: &str) -> Result<u64, DbError> {
+    let cancel = "UPDATE job SET state = $2 WHERE workload = $1 AND state = 0";
+    sql.execute(cancel, &[workload.into(), CANCELLED.into()])
+}
+
+/// Deletes the jobs of a task whose result is stored elsewhere. Dead jobs stay, for [`list_dead_jobs`].
+pub fn delete_task(sql: &mut dyn Sql, task: &str) -> Result<(), DbError> {
+    sql.execute("DELETE FROM job WHERE task = $1 AND state <> 2", &[task.into()]).map(drop)
+}
+
+/// Numbers of unfinished jobs in a workload.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct JobCounts {
+    /// Jobs that no worker has.
+    pub waiting: i64,
+    /// Jobs that a worker has.
+    pub running: i64,
+}
+
+/// Counts the waiting and the running jobs of a workload.
+pub fn count_jobs(sql: &mut dyn Sql, workload: &str) -> Result<JobCounts, DbError> {
+    let count = "SELECT count(*), count(CASE WHEN worker IS NOT NULL AND due > now_ms() THEN 1 END)
+        FROM job WHERE workload = $1 AND state = 0";
+    let rows = sql.query(count, &[workload.into()])?;
+    let counts = first_row(&rows)?;
+    let (open, running) = (counts.int(0)?, counts.int(1)?);
+    Ok(JobCounts { waiting: open - running, running })
+}
+
+/// A job that failed for good.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeadJob {
+    /// The id of its task.
+    pub task: String,
+    /// What kind of work it is.
+    pub kind: String,
+    /// Its last error.
+    pub error: String,
+}
+
+/// The first `jobs_max` dead jobs, oldest first.
+pub fn list_dead_jobs(sql: &mut dyn Sql, jobs_max: i64) -> Result<Vec<DeadJob>, DbError> {
+    let select = "SELECT task, kind, error FROM job WHERE state = 2 ORDER BY due LIMIT $1";
+    let rows = sql.query(select, &[jobs_max.into()])?;
+    let dead_job = |row: &Row| Ok(DeadJob { task: row.text(0)?, kind: row.text(1)?, error: row.text(2)? });
+    rows.iter().map(dead_job).collect()
+}
