@@ -1,4 +1,5 @@
-//! The service's answers as JSON. Clients rely on the names of the keys.
+//! The JSON answers of the job service (`calotype-lab`), which applies filters to uploaded pictures. The service writes
+//! these types and its clients read them, so the names of the keys must not change.
 
 use messages::Secret;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! Logs in to a service with the name and password of a file.
+//! Logs in to the job service (`calotype-lab`) with a name and a password from a file. For a user who names no file, it
+//! makes up an account and keeps that in `~/.config/calotype-lab/login`.
 
 use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -28,16 +29,9 @@ pub async fn sign_in(url: &str, file: Option<&Path>) -> Result<Client> {
     client.login(name, &Secret(password.to_owned())).await
 }
 
-/// The path of the login file for the made-up account. Writes the file if it does not exist. It appears only when it is
-/// complete, as an empty one would make every later login fail.
+/// The path of the login file for the made-up account. Writes the file if it does not exist.
 fn own_login_file() -> Result<PathBuf> {
-    let path_in =
-        |variable: &str| std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let config_folder = path_in("XDG_CONFIG_HOME").or_else(|| Some(path_in("HOME")?.join(".config")));
-    let config_folder = config_folder.ok_or_else(|| {
-        Failure::new(Code::Usage, "there is no HOME to keep a login in", "name a login file")
-    })?;
-    let folder = config_folder.join("calotype-lab");
+    let folder = config_folder()?.join("calotype-lab");
     let file = folder.join("login");
     if file.exists() {
         return Ok(file);
@@ -45,24 +39,13 @@ fn own_login_file() -> Result<PathBuf> {
     let mut random = [0; 20];
     rand::rngs::OsRng.fill_bytes(&mut random);
     let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
+    let (unique_suffix, password) = digits.split_at(6);
     let user = std::env::var("USER").unwrap_or_default();
     let user_letters: String = user.chars().filter(char::is_ascii_alphanumeric).take(32).collect();
-    let unfinished = folder.join(format!("login-{}", &digits[..6]));
-    let write_login_file = || {
-        std::fs::create_dir_all(&folder)?;
-        let mut options = std::fs::OpenOptions::new();
-        let mut login_file = options.write(true).create_new(true).mode(0o600).open(&unfinished)?;
-        // The first 6 random digits make the name unique. The other 34 are the password.
-        writeln!(login_file, "{user_letters}-{}:{}", &digits[..6], &digits[6..])?;
-        login_file.sync_all()?;
-        // A link does not replace the login that another process has just written, as a rename would. Some file systems
-        // have no links.
-        match std::fs::hard_link(&unfinished, &file) {
-            Err(error) if error.kind() != ErrorKind::AlreadyExists => std::fs::rename(&unfinished, &file),
-            linked => linked,
-        }
-    };
-    let written = write_login_file();
+    let line = format!("{user_letters}-{unique_suffix}:{password}");
+
+    let unfinished = folder.join(format!("login-{unique_suffix}"));
+    let written = std::fs::create_dir_all(&folder).and_then(|()| write_whole(&line, &unfinished, &file));
     // It is there still if the login was linked, and if writing it failed.
     let _ = std::fs::remove_file(&unfinished);
     match written {
@@ -73,5 +56,28 @@ fn own_login_file() -> Result<PathBuf> {
             "name a login file",
         )),
         _ => Ok(file),
+    }
+}
+
+/// `$XDG_CONFIG_HOME`, or `~/.config`.
+fn config_folder() -> Result<PathBuf> {
+    let path_in =
+        |variable: &str| std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let folder = path_in("XDG_CONFIG_HOME").or_else(|| Some(path_in("HOME")?.join(".config")));
+    folder
+        .ok_or_else(|| Failure::new(Code::Usage, "there is no HOME to keep a login in", "name a login file"))
+}
+
+/// Writes a line to `unfinished`, and then gives that the name `file`. So `file` appears only when it is complete; an empty one
+/// would make every later login fail.
+fn write_whole(line: &str, unfinished: &Path, file: &Path) -> std::io::Result<()> {
+    let mut output = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(unfinished)?;
+    writeln!(output, "{line}")?;
+    output.sync_all()?;
+    // A link does not replace the login that another process has just written, as a rename would. The rename is for file
+    // systems that have no links.
+    match std::fs::hard_link(unfinished, file) {
+        Err(error) if error.kind() != ErrorKind::AlreadyExists => std::fs::rename(unfinished, file),
+        linked => linked,
     }
 }
