@@ -1,4 +1,5 @@
-//! `equalize`: uploads a picture, waits for the result and writes it to a file.
+//! The command `calotype-lab equalize`, a client of the service: it logs in, uploads a picture, follows the progress of the
+//! work, and writes the result to a file.
 
 use std::path::{Path, PathBuf};
 

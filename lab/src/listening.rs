@@ -1,7 +1,19 @@
-//! Makes the sound that people listen to: one *stem* of a song (its vocals, drums, bass or the rest), or several mixed. It is computed
-//! from the stored blocks while it is sent, so nobody waits for a mix and none is stored.
+//! Makes the sound that people listen to, as a WAV file: one *stem* of a song (its vocals, drums, bass or the rest), or
+//! several mixed. The route `/music/ID/NAME.wav` calls [`SoundFile::send`]. The sound is computed while it is sent, so
+//! nobody waits for a mix and none is stored.
 //!
-//! A *block* is a stretch of a song, some twelve seconds long, whose stems are stored together. Each block overlaps with the next one.
+//! The stems are stored in *blocks* of some twelve seconds. Neighbouring blocks overlap, and are faded there, so that they
+//! only need to be added up. [`Joiner`] does that. For each block it returns the *finished* sound, to which no later block
+//! adds:
+//!
+//! ```text
+//! block 0    |-----------|
+//! block 1             |-----------|
+//! block 2                      |-----------|
+//! finished   |-- 0 ---|-- 1 ---|---- 2 ----|
+//! ```
+//!
+//! A *frame* is the left and the right sample of one moment.
 
 pub mod flac;
 
@@ -19,11 +31,13 @@ use crate::state::{Lab, blocking};
 pub const WAV_HEADER_BYTES: usize = 44;
 const FRAME_BYTES: usize = size_of::<Frame>();
 
-/// A WAV file of a song's stems. It does not exist as a file; any range of it can be computed. The song must be done, since before that
-/// some blocks have no stems.
+/// A WAV file of a song's stems. It does not exist as a file; any range of it can be computed. The song must be done, since
+/// before that some blocks have no stems.
 #[derive(Clone, Debug)]
 pub struct SoundFile {
+    /// The song's id.
     pub song: i64,
+    /// The song's length.
     pub frames: u64,
     /// What is heard.
     pub voices: Vec<Voice>,
@@ -61,28 +75,34 @@ impl SoundFile {
         // The wanted samples, as positions in bytes after the header.
         let start = range.start.max(WAV_HEADER_BYTES) - WAV_HEADER_BYTES;
         let end = range.end.max(WAV_HEADER_BYTES) - WAV_HEADER_BYTES;
+        self.send_samples(lab, start..end, sender).await
+    }
+
+    /// Sends a range of the bytes that follow the header. It ends without an error if the listener has left.
+    async fn send_samples(
+        &self,
+        lab: Lab,
+        Range { start, end }: Range<usize>,
+        sender: mpsc::Sender<std::io::Result<Bytes>>,
+    ) -> Result<()> {
         let count = block_count(self.frames);
-        // A block finishes the frames up to the start of the next one. After that the two overlap.
-        let finished_until = |block: u64| match block + 1 < count {
-            true => output_range(block + 1, self.frames).start as usize,
-            false => self.frames as usize,
-        };
-        let Some(first_wanted) = (0..count).find(|block| finished_until(*block) * FRAME_BYTES > start) else {
+        let Some(first_wanted) = (0..count).find(|block| self.finished_end(*block) > start) else {
             return Ok(());
         };
-        // The block before overlaps with the first wanted one, so load it too. The joiner can treat the rest of the song as a song of
-        // its own, since its blocks begin at the same distance from each other.
+        // The block before overlaps with the first wanted one, so load it too. The joiner can treat the rest of the song as
+        // a song of its own, since its blocks begin at the same distance from each other.
         let first_loaded = first_wanted.saturating_sub(1);
         let (song, skipped_frames) = (self.song, output_range(first_loaded, self.frames).start);
         let mut joiner = Joiner::new(self.frames - skipped_frames);
         let stem_hashes = lab.run(move |sql| songs::stem_hashes(sql, song, first_loaded)).await?;
         for (block, hash) in (first_loaded..count).zip(stem_hashes) {
-            let block_start = output_range(block, self.frames).start as usize * FRAME_BYTES;
+            let block_start = self.block_start(block);
             if block_start >= end {
                 break;
             }
             let stored_stems = lab.load(&hash).await?;
             let voices = self.voices.clone();
+            // The joiner moves to the other thread, and comes back with the result.
             let mixed = blocking(move || {
                 let stems = joiner.add(Stems::from_bytes(&stored_stems)?)?;
                 Ok::<_, sound::Error>((mix(&voices, &stems), joiner))
@@ -96,6 +116,17 @@ impl SoundFile {
             }
         }
         Ok(())
+    }
+
+    /// Where a block begins, in bytes after the header.
+    fn block_start(&self, block: u64) -> usize {
+        output_range(block, self.frames).start as usize * FRAME_BYTES
+    }
+
+    /// Where the finished sound of a block ends, in bytes after the header: at the start of the next block, or with the song.
+    fn finished_end(&self, block: u64) -> usize {
+        let is_last = block + 1 >= block_count(self.frames);
+        if is_last { self.frames as usize * FRAME_BYTES } else { self.block_start(block + 1) }
     }
 }
 

@@ -1,13 +1,14 @@
 //! `calotype-lab`: filters pictures and takes songs apart, on many machines.
 //!
-//! `serve` runs the service. People and programs ask it by HTTP ([`http`]). It keeps its records in a database ([`records`], [`songs`],
-//! [`accounts`]) and hands jobs to workers ([`worker_connection`]). `worker` runs a worker. [`kinds`] has one file for each kind of work:
-//! how it is divided into jobs, and what a job does.
+//! `serve` runs the service. People and programs ask it by HTTP ([`http`]). It keeps its records in a database
+//! ([`records`], [`songs`], [`accounts`]) and hands jobs to workers ([`worker_connection`]). `worker` runs a worker.
+//! [`kinds`] has one file for each kind of work: how it is divided into jobs, and what a job does.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod accounts;
+mod data_location;
 mod equalize;
 mod error;
 mod http;
@@ -27,6 +28,7 @@ mod tasks;
 mod user;
 mod worker;
 mod worker_connection;
+mod worker_list;
 
 use std::process::ExitCode;
 

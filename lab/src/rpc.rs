@@ -1,6 +1,11 @@
 //! The messages between a worker and the service: JSON-RPC 2.0, in both directions over one WebSocket.
-//! The worker sends `hello` and `beat`, the service `run` and `stop`. `stop` ends a job that is no longer this worker's; its
-//! parameter is the id of the request that started the job.
+//!
+//! | method | sent by | parameters | answer |
+//! |---|---|---|---|
+//! | `hello` | the worker, first of all | [`Hello`] | [`Welcome`] |
+//! | `beat` | the worker, every second | [`MachineLoad`] | none |
+//! | `run` | the service | [`RunParams`] | the job's output, or an [`RpcError`] |
+//! | `stop` | the service, for a job that is no longer this worker's | the id of the job's `run` request | none |
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,4 +1,6 @@
-//! `separate`: takes a song apart on this machine, without a service.
+//! The command `calotype-lab separate`: takes a song apart into four *stems* (vocals, drums, bass and the rest) on this
+//! machine, without a service. The crate `sound` does the work, block by block. This file checks the paths, shows the
+//! progress, and stops at Ctrl-C.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -52,56 +54,22 @@ impl Separate {
         let default_folder =
             || format!("{}-stems", song.file_stem().unwrap_or_default().to_string_lossy()).into();
         let out: PathBuf = out.unwrap_or_else(default_folder);
-        let existing_file =
-            STEMS.map(|stem| out.join(format!("{stem}.flac"))).into_iter().find(|path| path.exists());
-        if let Some(existing_file) = existing_file.filter(|_| !force) {
-            let hint = "choose another folder with -o, or replace the files with --force";
-            return Err(error::new(
-                Code::Exists,
-                format!("{} exists already", existing_file.display()),
-                hint,
-            ));
+        if !force {
+            refuse_existing_stems(&out)?;
         }
         let is_new_folder = !out.exists();
         std::fs::create_dir_all(&out).map_err(|error| cannot_write(&out, &error))?;
 
-        let is_interrupted = Arc::new(AtomicBool::new(false));
-        let flag = is_interrupted.clone();
-        tokio::spawn(async move {
-            if tokio::signal::ctrl_c().await.is_ok() {
-                flag.store(true, Ordering::Relaxed);
-            }
-        });
+        let is_interrupted = watch_for_ctrl_c();
         let (folder, song_name) = (out.clone(), song.display().to_string());
-        let separated = blocking(move || -> sound::Result<_> {
-            let separator = Separator::load(models.as_deref())?;
-            let threads = std::thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
-            let progress_line =
-                ProgressLine { started: Instant::now(), is_terminal: std::io::stderr().is_terminal() };
-            sound::separate_file(&song, &folder, &separator, threads, |blocks_done, block_count| {
-                let stop = is_interrupted.load(Ordering::Relaxed);
-                if stop || blocks_done == block_count {
-                    progress_line.clear();
-                } else {
-                    progress_line.show(blocks_done, block_count);
-                }
-                !stop
-            })
-        })
-        .await?;
+        let separated =
+            blocking(move || separate_with_progress(&song, &folder, models.as_deref(), &is_interrupted))
+                .await?;
         if is_new_folder && !matches!(separated, Ok(Some(_))) {
             // The folder was made for the stems, and there are none.
             let _ = std::fs::remove_dir(&out);
         }
-        let separated = separated.map_err(|error| {
-            use sound::Error::{Damaged, NotAudio, TooLong};
-            let is_about_song = matches!(error, NotAudio(_) | Damaged(_) | TooLong(_));
-            let Error(mut failure) = error.into();
-            if is_about_song {
-                failure.message = format!("{song_name}: {}", failure.message);
-            }
-            Error(failure)
-        })?;
+        let separated = separated.map_err(|error| error_with_song_name(error, &song_name))?;
         let Some(separated) = separated else {
             eprintln!("stopped; nothing was written");
             // The exit status by which shells know that Ctrl-C ended a program.
@@ -116,6 +84,59 @@ impl Separate {
         }
         Ok(())
     }
+}
+
+fn refuse_existing_stems(folder: &Path) -> Result<()> {
+    let files = STEMS.map(|stem| folder.join(format!("{stem}.flac")));
+    let Some(existing_file) = files.into_iter().find(|path| path.exists()) else { return Ok(()) };
+    let hint = "choose another folder with -o, or replace the files with --force";
+    Err(error::new(Code::Exists, format!("{} exists already", existing_file.display()), hint))
+}
+
+/// Returns a flag that is set when the user presses Ctrl-C.
+fn watch_for_ctrl_c() -> Arc<AtomicBool> {
+    let is_interrupted = Arc::new(AtomicBool::new(false));
+    let flag = is_interrupted.clone();
+    tokio::spawn(async move {
+        if tokio::signal::ctrl_c().await.is_ok() {
+            flag.store(true, Ordering::Relaxed);
+        }
+    });
+    is_interrupted
+}
+
+/// Writes the stems into `folder`. Returns `None` if the user has interrupted it. It blocks its thread.
+fn separate_with_progress(
+    song: &Path,
+    folder: &Path,
+    models: Option<&Path>,
+    is_interrupted: &AtomicBool,
+) -> sound::Result<Option<sound::Separated>> {
+    let separator = Separator::load(models)?;
+    let threads = std::thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
+    let progress_line =
+        ProgressLine { started: Instant::now(), is_terminal: std::io::stderr().is_terminal() };
+    // The work goes on while the callback returns true.
+    sound::separate_file(song, folder, &separator, threads, |blocks_done, block_count| {
+        let stop = is_interrupted.load(Ordering::Relaxed);
+        if stop || blocks_done == block_count {
+            progress_line.clear();
+        } else {
+            progress_line.show(blocks_done, block_count);
+        }
+        !stop
+    })
+}
+
+/// Puts the song's name before the message, if the song is to blame.
+fn error_with_song_name(error: sound::Error, song_name: &str) -> Error {
+    use sound::Error::{Damaged, NotAudio, TooLong};
+    let is_about_song = matches!(error, NotAudio(_) | Damaged(_) | TooLong(_));
+    let Error(mut failure) = error.into();
+    if is_about_song {
+        failure.message = format!("{song_name}: {}", failure.message);
+    }
+    Error(failure)
 }
 
 /// Shows the progress on one line of standard error, if that is a terminal.

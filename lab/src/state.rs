@@ -1,4 +1,5 @@
-//! [`Lab`]: what all requests to the service share, such as the database and the stored bytes. Also some small helpers.
+//! [`Lab`]: what all requests to the service share, such as the database and the stored bytes. Also the clock and
+//! the ids of new records.
 //!
 //! A *bell* is a short notice that goes to all services on the same database, so that nobody has to ask the database again and
 //! again. Bells can get lost.
@@ -13,7 +14,7 @@ use tokio::sync::{Semaphore, broadcast};
 
 use crate::error::{Error, Result, internal};
 use crate::storage::Storage;
-use crate::{accounts, records, songs, storage};
+use crate::{accounts, records, songs, storage, worker_list};
 
 /// How many bells wait for a slow listener. If there are more, it is told that it has missed some.
 const PENDING_BELLS_MAX: usize = 256;
@@ -28,6 +29,7 @@ const UPLOAD_MEMORY_MIB: usize = 1_024;
 /// How many passwords are checked at once. Their hash is slow on purpose, and must not keep all processors busy.
 const PASSWORD_CHECKS_MAX: usize = 2;
 
+/// The running service. Clones share it. Other modules add their methods to it: `accounts` and `storage`, for example.
 #[derive(Clone)]
 pub struct Lab {
     pub db: Arc<dyn Db>,
@@ -60,7 +62,7 @@ impl Lab {
         blocking(move || {
             jobs::queue::prepare(&*db)?;
             accounts::prepare(&*db)?;
-            crate::worker_connection::prepare(&*db)?;
+            worker_list::prepare(&*db)?;
             records::prepare(&*db)?;
             songs::prepare(&*db)?;
             storage::prepare(&*db)
@@ -111,10 +113,9 @@ pub fn new_id() -> String {
     format!("{:011x}{random:016x}", now_ms())
 }
 
-/// The id for an Idempotency-Key: always the same for the same key and account, so a request that is sent twice creates only one thing.
-/// Unlike other ids it does not sort by time.
+/// The id for a request that has an Idempotency-Key header. It is always the same for the same key and account, so a
+/// request that is sent twice creates only one thing. Unlike other ids it does not sort by time.
 pub fn id_of_key(account: &str, key: &str) -> String {
     let hash = blake3::derive_key("calotype-lab idempotency", format!("{account}\n{key}").as_bytes());
-    let digits: String = hash.iter().take(13).map(|byte| format!("{byte:02x}")).collect();
-    digits
+    hash.iter().take(13).map(|byte| format!("{byte:02x}")).collect()
 }

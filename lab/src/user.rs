@@ -1,4 +1,5 @@
-//! `user`: manages accounts and workers' tokens. It opens the service's database itself, so it needs no login and no running service.
+//! `user`: manages accounts and workers' tokens. It opens the service's database itself, so it needs no login and no
+//! running service.
 
 use std::path::PathBuf;
 
@@ -7,8 +8,8 @@ use messages::Secret;
 use rand::Rng as _;
 
 use crate::accounts::{NO_EXPIRY_MS, Purpose};
+use crate::data_location::{DataLocation, OpenedBy};
 use crate::error::Result;
-use crate::serve::{DataLocation, OpenedBy};
 
 /// Manage accounts and workers' tokens
 ///

@@ -1,4 +1,5 @@
-//! The routes for workers. A worker opens a connection to get jobs, and fetches and stores the bytes of pictures and songs by their hash.
+//! The routes for workers. A worker opens a WebSocket at `/worker` to get jobs. The jobs name pictures and songs only by
+//! the hash of their bytes, which the worker fetches and stores at `/bytes/HASH`.
 
 use axum::extract::{Path, Query, Request, State, WebSocketUpgrade};
 use axum::http::header::{self, HeaderMap};
@@ -16,6 +17,8 @@ use crate::rpc::MESSAGE_BYTES_MAX;
 use crate::state::Lab;
 use crate::worker_connection;
 
+/// Accepts the token that this service gives to the workers that it starts itself, and the tokens for workers in the
+/// database.
 async fn check_worker_token(lab: &Lab, headers: &HeaderMap) -> Result<()> {
     let token = bearer(headers).unwrap_or_default();
     // Compare hashes, as the time to compare the tokens themselves would tell how much of a guess is right.
@@ -25,6 +28,7 @@ async fn check_worker_token(lab: &Lab, headers: &HeaderMap) -> Result<()> {
     lab.account_of(token, Purpose::Work).await.map(drop)
 }
 
+/// `GET /bytes/HASH`.
 pub async fn load(State(lab): State<Lab>, Path(hash): Path<String>, headers: HeaderMap) -> Result<Vec<u8>> {
     check_worker_token(&lab, &headers).await?;
     lab.load(&hash).await
@@ -32,22 +36,23 @@ pub async fn load(State(lab): State<Lab>, Path(hash): Path<String>, headers: Hea
 
 #[derive(Deserialize)]
 pub struct StoreQuery {
-    /// The task that still needs these bytes.
+    /// The task (the work on one picture or song) that needs these bytes. They are kept at least until it ends.
     task: String,
     /// The bytes are not needed any more when the task ends.
-    #[serde(default)]
-    passing: bool,
+    #[serde(default, rename = "passing")]
+    is_temporary: bool,
 }
 
+/// `PUT /bytes/HASH`.
 pub async fn store(
     State(lab): State<Lab>,
     Path(hash): Path<String>,
-    Query(StoreQuery { task, passing }): Query<StoreQuery>,
+    Query(StoreQuery { task, is_temporary }): Query<StoreQuery>,
     request: Request,
 ) -> Result<StatusCode> {
     check_worker_token(&lab, request.headers()).await?;
     let bytes = read_body(request.into_body(), BODY_BYTES_MAX).await?;
-    let stored_hash = if passing { lab.store_temporary(bytes).await? } else { lab.store(bytes).await? };
+    let stored_hash = if is_temporary { lab.store_temporary(bytes).await? } else { lab.store(bytes).await? };
     if stored_hash != hash {
         return Err(error::new(
             Code::Damaged,
@@ -77,8 +82,8 @@ pub async fn worker(
     Ok(connection.on_upgrade(move |socket| worker_connection::serve(lab, socket)))
 }
 
-/// Tells a worker without a valid token how to get one. Other errors stay as they are: if the database is away, for example, the worker
-/// must try again, and not end as one that is refused.
+/// Tells a worker without a valid token how to get one. Other errors stay as they are: if the database is away, for
+/// example, the worker must try again, and not end as one that is refused.
 fn explain_refusal(error: Error) -> Error {
     if error.0.code != Code::Auth {
         return error;

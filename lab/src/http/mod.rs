@@ -1,36 +1,40 @@
-//! The routes of the service. `openapi.json` describes each of them.
+//! The service's HTTP routes: which function answers which path. `page/openapi.json` describes each of them for clients.
+//!
+//! A *workload* is a filter recipe and the pictures that it is applied to. `/images` has the bytes of pictures, and
+//! `/files` how far the work on them is. `/music`, `/job` and `/reset` are for songs, and `/worker` and `/bytes` for
+//! workers.
 
 mod answer;
-pub use answer::percent_encode;
+mod auth;
 mod bytes;
+mod download;
+mod events;
 mod files;
 mod images;
 mod music;
 mod page;
+mod preview;
 mod status;
 mod upload;
 mod users;
 mod workloads;
-
-use std::net::SocketAddr;
+mod zip_file;
 
 use axum::Router;
-use axum::extract::{ConnectInfo, DefaultBodyLimit, FromRequestParts};
-use axum::http::header::{self, HeaderMap};
-use axum::http::request::Parts;
-use axum::http::{Extensions, Method, StatusCode};
+use axum::extract::DefaultBodyLimit;
+use axum::http::{Method, StatusCode};
 use axum::middleware::map_response;
 use axum::routing::{delete, get, post};
 use messages::Code;
 
-use crate::accounts::Purpose;
-use crate::error::{self, Error, Result};
+use crate::error::{self, Error};
 use crate::state::Lab;
+use auth::{Account, AccountOrLocal, COOKIE, bearer, is_local};
+
+pub use download::percent_encode;
 
 /// Longest request, in bytes: the largest picture file that is accepted, and 1 MiB for the form around it.
 pub const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
-/// The page's cookie, for what the browser itself loads: pictures and downloads. It is accepted only for requests that change nothing.
-pub const COOKIE: &str = "calotype-lab";
 
 pub fn router(lab: Lab) -> Router {
     Router::new()
@@ -43,14 +47,14 @@ pub fn router(lab: Lab) -> Router {
         .route("/workloads", get(workloads::list).post(workloads::create))
         .route("/workloads/{id}", get(workloads::show).delete(workloads::cancel))
         .route("/workloads/{id}/files", get(workloads::files))
-        .route("/workloads/{id}/zip", get(workloads::zip))
+        .route("/workloads/{id}/zip", get(zip_file::zip))
         .route("/images", post(images::upload))
         .route("/images/{id}", get(images::bytes))
-        .route("/preview", post(images::preview))
+        .route("/preview", post(preview::preview))
         .route("/equalize", post(files::equalize))
         .route("/files", get(files::list_named))
         .route("/files/{id}", get(files::show))
-        .route("/files/{id}/events", get(files::events))
+        .route("/files/{id}/events", get(events::events))
         .route("/files/{id}/content", get(files::content))
         // Songs may be larger than other requests, as none is ever whole in memory. `music::upload` has the limit.
         .route("/music", get(music::list).post(music::upload).layer(DefaultBodyLimit::disable()))
@@ -80,109 +84,4 @@ async fn method_not_allowed(method: Method) -> (StatusCode, Error) {
         "/openapi.json describes all requests",
     );
     (StatusCode::METHOD_NOT_ALLOWED, error)
-}
-
-/// The account that sends a request, by its token.
-pub struct Account(pub String);
-
-impl FromRequestParts<Lab> for Account {
-    type Rejection = Error;
-
-    async fn from_request_parts(parts: &mut Parts, lab: &Lab) -> Result<Account> {
-        let token = match bearer(&parts.headers) {
-            Some(token) => token,
-            None if [Method::GET, Method::HEAD].contains(&parts.method) => {
-                cookie(&parts.headers).ok_or_else(no_token)?
-            }
-            None => return Err(no_token()),
-        };
-        lab.account_of(token, Purpose::Pictures).await.map(Account)
-    }
-}
-
-/// The account that sends a request about songs. Requests without a token are accepted from this machine, as clients of the older
-/// service know no login. All of them share one account. Nobody can log in to it, since its name is not allowed.
-pub struct AccountOrLocal(pub String);
-
-/// The name of the account for requests without a token.
-const LOCAL_ACCOUNT: &str = "(this machine)";
-
-impl FromRequestParts<Lab> for AccountOrLocal {
-    type Rejection = Error;
-
-    async fn from_request_parts(parts: &mut Parts, lab: &Lab) -> Result<AccountOrLocal> {
-        match Account::from_request_parts(parts, lab).await {
-            Ok(Account(account)) => Ok(AccountOrLocal(account)),
-            // With a token, say what is wrong with it instead of going on without.
-            Err(error) if bearer(&parts.headers).is_some() => Err(error),
-            Err(_) if is_local(&parts.extensions, &parts.headers) && !is_from_web_page(&parts.headers) => {
-                Ok(AccountOrLocal(LOCAL_ACCOUNT.into()))
-            }
-            Err(error) => Err(error),
-        }
-    }
-}
-
-/// Whether a web page sends this request. Any page on the internet can make its visitor's browser send requests to this machine,
-/// so pages need a token.
-fn is_from_web_page(headers: &HeaderMap) -> bool {
-    // Browsers send `none` if no page is the cause, but a typed address, for example.
-    let fetch_site = headers.get("sec-fetch-site").map(|site| site.as_bytes());
-    headers.contains_key(header::ORIGIN) || fetch_site.is_some_and(|site| site != b"none")
-}
-
-fn no_token() -> Error {
-    error::new(
-        Code::Auth,
-        "this request needs a token",
-        "POST /login with name and password gives one; send it as Authorization: Bearer TOKEN",
-    )
-}
-
-/// The token in the Authorization header.
-pub fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
-    let (scheme, token) = value.trim().split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
-}
-
-fn cookie(headers: &HeaderMap) -> Option<&str> {
-    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find_map(|(name, value)| (name == COOKIE).then_some(value))
-}
-
-/// Whether a request comes from this machine, not through a proxy on it. The Host header must name this machine: otherwise a
-/// foreign web page whose own domain name points to 127.0.0.1 could ask through its visitor's browser.
-pub fn is_local(extensions: &Extensions, headers: &HeaderMap) -> bool {
-    // A service that listens on `[::]` sees 127.0.0.1 as `::ffff:127.0.0.1`.
-    let is_loopback = extensions
-        .get()
-        .is_some_and(|ConnectInfo(from): &ConnectInfo<SocketAddr>| from.ip().to_canonical().is_loopback());
-    let is_forwarded =
-        ["forwarded", "x-forwarded-for", "x-real-ip"].iter().any(|name| headers.contains_key(*name));
-    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or("localhost");
-    let host_name =
-        host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host, |(name, _)| name);
-    is_loopback && !is_forwarded && ["localhost", "127.0.0.1", "[::1]"].contains(&host_name)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn this_machine_is_known_by_each_of_its_addresses() {
-        let is_local_from = |client: &str| {
-            let mut extensions = Extensions::new();
-            extensions.insert(ConnectInfo(client.parse::<SocketAddr>().unwrap()));
-            is_local(&extensions, &HeaderMap::new())
-        };
-        for client in ["127.0.0.1:9", "[::1]:9", "[::ffff:127.0.0.1]:9"] {
-            assert!(is_local_from(client), "{client}");
-        }
-        for client in ["192.168.1.5:9", "[::ffff:192.168.1.5]:9"] {
-            assert!(!is_local_from(client), "{client}");
-        }
-    }
 }

@@ -15,7 +15,8 @@ const FILES: [(&str, &str, &str); 6] = [
     ("/icon.svg", "image/svg+xml", include_str!("../page/icon.svg")),
     ("/openapi.json", "application/json", include_str!("../page/openapi.json")),
 ];
-/// The Content-Security-Policy: the page may load its own files only. `blob:` is for pictures that it shows before they are uploaded.
+/// The Content-Security-Policy: the page may load its own files only. `blob:` is for pictures that it shows before they are
+/// uploaded.
 const ALLOWED_SOURCES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; \
                      base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 

@@ -1,10 +1,11 @@
-//! The routes that tell how the service is doing: for people, for Prometheus, and for programs that restart a service that hangs. Also
-//! the one that lists the filters.
+//! The routes that tell how the service is doing: for people, for Prometheus, and for programs that restart a service that
+//! hangs. Also the one that lists the filters.
 
 use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
+use jobs::{Row, Sql};
 use lab_client::WorkloadStatus;
 use serde_json::{Value, json};
 
@@ -16,6 +17,7 @@ use crate::state::Lab;
 /// How many of the newest workloads are looked through for active ones.
 const WORKLOADS_MAX: i64 = 100;
 
+/// `GET /status`: all workers, and the account's unfinished workloads (groups of pictures with one filter).
 pub async fn status(State(lab): State<Lab>, Account(account): Account) -> Result<Json<Value>> {
     let workers = lab.workers().await?;
     let mut workloads = lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX)).await?;
@@ -30,17 +32,9 @@ pub async fn status(State(lab): State<Lab>, Account(account): Account) -> Result
     })))
 }
 
-/// Needs no token, as it tells only numbers.
+/// `GET /metrics`, in Prometheus's text format. It needs no token, as it tells only numbers.
 pub async fn metrics(State(lab): State<Lab>) -> Result<Response> {
-    // State 0: the job waits or runs. It runs if a worker has a lease on it that ends later than now, at `due`. State 2: it has failed
-    // for good.
-    let count_open = "SELECT count(*), count(CASE WHEN worker IS NOT NULL AND due > now_ms() THEN 1 END) FROM job WHERE state = 0";
-    let count_dead = "SELECT count(*) FROM job WHERE state = 2";
-    let counts = lab
-        .run(move |sql| Ok::<_, jobs::DbError>((sql.query(count_open, &[])?, sql.query(count_dead, &[])?)));
-    let (open_counts, dead_counts) = counts.await?;
-    let count = |rows: &[jobs::Row], column: usize| rows.first().map_or(Ok(0), |row| row.int(column));
-    let (open, running, dead) = (count(&open_counts, 0)?, count(&open_counts, 1)?, count(&dead_counts, 0)?);
+    let JobCounts { open, running, dead } = lab.run(count_jobs).await?;
     let workers = lab.workers().await?.len();
     let mut text = String::new();
     for (name, help, value) in [
@@ -56,12 +50,35 @@ pub async fn metrics(State(lab): State<Lab>) -> Result<Response> {
     Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response())
 }
 
-/// Succeeds as long as the database answers.
+/// Numbers of jobs in the whole queue.
+struct JobCounts {
+    /// Those that wait or run.
+    open: i64,
+    running: i64,
+    /// Those that have failed for good.
+    dead: i64,
+}
+
+fn count_jobs(sql: &mut dyn Sql) -> Result<JobCounts> {
+    // State 0 is open, and state 2 is dead. An open job runs if a worker has it for a time that ends in the future, at `due`.
+    let count_open = "SELECT count(*), count(CASE WHEN worker IS NOT NULL AND due > now_ms() THEN 1 END) FROM job WHERE state = 0";
+    let open_counts = sql.query(count_open, &[])?;
+    let dead_counts = sql.query("SELECT count(*) FROM job WHERE state = 2", &[])?;
+    let count = |rows: &[Row], column: usize| rows.first().map_or(Ok(0), |row| row.int(column));
+    Ok(JobCounts {
+        open: count(&open_counts, 0)?,
+        running: count(&open_counts, 1)?,
+        dead: count(&dead_counts, 0)?,
+    })
+}
+
+/// `GET /healthz`: succeeds as long as the database answers.
 pub async fn healthz(State(lab): State<Lab>) -> Result<&'static str> {
     lab.run(|sql| sql.query("SELECT 1", &[])).await?;
     Ok("ok\n")
 }
 
+/// `GET /filters`: the filters that a recipe can name.
 pub async fn filters() -> Json<Value> {
     // The parameters of `transfer` are computed from a second picture, which the service does not take.
     let filters = filters::catalog().iter().filter(|filter| filter.name != "transfer");

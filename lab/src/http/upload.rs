@@ -1,4 +1,8 @@
-//! Reads the body of a request: a form in any of the usual encodings, with at most one file.
+//! Reads what a request sends: a form in any of the usual encodings, with at most one file. The routes for workloads and
+//! pictures call [`Form::read`].
+//!
+//! The body is read into memory whole. So that many uploads cannot exhaust it, each first waits for its share of the
+//! service's memory for uploads.
 
 use std::collections::HashMap;
 
@@ -46,26 +50,13 @@ impl Form {
         self.fields.get(name).map(|text| text.trim()).filter(|text| !text.is_empty())
     }
 
-    /// Reads a request. The fields are in its query or its body. The body may be a multipart form, a URL-encoded form, JSON or empty. If
-    /// the request may contain a file, a body whose Content-Type is not that of a form is that file, even if it is JSON.
+    /// Reads a request. The fields are in its query or its body. The body may be a multipart form, a URL-encoded form, JSON
+    /// or empty. If the request may contain a file, a body whose Content-Type is not that of a form is that file, even if
+    /// it is JSON.
     pub async fn read(lab: &Lab, mut request: Request, content: FormContent) -> Result<Form> {
         let may_have_file = content == FormContent::FieldsAndFile;
         let body_max = if may_have_file { BODY_BYTES_MAX } else { TEXT_BYTES_MAX as u64 };
-        let length = request
-            .headers()
-            .get(header::CONTENT_LENGTH)
-            .and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-        if length.is_some_and(|length| length > body_max) {
-            return Err(too_large(body_max));
-        }
-        // Rounded up, as `upload_memory` has a permit for each MiB.
-        let memory_mib = (length.unwrap_or(body_max) >> 20) as u32 + 1;
-        let memory = lab
-            .upload_memory
-            .clone()
-            .acquire_many_owned(memory_mib)
-            .await
-            .map_err(|_| internal("the service is shutting down"))?;
+        let memory = reserve_memory(lab, request.headers(), body_max).await?;
         let mut form = Form { _memory: Some(memory), ..Form::default() };
         if let Some(query) = request.uri().query() {
             form.read_urlencoded(query.as_bytes())?;
@@ -80,7 +71,8 @@ impl Form {
             return Ok(form);
         }
         let body = read_body(request.into_body(), body_max).await?;
-        match body.iter().find(|byte| !byte.is_ascii_whitespace()) {
+        let first_visible_byte = body.iter().find(|byte| !byte.is_ascii_whitespace());
+        match first_visible_byte {
             None => {}
             Some(_) if may_have_file && content_type != "application/x-www-form-urlencoded" => {
                 let name = form.get("name").unwrap_or("image").to_owned();
@@ -144,6 +136,19 @@ impl Form {
     }
 }
 
+/// Waits until there is memory for a request's body: for its Content-Length, or else for `body_max` bytes. Refuses a longer body.
+async fn reserve_memory(lab: &Lab, headers: &HeaderMap, body_max: u64) -> Result<OwnedSemaphorePermit> {
+    let length =
+        headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    if length.is_some_and(|length| length > body_max) {
+        return Err(too_large(body_max));
+    }
+    // Rounded up, as `upload_memory` has a permit for each MiB.
+    let memory_mib = (length.unwrap_or(body_max) >> 20) as u32 + 1;
+    let memory = lab.upload_memory.clone().acquire_many_owned(memory_mib).await;
+    memory.map_err(|_| internal("the service is shutting down"))
+}
+
 fn media_type(headers: &HeaderMap) -> String {
     let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
@@ -172,7 +177,8 @@ pub async fn read_body(body: Body, bytes_max: u64) -> Result<Vec<u8>> {
     }
 }
 
-/// Reads the header of a picture's file, and returns it after the file. The pixels are decoded by a worker.
+/// Reads the header of a picture's file, on a thread that may block. Gives the file back together with it. The pixels are
+/// decoded later, by a worker.
 pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHeader)> {
     blocking(move || {
         let probe = codec::probe(&bytes, &codec::Limits::default());

@@ -1,4 +1,5 @@
-//! The routes for logging in and out.
+//! The routes for logging in and out. A login gives a token, which later requests send in their Authorization header. The
+//! web page also gets it as a cookie.
 
 use axum::Json;
 use axum::extract::{Request, State};
@@ -22,6 +23,7 @@ pub async fn login(State(lab): State<Lab>, request: Request) -> Result<Response>
             "send them by HTTP Basic: curl -u NAME:PASSWORD",
         )
     })?;
+    // On the service's own machine, the first login with a new name creates its account.
     let may_create_account = is_local(request.extensions(), request.headers());
     let token = lab.login(&user, password, may_create_account).await?;
     let cookie = format!("{COOKIE}={}; Path=/; HttpOnly; SameSite=Strict", token.0);
@@ -43,7 +45,7 @@ fn basic_login(headers: &HeaderMap) -> Option<(String, Secret)> {
 }
 
 /// Logs out. This takes the token from the Authorization header, as [`Account`] accepts the page's cookie only for requests that
-/// change nothing. Clients of the older service read `logout_message`.
+/// change nothing. Clients of an older service, which this one imitates, read `logout_message`.
 pub async fn logout(
     State(lab): State<Lab>,
     Account(user): Account,

@@ -1,4 +1,8 @@
-//! Applies a recipe to a whole picture, in one job.
+//! The usual kind of work on a picture: one job applies a *recipe* (a chain of filters, such as `blur:2+sepia`) to the
+//! whole picture.
+//!
+//! The service calls [`plan`] twice: first without outputs, to get the job, and then with the job's output, to get the
+//! result. A worker calls [`run_job`].
 
 use std::ops::ControlFlow;
 
@@ -84,7 +88,8 @@ fn make_file(source: &Decoded, recipe: &Recipe) -> Result<(Vec<u8>, PictureResul
     Ok((encoded.bytes, result))
 }
 
-/// The same for an album: also makes the preview, and what others need to verify the result.
+/// As [`make_file`], for an album, where a filtered picture is called a *version*. This also makes the preview, and what
+/// other members of the album need to verify the result.
 fn make_version(source: &Decoded, recipe: &Recipe) -> Result<(Vec<u8>, PictureResult)> {
     let newest_encoder = None;
     let never_cancel = &mut |_, _| ControlFlow::Continue(());

@@ -1,11 +1,15 @@
-//! The kinds of work, one file each. Each says into which jobs the work on a picture or a song is divided, what a worker does for
-//! a job, and how the outputs become the result.
+//! The kinds of work: `filter`, `equalize` and `separate`. Each says into which jobs the work on a picture or a song is
+//! divided, what a worker does for a job, and how the outputs become the result.
 //!
 //! The work on one picture or one song is a *task*. It has *stages*, one after the other. The *jobs* of a stage can run at the same
 //! time, on different workers. What they return is the input of the next stage.
 //!
+//! The service calls a kind's `plan` to get the jobs of each stage. A worker calls its `run_job` for each job that it gets.
 //! To add a kind, write its file with a `KIND`, and put that into [`PICTURE_KINDS`] or [`SONG_KINDS`].
 
+mod bands;
+mod context;
+mod cut_song;
 mod equalize;
 mod filter;
 pub mod separate;
@@ -13,14 +17,14 @@ pub mod separate;
 use std::pin::Pin;
 
 use codec::Media;
-use decoder::Decoder;
 use jobs::queue::{Job, Needs};
-use lab_client::{Client, Version};
+use lab_client::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::error::{Result, internal};
-use crate::studio::Studio;
+
+pub use context::JobContext;
 
 /// The kinds of work on pictures. The first one that can do a task is used.
 const PICTURE_KINDS: [&Kind<PictureTask, Box<PictureResult>>; 2] = [&equalize::KIND, &filter::KIND];
@@ -50,10 +54,11 @@ pub struct PictureTask {
     pub id: String,
     /// The hash of the picture's file.
     pub hash: String,
+    /// The filters to apply, such as `blur:2+sepia`.
     pub recipe: String,
     /// The result is for an album, so its file must be the one that the album program would write.
     pub is_for_album: bool,
-    /// How many bands to cut the picture into, if its kind of work can do that.
+    /// Into how many bands of rows to cut the picture, if its kind of work can do that.
     pub bands: i64,
     /// Memory that the work on the whole picture takes, in bytes.
     pub memory: u64,
@@ -98,18 +103,6 @@ pub struct PictureResult {
     pub version: Option<Version>,
 }
 
-/// What a job uses on its worker.
-#[derive(Clone)]
-pub struct JobContext {
-    pub decoder: Decoder,
-    pub studio: Studio,
-    pub client: Client,
-    /// The path of the service's stored bytes. Those with the hash `HASH` are at `PATH/HASH`.
-    pub bytes_path: String,
-    /// The task that this job belongs to. The service keeps stored bytes at least as long as it runs.
-    pub task: String,
-}
-
 /// The kind of work that does this task.
 pub fn kind_for_task(task: &PictureTask) -> &'static Kind<PictureTask, Box<PictureResult>> {
     // `filter` can do every task, so one is always found.
@@ -137,32 +130,6 @@ fn new_job(task: &str, kind: &str, position: JobPosition, needs: Needs, input: &
         // Our own types can always be written as JSON.
         input: serde_json::to_string(input).unwrap_or_default(),
         needs,
-    }
-}
-
-impl JobContext {
-    async fn load(&self, hash: &str) -> Result<Vec<u8>> {
-        let bytes = self.client.get(&format!("{}/{hash}", self.bytes_path)).await?.bytes().await?;
-        match blake3::hash(&bytes).to_hex().as_str() == hash {
-            true => Ok(bytes),
-            false => Err(internal("the server sent other bytes than it was asked for")),
-        }
-    }
-
-    async fn store(&self, bytes: &[u8]) -> Result<String> {
-        self.put(bytes, &format!("task={}", self.task)).await
-    }
-
-    /// Stores bytes that nobody needs any more when the task has ended.
-    async fn store_temporary(&self, bytes: &[u8]) -> Result<String> {
-        self.put(bytes, &format!("task={}&passing=true", self.task)).await
-    }
-
-    async fn put(&self, bytes: &[u8], query: &str) -> Result<String> {
-        let hash = blake3::hash(bytes).to_hex().to_string();
-        let path = format!("{}/{hash}?{query}", self.bytes_path);
-        self.client.send("PUT", &path, &[], bytes).await?.bytes().await?;
-        Ok(hash)
     }
 }
 

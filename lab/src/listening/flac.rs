@@ -1,4 +1,11 @@
-//! Sends the sound of a song's stems as a FLAC file, which is about half as large as the WAV file, for people who download it.
+//! Sends the sound of a song's stems (vocals, drums and so on) as a FLAC file, which is about half as large as the WAV
+//! file, for people who download it. The file is sent while it is encoded.
+//!
+//! The encoder, [`Flac`], expects a file in which it can go back: it writes a preliminary header first, and the true one
+//! over it at the end. Bytes that were sent cannot be changed. So [`write()`] sends a header of its own, and [`FlacSender`]
+//! drops both of the encoder's.
+//!
+//! A *frame* is the left and the right sample of one moment.
 
 use std::io::{Seek, SeekFrom, Write};
 
@@ -11,8 +18,8 @@ use crate::error::Result;
 /// Size of the header, in bytes (RFC 9639, 8).
 const HEADER_BYTES: usize = 42;
 
-/// Encodes a song of `frames` frames as it comes, and sends the file. `samples` brings samples of 16 bits, little-endian, left and right
-/// in turn. If they break off with an error, this returns it. It blocks its thread.
+/// Encodes a song of `frames` frames as it comes, and sends the file. `samples` brings samples of 16 bits, little-endian,
+/// left and right in turn. If they break off with an error, this returns it. It blocks its thread.
 pub fn write(
     frames: u64,
     mut samples: mpsc::Receiver<std::io::Result<Bytes>>,
@@ -44,14 +51,15 @@ fn flac_header(frames: u64) -> [u8; HEADER_BYTES] {
     // The name of the format; the header of its last metadata block (0x80), which has 34 bytes (0x22); and the least and
     // the greatest length of a block of sound, both 4,096 frames (0x1000).
     header[..12].copy_from_slice(b"fLaC\x80\0\0\x22\x10\0\x10\0");
+    // Bytes 12 to 17 (sizes of blocks) and 26 to 41 (checksum) stay 0. Between them, from the highest bit on, are
     // 20 bits for the rate, 3 for the channels minus 1, 5 for the bits a sample minus 1, and 36 for the number of frames.
     let sound_format = u64::from(RATE) << 44 | 1 << 41 | 15 << 36 | frames;
     header[18..26].copy_from_slice(&sound_format.to_be_bytes());
     header
 }
 
-/// Where [`Flac`] writes the file. Flac writes the header at the end once more, over the first one. That cannot be done to bytes
-/// that were sent. So both headers, which Flac writes apart from the sound, are dropped, and [`flac_header`] is sent instead.
+/// The file that [`Flac`] writes to. It sends everything but the bytes of the header. The encoder never writes header and
+/// sound in the same call.
 struct FlacSender {
     sender: mpsc::Sender<std::io::Result<Bytes>>,
     /// Where the next byte goes in the file.

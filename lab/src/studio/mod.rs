@@ -1,9 +1,12 @@
-//! Reads songs and takes them apart in child processes, which run this same program. A child can be killed at any moment, which a
-//! thread cannot; and if a broken file crashes it, the worker goes on.
+//! A worker's child processes for songs. They run this same program (`process.rs`). A child can be killed at any moment,
+//! which a thread cannot; and if a broken file crashes it, the worker goes on.
 //!
-//! A song is taken apart block by block, with neural networks, here called *models*. Loading them takes a while, so a child with
-//! loaded models is kept for a few seconds, in case another block comes.
+//! [`Studio::open_song`] starts a child that decodes a song's file. [`Studio::separate`] has a child take one *block* (some
+//! twelve seconds of a song) apart into its *stems*: vocals, drums, bass and the rest. That is done by neural networks,
+//! here called *models*. Loading them takes a while, so a child with loaded models is kept for a few seconds, in case
+//! another block comes.
 
+mod pipe;
 mod process;
 
 use std::ffi::OsString;
@@ -13,17 +16,16 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use messages::{Code, Failure};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use messages::Code;
+use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
+use self::pipe::{SAMPLES, receive_message};
 pub use self::process::run_child;
 use crate::error::{self, Error, Result, internal};
 
 /// The first argument of a child process. It has a control character, so nobody types it by accident.
 const CHILD_ARGUMENT: &str = "\u{1}studio";
-/// Longest message between the two processes, in bytes. The four stems of a block are the longest.
-const MESSAGE_BYTES_MAX: u64 = 64 << 20;
 /// How long a child that has its models loaded waits for another block at most, before it is ended.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a child may take for a block, including the time to load its models. After that the attempt has failed, and the queue
@@ -33,14 +35,6 @@ const BLOCK_TIMEOUT: Duration = Duration::from_secs(600);
 /// hundreds of megabytes back after each block, and the system has to clear them again for the next one.
 const KEEP_MEMORY: &str =
     "glibc.malloc.trim_threshold=2000000000:glibc.malloc.mmap_max=0:glibc.malloc.arena_max=1";
-
-// The kinds of a child's messages. The kind is the first byte of a message.
-/// Some samples of a song. More messages follow.
-const SAMPLES: u8 = 0;
-/// The answer, or the end of one that began with samples.
-const ANSWER: u8 = 1;
-/// A failure, as JSON, instead of an answer.
-const FAILURE: u8 = 2;
 
 /// The child processes of a worker.
 #[derive(Clone, Default)]
@@ -151,11 +145,13 @@ impl Studio {
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| internal("no pipe"))?;
         let mut process = SeparatorProcess { models, child, input, output };
+        // The child sends an empty answer when its models are loaded.
         process.receive_answer().await?;
         Ok(process)
     }
 
-    /// Keeps a child for the next block, for [`IDLE_TIMEOUT`] at most: if it was kept before, the earlier call may end it sooner.
+    /// Keeps a child for the next block, for [`IDLE_TIMEOUT`] at most: the timer of an earlier call for the same child is not
+    /// cancelled, and may end it sooner.
     fn keep_idle(&self, process: SeparatorProcess) {
         let id = process.child.id();
         self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(process);
@@ -195,30 +191,6 @@ impl SongReader {
         let lost_pieces = samples.split_off(old_length);
         self.lost_pieces = lost_pieces.try_into().map_or(0, u64::from_le_bytes);
         Ok(false)
-    }
-}
-
-/// Reads a message: its kind, its length and its content. Appends the content to `bytes` and returns the kind. If the message is a
-/// failure, returns that as an error.
-async fn receive_message(output: &mut ChildStdout, bytes: &mut Vec<u8>) -> Result<u8> {
-    let process_stopped =
-        |error: std::io::Error| internal(format!("the process that works on songs stopped: {error}"));
-    let kind = output.read_u8().await.map_err(process_stopped)?;
-    let length = output.read_u64_le().await.map_err(process_stopped)?;
-    if length > MESSAGE_BYTES_MAX {
-        return Err(internal("the process that works on songs sent a message that is too long"));
-    }
-    let old_length = bytes.len();
-    output.take(length).read_to_end(bytes).await.map_err(process_stopped)?;
-    if (bytes.len() - old_length) as u64 != length {
-        return Err(internal("the process that works on songs stopped in the middle of a message"));
-    }
-    match kind {
-        SAMPLES | ANSWER => Ok(kind),
-        _ => {
-            let failure = serde_json::from_slice::<Failure>(&bytes.split_off(old_length));
-            Err(failure.map_or_else(|error| internal(error.to_string()), Error))
-        }
     }
 }
 

@@ -1,9 +1,16 @@
-//! The child process of [`Studio`](super::Studio): reads a song, or takes blocks apart. It gets its work on standard input and writes
-//! the results to standard output.
+//! The child process that a worker starts for songs (`mod.rs` starts it). It is this same program, and `main` calls
+//! [`run_child`] before it parses the command line. Its arguments choose one of two jobs:
+//!
+//! | job | standard input | standard output (messages of `pipe.rs`) |
+//! |---|---|---|
+//! | `read` | a song's file | its samples; at the end, the number of pieces that could not be decoded |
+//! | `separate [FOLDER]` | *blocks*: stretches of a song | an empty answer when ready; then the voices of each block |
+//!
+//! The voices are vocals, drums, bass and the rest. `FOLDER` has neural networks (*models*) of the user's own.
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::Read;
 use std::os::fd::AsFd as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -11,8 +18,8 @@ use std::process::ExitCode;
 use rustix::process::{Resource, Rlimit, setrlimit};
 use sound::{Separator, Song};
 
-use super::{ANSWER, CHILD_ARGUMENT, FAILURE, MESSAGE_BYTES_MAX, SAMPLES};
-use crate::error::Error;
+use super::CHILD_ARGUMENT;
+use super::pipe::{ANSWER, MESSAGE_BYTES_MAX, SAMPLES, send_failure, send_message};
 
 /// How many frames of a song one message has. A frame is the left and the right sample of one moment.
 const MESSAGE_FRAMES: usize = 1 << 16;
@@ -39,17 +46,6 @@ fn confine() -> std::io::Result<File> {
     setrlimit(Resource::Core, no_bytes)?;
     setrlimit(Resource::Fsize, no_bytes)?;
     Ok(output)
-}
-
-/// Writes a message: its kind, its length and its content.
-fn send_message(output: &mut File, kind: u8, bytes: &[u8]) -> std::io::Result<()> {
-    output.write_all(&[kind])?;
-    output.write_all(&(bytes.len() as u64).to_le_bytes())?;
-    output.write_all(bytes)
-}
-
-fn send_failure(output: &mut File, error: sound::Error) -> std::io::Result<()> {
-    send_message(output, FAILURE, &serde_json::to_vec(&Error::from(error).0)?)
 }
 
 /// Reads the song on standard input, and writes its samples.
@@ -107,6 +103,8 @@ struct BlockInput {
     sound: Vec<[f32; 2]>,
 }
 
+/// Reads three numbers of 8 bytes (the block's number, the song's length, the size of the sound in bytes), and then the
+/// sound.
 fn receive_block() -> std::io::Result<BlockInput> {
     let mut input = std::io::stdin().lock();
     let mut read_number = || {

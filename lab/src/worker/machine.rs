@@ -70,7 +70,8 @@ impl ProcessorTimes {
     fn read() -> ProcessorTimes {
         let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
         let line = stat.lines().next().unwrap_or_default();
-        // The columns are user, nice, system, idle, iowait, irq, softirq and steal. The guests' times after them are part of user already.
+        // The columns are user, nice, system, idle, iowait, irq, softirq and steal. The guests' times after them are part
+        // of user already.
         let columns: Vec<u64> =
             line.split_whitespace().skip(1).take(8).filter_map(|ticks| ticks.parse().ok()).collect();
         let total = columns.iter().sum();

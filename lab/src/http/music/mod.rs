@@ -1,6 +1,11 @@
-//! The routes for songs: uploading them, having them taken apart into stems (vocals, drums, bass and the rest), and listening to
-//! these. Paths and answers are those of an older service, which calls stems tracks. Its clients know no login: see
-//! [`AccountOrLocal`].
+//! The routes for songs: uploading them, having them taken apart into *stems* (vocals, drums, bass and the rest), and
+//! listening to these.
+//!
+//! Paths and answers are those of an older service, so that its clients work with this one. It calls a song *music*, a stem
+//! a *track*, and the work on one block of a song (some twelve seconds) a *job*. Its clients know no login, so requests
+//! from this machine need no token ([`AccountOrLocal`]).
+//!
+//! A route that adds or cancels work then rings a *bell*: a notice to all services, so that their workers react at once.
 
 mod song_download;
 mod song_upload;
@@ -57,6 +62,7 @@ pub struct ListQuery {
     progress: bool,
 }
 
+/// `GET /music`: the account's songs.
 pub async fn list(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -66,6 +72,7 @@ pub async fn list(
     let songs = lab.run(move |sql| songs::list_songs(sql, &account)).await?;
     let describe = |song: SongInfo| {
         let mut description = if query.progress { progress(&song, &headers) } else { json!({}) };
+        // Both are JSON objects, and they are merged into one.
         if let (Value::Object(fields), Ok(Value::Object(music))) =
             (&mut description, serde_json::to_value(Music::from(song)))
         {
@@ -76,8 +83,8 @@ pub async fn list(
     Ok(Json(songs.into_iter().map(describe).collect()))
 }
 
-/// The number of a song or a job in a path. Anything else becomes 0, which none has, so the answer is "Music not found." or "Job not
-/// found."
+/// The number of a song or a job in a path. Anything else becomes 0, which none has, so the answer is "Music not found." or
+/// "Job not found."
 pub struct SongNumber(pub i64);
 
 impl<'de> Deserialize<'de> for SongNumber {
@@ -86,7 +93,8 @@ impl<'de> Deserialize<'de> for SongNumber {
     }
 }
 
-/// Has a song taken apart. The body lists the tracks that the user wants to hear; without a list these are all.
+/// `POST /music/ID`: has a song taken apart. The body lists the tracks that the user wants to hear; without a list these
+/// are all.
 pub async fn start(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -129,6 +137,7 @@ pub async fn start(
     Ok(Json(progress(&song, &headers)).into_response())
 }
 
+/// `GET /music/ID`.
 pub async fn show(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -173,6 +182,7 @@ pub struct ForgetQuery {
     forget: bool,
 }
 
+/// `DELETE /music/ID`: cancels the work on a song.
 pub async fn cancel(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -184,7 +194,7 @@ pub async fn cancel(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Cancels the work on all songs of the account.
+/// `POST /reset`: cancels the work on all songs of the account.
 pub async fn reset(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -195,11 +205,12 @@ pub async fn reset(
     Ok(Json(json!({})))
 }
 
-/// Lists the numbers of the account's jobs. A job is one block of a song.
+/// `GET /job`: the numbers of the account's jobs.
 pub async fn jobs(State(lab): State<Lab>, AccountOrLocal(account): AccountOrLocal) -> Result<Json<Vec<i64>>> {
     lab.run(move |sql| songs::job_ids(sql, &account)).await.map(Json)
 }
 
+/// `GET /job/ID`.
 pub async fn job(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,

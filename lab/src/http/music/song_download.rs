@@ -1,5 +1,11 @@
-//! The route for listening to the stems of a song (vocals, drums, bass and the rest) and to mixes of them, and for downloading them.
+//! The route `GET /music/ID/FILE`, for listening to a song that was taken apart, and for downloading it. `FILE` is one of
+//! its *stems* (vocals, drums, bass, other) or `mix`, with the ending `.wav` or `.flac`.
+//!
+//! No such file is stored. The WAV file is computed while it is sent (`listening`), and a FLAC file is encoded from that.
 
+use std::ops::Range;
+
+use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::http::header::{self, HeaderMap};
 use axum::response::{IntoResponse as _, Response};
@@ -9,7 +15,8 @@ use tokio::sync::mpsc;
 
 use super::SongNumber;
 use crate::error::{self, Error, Result};
-use crate::http::{AccountOrLocal, answer};
+use crate::http::AccountOrLocal;
+use crate::http::download::{FileHeaders, body_from_pieces, percent_encode};
 use crate::listening::{self, SoundFile, Voice};
 use crate::songs::{self, SongInfo, Status};
 use crate::state::Lab;
@@ -42,28 +49,45 @@ pub async fn listen(
     }
     let title = if song.band.is_empty() { song.name } else { format!("{} - {}", song.band, song.name) };
     let name = format!("{title} ({stem_or_mix}).{format}");
+    // The ETag must change with the sound: with the stems and their loudness, and with each new run of the work on the song.
     let voices_in_tag: Vec<(i64, i32)> = voices.iter().map(|voice| (voice.stem, voice.percent)).collect();
     let tag = format!("{id}-{}-{voices_in_tag:?}", song.run).replace(' ', "");
     let sound_file = SoundFile { song: id, frames: song.frames, voices };
-    let (frames, size) = (sound_file.frames, sound_file.size());
-    // Sends a range of the WAV file's bytes, and returns where they arrive.
-    let send_range = move |range| {
-        let (sender, pieces) = mpsc::channel(PIECES_AHEAD);
-        tokio::spawn(async move {
-            if let Err(error) = sound_file.send(lab, range, sender.clone()).await {
-                tracing::warn!("a song was not sent whole: {}", error.0);
-                let _ = sender.send(Err(std::io::Error::other(error.0.message))).await;
-            }
-        });
-        pieces
-    };
     if format == "wav" {
+        let size = sound_file.size();
         let file_headers =
-            answer::FileHeaders { name: &name, media: "audio/wav", tag: &tag, size, never_changes: false };
-        return Ok(file_headers.answer(&headers, |range| answer::body_from_pieces(send_range(range))));
+            FileHeaders { name: &name, media: "audio/wav", tag: &tag, size, never_changes: false };
+        return Ok(
+            file_headers.answer(&headers, |range| body_from_pieces(wav_pieces(lab, sound_file, range)))
+        );
     }
+    let pieces = flac_pieces(lab, sound_file);
+    let disposition = format!("inline; filename*=UTF-8''{}", percent_encode(&name));
+    let headers = [(header::CONTENT_TYPE, "audio/flac"), (header::CONTENT_DISPOSITION, disposition.as_str())];
+    Ok((headers, body_from_pieces(pieces)).into_response())
+}
+
+/// Starts to compute a range of the WAV file's bytes. Returns the channel through which they come.
+fn wav_pieces(
+    lab: Lab,
+    sound_file: SoundFile,
+    range: Range<usize>,
+) -> mpsc::Receiver<std::io::Result<Bytes>> {
     let (sender, pieces) = mpsc::channel(PIECES_AHEAD);
-    let samples = send_range(listening::WAV_HEADER_BYTES..size);
+    tokio::spawn(async move {
+        if let Err(error) = sound_file.send(lab, range, sender.clone()).await {
+            tracing::warn!("a song was not sent whole: {}", error.0);
+            let _ = sender.send(Err(std::io::Error::other(error.0.message))).await;
+        }
+    });
+    pieces
+}
+
+/// Starts to encode the samples of the WAV file as FLAC. Returns the channel through which the whole FLAC file comes.
+fn flac_pieces(lab: Lab, sound_file: SoundFile) -> mpsc::Receiver<std::io::Result<Bytes>> {
+    let (frames, size) = (sound_file.frames, sound_file.size());
+    let (sender, pieces) = mpsc::channel(PIECES_AHEAD);
+    let samples = wav_pieces(lab, sound_file, listening::WAV_HEADER_BYTES..size);
     tokio::task::spawn_blocking(move || {
         // The usual reason is a listener that has closed the connection, so this is no warning.
         if let Err(error) = listening::flac::write(frames, samples, sender.clone()) {
@@ -71,9 +95,7 @@ pub async fn listen(
             let _ = sender.blocking_send(Err(std::io::Error::other(error.0.message)));
         }
     });
-    let disposition = format!("inline; filename*=UTF-8''{}", answer::percent_encode(&name));
-    let headers = [(header::CONTENT_TYPE, "audio/flac"), (header::CONTENT_DISPOSITION, disposition.as_str())];
-    Ok((headers, answer::body_from_pieces(pieces)).into_response())
+    pieces
 }
 
 /// Chooses what is heard: one stem, or the stems of a mix. For a mix, `percents` may name the stems.

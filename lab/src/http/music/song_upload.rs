@@ -1,4 +1,6 @@
-//! The route for uploading a song. The file is stored piece by piece while it arrives, so it is never whole in memory.
+//! The route `POST /music`, for uploading a song. The file is stored piece by piece while it arrives, so it is never whole
+//! in memory. At the end the song is recorded, with the hashes of its pieces and the title and artist from its first piece.
+//! It is taken apart only when the user asks for that.
 
 use axum::Json;
 use axum::extract::{FromRequest as _, Multipart, Request, State};
@@ -23,41 +25,6 @@ const PIECE_BYTES: usize = 4 << 20;
 /// Memory that an upload takes, in MiB: two pieces.
 const MEMORY_MIB: u32 = 8;
 
-struct SongUpload<'a> {
-    lab: &'a Lab,
-    /// Bytes that have arrived and are not stored yet.
-    unstored: Vec<u8>,
-    /// The hashes of the stored pieces.
-    pieces: Vec<String>,
-    /// How many bytes have arrived.
-    size: u64,
-    /// The file's first piece, which has the title and the artist.
-    first_piece: Vec<u8>,
-}
-
-impl SongUpload<'_> {
-    async fn add_bytes(&mut self, bytes: &[u8]) -> Result<()> {
-        self.size += bytes.len() as u64;
-        if self.size > SONG_BYTES_MAX {
-            return Err(too_large(SONG_BYTES_MAX));
-        }
-        self.unstored.extend_from_slice(bytes);
-        if self.unstored.len() >= PIECE_BYTES { self.store_piece().await } else { Ok(()) }
-    }
-
-    async fn store_piece(&mut self) -> Result<()> {
-        let piece = std::mem::take(&mut self.unstored);
-        if self.pieces.is_empty() {
-            if !tags::may_be_sound(&piece) {
-                return Err(sound::Error::NotAudio("there is no sound in this file".into()).into());
-            }
-            self.first_piece.clone_from(&piece);
-        }
-        self.pieces.push(self.lab.store(piece).await?);
-        Ok(())
-    }
-}
-
 pub async fn upload(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
@@ -71,6 +38,7 @@ pub async fn upload(
         return Err(too_large(SONG_BYTES_MAX));
     }
     let request_id = id_for_request(&account, request.headers());
+    // This waits until the service has memory free for another upload.
     let _memory = lab
         .upload_memory
         .acquire_many(MEMORY_MIB)
@@ -139,4 +107,40 @@ fn name_in_query(uri: &Uri) -> String {
         .into_iter()
         .find(|(name, _)| name == "name")
         .map_or_else(String::new, |(_, value)| value.into_owned())
+}
+
+/// A file that is arriving. It gathers the bytes, and stores a piece whenever there are enough.
+struct SongUpload<'a> {
+    lab: &'a Lab,
+    /// Bytes that have arrived and are not stored yet.
+    unstored: Vec<u8>,
+    /// The hashes of the stored pieces.
+    pieces: Vec<String>,
+    /// How many bytes have arrived.
+    size: u64,
+    /// The file's first piece, which has the title and the artist.
+    first_piece: Vec<u8>,
+}
+
+impl SongUpload<'_> {
+    async fn add_bytes(&mut self, bytes: &[u8]) -> Result<()> {
+        self.size += bytes.len() as u64;
+        if self.size > SONG_BYTES_MAX {
+            return Err(too_large(SONG_BYTES_MAX));
+        }
+        self.unstored.extend_from_slice(bytes);
+        if self.unstored.len() >= PIECE_BYTES { self.store_piece().await } else { Ok(()) }
+    }
+
+    async fn store_piece(&mut self) -> Result<()> {
+        let piece = std::mem::take(&mut self.unstored);
+        if self.pieces.is_empty() {
+            if !tags::may_be_sound(&piece) {
+                return Err(sound::Error::NotAudio("there is no sound in this file".into()).into());
+            }
+            self.first_piece.clone_from(&piece);
+        }
+        self.pieces.push(self.lab.store(piece).await?);
+        Ok(())
+    }
 }

@@ -1,22 +1,21 @@
-//! Accounts with passwords, and the tokens that a login gives.
+//! The service's accounts and their passwords, which are stored as Argon2 hashes. A login with the right password gives a
+//! token (`tokens.rs`). To slow down guessing, an account is paused for a minute after ten wrong passwords in a row.
+
+mod tokens;
 
 use argon2::Argon2;
 use argon2::password_hash::rand_core::OsRng;
 use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
-use base64::Engine as _;
 use jobs::{Db, DbError, Value};
 use messages::{Code, Secret};
-use rand::RngCore as _;
 
 use crate::error::{self, Error, Result, internal};
 use crate::state::{Lab, blocking};
 
+pub use tokens::{NO_EXPIRY_MS, Purpose, random_token};
+
 /// How long a login lasts.
 const LOGIN_MS: i64 = 24 * 60 * 60 * 1_000;
-/// How long an expired token stays in the database. Until then its user is told that it has expired, not that it is wrong.
-const EXPIRED_TOKENS_KEPT_MS: i64 = 30 * LOGIN_MS;
-/// The validity of a token that never expires, for practical purposes. It is not `i64::MAX`, as the current time is added to it.
-pub const NO_EXPIRY_MS: i64 = i64::MAX / 4;
 /// After this many wrong passwords for a name, no password is accepted for it until [`WRONG_PAUSE_MS`] have passed.
 const WRONG_PASSWORDS_MAX: i64 = 10;
 const WRONG_PAUSE_MS: i64 = 60_000;
@@ -26,8 +25,7 @@ pub const NAME_MAX: usize = 64;
 const PASSWORD_MAX: usize = 1_024;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
-/// `account.wrong` counts the wrong passwords in a row. A right one ends the row, and so does a time of
-/// [`WRONG_PAUSE_MS`] in which none was checked. `wrong_at` is when one was checked last. During a pause none is.
+/// `account.wrong` counts the wrong passwords in a row, and `wrong_at` is when a password was last checked.
 const MIGRATIONS: &[&str] = &["
     CREATE TABLE account (
         name TEXT PRIMARY KEY, password TEXT NOT NULL, created BIGINT NOT NULL,
@@ -43,23 +41,10 @@ pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("accounts", MIGRATIONS)
 }
 
-/// What a token may be used for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// For users: the pictures and songs of the token's account.
-    Pictures,
-    /// For workers: all stored bytes, and jobs to run.
-    Work,
-}
-
-impl Purpose {
-    /// The purpose as the database has it.
-    const fn name(self) -> &'static str {
-        match self {
-            Purpose::Pictures => "pictures",
-            Purpose::Work => "work",
-        }
-    }
+struct StoredAccount {
+    password_hash: String,
+    /// There were too many wrong passwords, so none is checked at the moment.
+    is_paused: bool,
 }
 
 impl Lab {
@@ -70,44 +55,47 @@ impl Lab {
                 "check both; to create an account, run `calotype-lab user add NAME` on the service's machine";
             error::new(Code::Auth, "wrong name or password", hint)
         };
+        // Checking a password is slow on purpose, so only a few logins may run at once.
         let _permit =
             self.password_checks.acquire().await.map_err(|_| internal("the service is shutting down"))?;
-        let account = Value::from(name);
-        // The second column tells whether the account is paused after too many wrong passwords.
-        let select = "SELECT password, CASE WHEN wrong >= $2 AND wrong_at > now_ms() - $3 THEN 1 ELSE 0 END
-            FROM account WHERE name = $1";
-        let find_account = || {
-            let values = [account.clone(), WRONG_PASSWORDS_MAX.into(), WRONG_PAUSE_MS.into()];
-            self.run(move |sql| sql.query(select, &values))
-        };
-        let mut rows = find_account().await?;
-        if rows.is_empty() && may_create_account {
+        let mut account = self.find_account(name).await?;
+        if account.is_none() && may_create_account {
             self.store_account(name, password.clone(), "DO NOTHING").await?;
             // Another login may have created the account at the same moment, so the password is checked all the same.
-            rows = find_account().await?;
+            account = self.find_account(name).await?;
         }
-        match rows.first() {
-            Some(row) if row.int(1)? == 1 => {
-                let mut paused =
-                    error::new(Code::Busy, format!("too many wrong passwords for {name}"), "wait a minute");
-                paused.0.retry_after_ms = Some(WRONG_PAUSE_MS as u64);
-                return Err(paused);
-            }
-            Some(row) => {
-                let hash = row.text(0)?;
-                let is_right = blocking(move || is_password(&hash, &password)).await?;
-                let count_wrong = "UPDATE account SET wrong_at = now_ms(), wrong = CASE
-                    WHEN $2 = 1 THEN 0 WHEN wrong_at > now_ms() - $3 THEN wrong + 1 ELSE 1 END WHERE name = $1";
-                // The transaction may run twice. That a wrong password then counts twice does no harm.
-                let values = [account, i64::from(is_right).into(), WRONG_PAUSE_MS.into()];
-                self.run(move |sql| sql.execute(count_wrong, &values)).await?;
-                if !is_right {
-                    return Err(wrong_login());
-                }
-            }
-            None => return Err(wrong_login()),
+        let StoredAccount { password_hash, is_paused } = account.ok_or_else(wrong_login)?;
+        if is_paused {
+            let mut paused =
+                error::new(Code::Busy, format!("too many wrong passwords for {name}"), "wait a minute");
+            paused.0.retry_after_ms = Some(WRONG_PAUSE_MS as u64);
+            return Err(paused);
+        }
+        let is_right = blocking(move || is_password(&password_hash, &password)).await?;
+        self.count_wrong_passwords(name, is_right).await?;
+        if !is_right {
+            return Err(wrong_login());
         }
         self.new_token(name, Purpose::Pictures, LOGIN_MS).await
+    }
+
+    async fn find_account(&self, name: &str) -> Result<Option<StoredAccount>> {
+        let select = "SELECT password, CASE WHEN wrong >= $2 AND wrong_at > now_ms() - $3 THEN 1 ELSE 0 END
+            FROM account WHERE name = $1";
+        let values = [Value::from(name), WRONG_PASSWORDS_MAX.into(), WRONG_PAUSE_MS.into()];
+        let rows = self.run(move |sql| sql.query(select, &values)).await?;
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(StoredAccount { password_hash: row.text(0)?, is_paused: row.int(1)? == 1 }))
+    }
+
+    /// Updates the count of wrong passwords in a row. A right password sets it to 0. A wrong one adds 1, or begins again at 1
+    /// if the last check is more than [`WRONG_PAUSE_MS`] ago.
+    async fn count_wrong_passwords(&self, name: &str, is_right: bool) -> Result<()> {
+        let count_wrong = "UPDATE account SET wrong_at = now_ms(), wrong = CASE
+            WHEN $2 = 1 THEN 0 WHEN wrong_at > now_ms() - $3 THEN wrong + 1 ELSE 1 END WHERE name = $1";
+        let values = [Value::from(name), i64::from(is_right).into(), WRONG_PAUSE_MS.into()];
+        // The transaction may run twice. That a wrong password then counts twice does no harm.
+        self.run(move |sql| sql.execute(count_wrong, &values)).await.map(drop)
     }
 
     /// Makes an account, or gives it another password. Its tokens stay valid.
@@ -138,57 +126,11 @@ impl Lab {
         self.run(move |sql| sql.execute(&insert, &values)).await.map(drop)
     }
 
-    /// Makes a token that is valid for `validity_ms` from now. Only its hash is stored.
-    pub async fn new_token(&self, account: &str, purpose: Purpose, validity_ms: i64) -> Result<Secret> {
-        let token = random_token();
-        let values = [hash_of(&token.0), account.into(), purpose.name().into(), validity_ms.into()];
-        self.run(move |sql| {
-            // The token can be there already, because a transaction may run twice.
-            let insert = "INSERT INTO token (hash, account, purpose, ends) VALUES ($1, $2, $3, now_ms() + $4)
-                ON CONFLICT DO NOTHING";
-            sql.execute(insert, &values)?;
-            sql.execute("DELETE FROM token WHERE ends < now_ms() - $1", &[EXPIRED_TOKENS_KEPT_MS.into()])
-        })
-        .await?;
-        Ok(token)
-    }
-
-    /// Returns the account of a token, if the token is valid for this purpose.
-    pub async fn account_of(&self, token: &str, purpose: Purpose) -> Result<String> {
-        // The second column tells whether the token is still valid.
-        let select = "SELECT account, CASE WHEN ends > now_ms() THEN 1 ELSE 0 END FROM token
-            WHERE hash = $1 AND purpose = $2";
-        let values = [hash_of(token), purpose.name().into()];
-        let rows = self.run(move |sql| sql.query(select, &values)).await?;
-        match rows.first() {
-            Some(row) if row.int(1)? == 1 => Ok(row.text(0)?),
-            Some(_) => Err(error::new(Code::Auth, "this token has expired", "log in again: POST /login")),
-            None => Err(error::new(Code::Auth, "this token is not valid", "log in to get one: POST /login")),
-        }
-    }
-
-    pub async fn logout(&self, token: &str) -> Result<()> {
-        let hash = hash_of(token);
-        let delete = "DELETE FROM token WHERE hash = $1";
-        self.run(move |sql| sql.execute(delete, std::slice::from_ref(&hash))).await.map(drop)
-    }
-
     /// The names of all accounts, in alphabetical order.
     pub async fn account_names(&self) -> Result<Vec<String>> {
         let rows = self.run(|sql| sql.query("SELECT name FROM account ORDER BY name", &[])).await?;
         rows.iter().map(|row| row.text(0).map_err(Error::from)).collect()
     }
-}
-
-/// Makes a token that nobody can guess. It is valid only where it is stored.
-pub fn random_token() -> Secret {
-    let mut random = [0; 32];
-    rand::rngs::OsRng.fill_bytes(&mut random);
-    Secret(base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(random))
-}
-
-fn hash_of(token: &str) -> Value {
-    Value::Text(blake3::hash(token.as_bytes()).to_hex().to_string())
 }
 
 fn is_password(hash: &str, password: &Secret) -> bool {

@@ -1,27 +1,28 @@
-//! Keeps bytes in an object store that speaks S3 (Amazon's, MinIO, SeaweedFS, Garage …), for services whose pictures would make a
-//! database large.
+//! Keeps bytes in an object store that speaks S3 (Amazon's, MinIO, SeaweedFS, Garage …), for services whose pictures would
+//! make a database large. `storage` calls [`Objects::put`], [`Objects::get`] and [`Objects::remove`].
+//!
+//! Each call is one HTTP request to a signed URL. If the store does not answer or is overloaded, the request is repeated
+//! for some seconds. `open.rs` reads the settings.
+
+mod open;
 
 use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper::{Method, Request, StatusCode, Uri};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
 use messages::Code;
-use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
+use rusty_s3::{Bucket, Credentials, S3Action};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::error::{self, Error, Result};
 use crate::http::BODY_BYTES_MAX;
-use crate::state::new_id;
 
 /// How long a signed request is valid. Longer than [`REQUEST_TIMEOUT`], so that clocks may differ by some minutes.
 const SIGNATURE_VALIDITY: Duration = Duration::from_secs(15 * 60);
-/// How long connecting to the store may take.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long one request may take, its bytes included: 256 MiB at 1 MiB a second.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 /// How long to go on asking a store that does not answer or wants to be asked more slowly: as long as for PostgreSQL.
@@ -39,8 +40,10 @@ pub struct Objects {
     credentials: Credentials,
     /// What all names begin with: empty, or ending with a slash.
     folder: String,
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    client: HttpClient,
 }
+
+type HttpClient = Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
 
 /// Why a request has failed.
 enum RequestFailure {
@@ -50,78 +53,6 @@ enum RequestFailure {
 }
 
 impl Objects {
-    /// Opens `s3://BUCKET[/FOLDER]` and tries to write there. The address and the keys are in the variables that Amazon's own programs read.
-    pub async fn open(bucket_url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Objects> {
-        let usage = |why: String, hint: &str| error::new(Code::Usage, why, hint);
-        let no_bucket = || {
-            usage(format!("{bucket_url:?} is no bucket"), "write --bytes s3://BUCKET or s3://BUCKET/FOLDER")
-        };
-        let path = bucket_url.strip_prefix("s3://").ok_or_else(no_bucket)?;
-        let (name, folder) = path.split_once('/').unwrap_or((path, ""));
-        let folder = folder.trim_matches('/');
-        if name.is_empty() || folder.split('/').any(|part| [".", ".."].contains(&part)) {
-            return Err(no_bucket());
-        }
-        let folder = if folder.is_empty() { String::new() } else { format!("{folder}/") };
-        let setting = |name: &str| variable(name).filter(|value| !value.trim().is_empty());
-        let (Some(key), Some(secret)) = (setting("AWS_ACCESS_KEY_ID"), setting("AWS_SECRET_ACCESS_KEY"))
-        else {
-            let hint = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to those of the object store";
-            return Err(usage("there are no keys for the object store".into(), hint));
-        };
-        let credentials = match setting("AWS_SESSION_TOKEN") {
-            Some(token) => Credentials::new_with_token(key, secret, token),
-            None => Credentials::new(key, secret),
-        };
-        let region = setting("AWS_REGION").or_else(|| setting("AWS_DEFAULT_REGION"));
-        let region = region.unwrap_or_else(|| "us-east-1".into());
-        let (address, style) = match setting("AWS_ENDPOINT_URL_S3").or_else(|| setting("AWS_ENDPOINT_URL")) {
-            Some(address) => (address, UrlStyle::Path),
-            // Amazon's certificates cover one label before the region, so a name with a dot goes into the path.
-            None if name.contains('.') => (format!("https://s3.{region}.amazonaws.com"), UrlStyle::Path),
-            None => (format!("https://s3.{region}.amazonaws.com"), UrlStyle::VirtualHost),
-        };
-        let wrong_address = |why: String| {
-            usage(
-                format!("{address:?} is no address of an object store: {why}"),
-                "write AWS_ENDPOINT_URL=http://HOST:PORT",
-            )
-        };
-        let endpoint = address.parse().map_err(|error| wrong_address(format!("{error}")))?;
-        let bucket = Bucket::new(endpoint, style, name.to_owned(), region)
-            .map_err(|error| wrong_address(error.to_string()))?;
-
-        let mut connector = HttpConnector::new();
-        connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-        connector.set_nodelay(true);
-        connector.enforce_http(false);
-        let tls = HttpsConnectorBuilder::new();
-        // In a plain container there may be no certificates of authorities. Without TLS none are needed.
-        let tls = if bucket.base_url().scheme() == "https" {
-            tls.with_provider_and_native_roots(rustls::crypto::ring::default_provider()).map_err(|error| {
-                let hint = "install them (Debian: ca-certificates)";
-                error::new(
-                    Code::Usage,
-                    format!("there are no certificates of authorities on this machine: {error}"),
-                    hint,
-                )
-            })?
-        } else {
-            let no_certificates = rustls::RootCertStore::empty();
-            tls.with_tls_config(
-                rustls::ClientConfig::builder().with_root_certificates(no_certificates).with_no_client_auth(),
-            )
-        };
-        let connector = tls.https_or_http().enable_http1().wrap_connector(connector);
-        let client = Client::builder(TokioExecutor::new()).build(connector);
-
-        let objects = Objects { bucket, credentials, folder, client };
-        let trial_name = format!("trial-{}", new_id());
-        objects.put(&trial_name, b"calotype-lab can write here".to_vec()).await?;
-        objects.remove(&trial_name).await?;
-        Ok(objects)
-    }
-
     /// The address of the folder, for people.
     pub fn address(&self) -> String {
         format!("{}{}", self.bucket.base_url(), self.folder)
@@ -177,8 +108,6 @@ impl Objects {
         url: &str,
         body: Bytes,
     ) -> std::result::Result<Bytes, RequestFailure> {
-        let permanent =
-            |code, why: String, hint: &str| RequestFailure::Permanent(error::new(code, why, hint));
         let uri: Uri = url.parse().map_err(|error| permanent(Code::Internal, format!("{error}"), ""))?;
         let request = Request::builder().method(method).uri(uri).body(Full::new(body));
         let request = request.map_err(|error| permanent(Code::Internal, error.to_string(), ""))?;
@@ -205,9 +134,14 @@ impl Objects {
         }
         let text =
             body.map(|body| String::from_utf8_lossy(&body.to_bytes()).into_owned()).unwrap_or_default();
-        let reason = refusal_reason(&text).unwrap_or_else(|| status.to_string());
+        Err(self.refusal(status, &text))
+    }
+
+    /// Sorts an answer that is no success by whether another attempt can help. `text` is its body.
+    fn refusal(&self, status: StatusCode, text: &str) -> RequestFailure {
+        let reason = refusal_reason(text).unwrap_or_else(|| status.to_string());
         let why = format!("the object store at {} refuses: {reason}", self.address());
-        Err(match status {
+        match status {
             StatusCode::NOT_FOUND => {
                 permanent(Code::NotFound, why, "is the bucket there? calotype-lab does not make it")
             }
@@ -220,8 +154,12 @@ impl Objects {
             StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS => RequestFailure::Temporary(why),
             status if status.is_server_error() => RequestFailure::Temporary(why),
             _ => permanent(Code::Internal, why, "check AWS_ENDPOINT_URL and AWS_REGION"),
-        })
+        }
     }
+}
+
+fn permanent(code: Code, why: String, hint: &str) -> RequestFailure {
+    RequestFailure::Permanent(error::new(code, why, hint))
 }
 
 /// The reason in an answer like `<Error><Code>NoSuchBucket</Code><Message>…</Message></Error>`.

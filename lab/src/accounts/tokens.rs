@@ -1,0 +1,86 @@
+//! Tokens: the random texts by which requests to the service show who sends them. A user gets one by logging in. A worker
+//! gets one when it connects, and one from another machine needs a token from `calotype-lab user worker-token` for that.
+//!
+//! The table `token` has only the hash of each, with its account, its purpose and the time when it `ends`.
+
+use base64::Engine as _;
+use jobs::Value;
+use messages::{Code, Secret};
+use rand::RngCore as _;
+
+use super::LOGIN_MS;
+use crate::error::{self, Result};
+use crate::state::Lab;
+
+/// How long an expired token stays in the database. Until then its user is told that it has expired, not that it is wrong.
+const EXPIRED_TOKENS_KEPT_MS: i64 = 30 * LOGIN_MS;
+/// The validity of a token that never expires, for practical purposes. It is not `i64::MAX`, as the current time is added to it.
+pub const NO_EXPIRY_MS: i64 = i64::MAX / 4;
+
+/// What a token may be used for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// For users: the pictures and songs of the token's account.
+    Pictures,
+    /// For workers: all stored bytes, and jobs to run.
+    Work,
+}
+
+impl Purpose {
+    /// The purpose as the database has it.
+    const fn name(self) -> &'static str {
+        match self {
+            Purpose::Pictures => "pictures",
+            Purpose::Work => "work",
+        }
+    }
+}
+
+impl Lab {
+    /// Makes a token that is valid for `validity_ms` from now. Only its hash is stored.
+    pub async fn new_token(&self, account: &str, purpose: Purpose, validity_ms: i64) -> Result<Secret> {
+        let token = random_token();
+        let values = [hash_of(&token.0), account.into(), purpose.name().into(), validity_ms.into()];
+        self.run(move |sql| {
+            // The token can be there already, because a transaction may run twice.
+            let insert = "INSERT INTO token (hash, account, purpose, ends) VALUES ($1, $2, $3, now_ms() + $4)
+                ON CONFLICT DO NOTHING";
+            sql.execute(insert, &values)?;
+            sql.execute("DELETE FROM token WHERE ends < now_ms() - $1", &[EXPIRED_TOKENS_KEPT_MS.into()])
+        })
+        .await?;
+        Ok(token)
+    }
+
+    /// Returns the account of a token, if the token is valid for this purpose.
+    pub async fn account_of(&self, token: &str, purpose: Purpose) -> Result<String> {
+        // The second column tells whether the token is still valid.
+        let select = "SELECT account, CASE WHEN ends > now_ms() THEN 1 ELSE 0 END FROM token
+            WHERE hash = $1 AND purpose = $2";
+        let values = [hash_of(token), purpose.name().into()];
+        let rows = self.run(move |sql| sql.query(select, &values)).await?;
+        match rows.first() {
+            Some(row) if row.int(1)? == 1 => Ok(row.text(0)?),
+            Some(_) => Err(error::new(Code::Auth, "this token has expired", "log in again: POST /login")),
+            None => Err(error::new(Code::Auth, "this token is not valid", "log in to get one: POST /login")),
+        }
+    }
+
+    /// Revokes a token.
+    pub async fn logout(&self, token: &str) -> Result<()> {
+        let hash = hash_of(token);
+        let delete = "DELETE FROM token WHERE hash = $1";
+        self.run(move |sql| sql.execute(delete, std::slice::from_ref(&hash))).await.map(drop)
+    }
+}
+
+/// Makes a token that nobody can guess. It is valid only where it is stored.
+pub fn random_token() -> Secret {
+    let mut random = [0; 32];
+    rand::rngs::OsRng.fill_bytes(&mut random);
+    Secret(base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(random))
+}
+
+fn hash_of(token: &str) -> Value {
+    Value::Text(blake3::hash(token.as_bytes()).to_hex().to_string())
+}

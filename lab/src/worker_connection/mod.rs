@@ -1,0 +1,193 @@
+//! The service's side of the WebSocket to one worker. The route `/worker` calls [`serve`] for each.
+//!
+//! 1. The worker says `hello`. It gets a token with which it can fetch and store bytes.
+//! 2. A loop reacts to three things: the worker's messages, a timer that ticks every second, and *bells*, which are notices
+//!    from any service on the database. So the worker gets as many jobs as it can run at once, and its results are recorded
+//!    (`queue_access.rs`).
+//! 3. When the connection ends or the worker falls silent, its jobs are freed for others, and its token is revoked.
+//!
+//! The worker has a *lease* on each of its jobs, which runs out after a few seconds unless the loop renews it. The worker
+//! shows that it is alive by sending a *beat* every second.
+
+mod queue_access;
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use axum::extract::ws::{Message as WsMessage, WebSocket};
+use jobs::DbError;
+use jobs::queue::{self, Lease};
+use messages::Code;
+use serde::Deserialize;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::{MissedTickBehavior, interval, timeout};
+
+use crate::accounts::{NO_EXPIRY_MS, Purpose};
+use crate::error::{self, Error, Result};
+use crate::rpc::{BEAT_INTERVAL, BEATS_MISSED_MAX, Hello, MachineLoad, Message, Welcome};
+use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, new_id};
+use crate::{songs, worker_list};
+
+/// How long a new connection may take to send `hello`.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
+/// Most jobs that a worker gets at once, whatever it claims. Each job costs writes to the database every second.
+const JOBS_MAX: usize = 1_024;
+/// Most tags of a worker.
+const TAGS_MAX: usize = 32;
+
+/// The connection with one worker.
+struct WorkerConnection {
+    lab: Lab,
+    socket: WebSocket,
+    /// What the worker has said about itself. Each beat updates its `load`.
+    hello: Hello,
+    /// Unique among all connections, also of workers with the same name. The queue accepts a result only from the id that
+    /// has the lease.
+    id: String,
+    /// The jobs that the worker has, by the id of their request.
+    running: HashMap<String, Lease>,
+    /// Beats that were due since the last one came.
+    missed_beats: u32,
+}
+
+/// Serves a worker until its connection ends or it falls silent. Then others get its jobs.
+pub async fn serve(lab: Lab, mut socket: WebSocket) {
+    let (request_id, hello) = match timeout(HELLO_TIMEOUT, receive_hello(&mut socket)).await {
+        Ok(Ok(received)) => received,
+        Ok(Err(error)) => return tracing::warn!("a worker was refused: {}", error.0),
+        Err(_) => return tracing::warn!("a connection for workers sent no hello in time"),
+    };
+    let id = format!("{}#{}", hello.name, new_id());
+    let Ok(token) = lab.new_token(&id, Purpose::Work, NO_EXPIRY_MS).await else { return };
+    let welcome = Welcome { bytes_path: "/bytes".into(), token: token.clone() };
+    if socket.send(WsMessage::text(Message::result(request_id, welcome).to_json())).await.is_err() {
+        return;
+    }
+    tracing::info!("worker {} has connected", hello.name);
+    let mut connection =
+        WorkerConnection { lab, socket, hello, id, running: HashMap::new(), missed_beats: 0 };
+    connection.run().await;
+    let WorkerConnection { lab, hello, id, running, .. } = connection;
+    tracing::info!("worker {} has disconnected", hello.name);
+    release_jobs(&lab, id, running).await;
+    if let Err(error) = lab.logout(&token.0).await {
+        tracing::warn!("{}", error.0);
+    }
+}
+
+/// Waits for the worker's `hello`. Returns the id of that request, and what the worker says about itself.
+async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hello)> {
+    let refusal = |why: &str| error::new(Code::Usage, why, "use a worker of this version");
+    let Some(Ok(WsMessage::Text(text))) = socket.recv().await else {
+        return Err(refusal("it sent no text"));
+    };
+    let message: Message =
+        serde_json::from_str(&text).map_err(|_| refusal("its first message is not JSON-RPC 2.0"))?;
+    let (Some(request_id), Some("hello")) = (message.id, message.method.as_deref()) else {
+        return Err(refusal("its first request is not hello"));
+    };
+    let hello = Hello::deserialize(message.params)
+        .map_err(|error| refusal(&format!("its hello is wrong: {error}")))?;
+    let is_valid = |text: &str| !text.is_empty() && text.len() <= 64 && !text.contains(char::is_control);
+    if !is_valid(&hello.name) || hello.tags.len() > TAGS_MAX || !hello.tags.iter().all(|tag| is_valid(tag)) {
+        return Err(refusal("names and tags must have 1 to 64 bytes"));
+    }
+    Ok((request_id, Hello { jobs_max: hello.jobs_max.clamp(1, JOBS_MAX), ..hello }))
+}
+
+/// Takes a worker that is gone off the list of workers, and frees the jobs that it was running.
+async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>) {
+    let has_freed_jobs = lab.run(move |sql| {
+        worker_list::remove(sql, &id)?;
+        // A job that kills its workers gets only a few attempts. But a job for a song runs in a child process, so it cannot be
+        // the reason that this worker has ended. It is given back, and the attempt does not count.
+        let mut song_jobs = running.values().filter(|lease| songs::song_of_task(&lease.task).is_some());
+        song_jobs.try_for_each(|lease| queue::give_back_job(sql, lease))?;
+        queue::release_worker(sql, &id)?;
+        Ok::<_, DbError>(!running.is_empty())
+    });
+    match has_freed_jobs.await {
+        Ok(false) => {}
+        Ok(true) => lab.ring_bell(NEW_JOBS),
+        // The leases expire by themselves a little later.
+        Err(error) => tracing::warn!("{}", error.0),
+    }
+}
+
+impl WorkerConnection {
+    async fn run(&mut self) {
+        let mut bells = self.lab.listen_to_bells();
+        let mut beat = interval(BEAT_INTERVAL);
+        beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            let handled = tokio::select! {
+                received = self.socket.recv() => match received {
+                    Some(Ok(WsMessage::Text(text))) => self.handle_message(&text).await,
+                    Some(Ok(WsMessage::Ping(_) | WsMessage::Pong(_))) => Ok(()),
+                    _ => return,
+                },
+                bell = bells.recv() => match bell {
+                    Ok(topic) if &*topic == NEW_JOBS => self.give_jobs().await,
+                    // The topic is the id of a task that has ended, which is no news for a worker.
+                    Ok(topic) if !topic.is_empty() && &*topic != JOBS_CANCELLED => Ok(()),
+                    // Jobs were cancelled, or bells were missed (an empty topic says that too). Renewing shows which jobs are gone.
+                    Ok(_) | Err(RecvError::Lagged(_)) => self.renew_leases().await,
+                    Err(RecvError::Closed) => return,
+                },
+                _ = beat.tick() => {
+                    self.missed_beats += 1;
+                    if self.missed_beats > BEATS_MISSED_MAX {
+                        return tracing::warn!("worker {} stopped responding", self.hello.name);
+                    }
+                    self.renew_leases().await
+                }
+            };
+            match handled {
+                // Go on after an error of the database: it may be back at the next beat, and the leases last longer than that.
+                Err(Error(failure)) if failure.code != Code::Unreachable => {
+                    tracing::warn!("worker {}: {failure}", self.hello.name);
+                }
+                // `Unreachable`: the connection is broken, or the worker sends nonsense.
+                Err(_) => return,
+                Ok(()) => {}
+            }
+        }
+    }
+
+    async fn send_message(&mut self, message: &Message) -> Result<()> {
+        let sent = self.socket.send(WsMessage::text(message.to_json())).await;
+        sent.map_err(|error| {
+            error::new(Code::Unreachable, format!("the connection to the worker ended: {error}"), "")
+        })
+    }
+
+    /// Handles a message of the worker: a beat, or the answer to a job.
+    async fn handle_message(&mut self, text: &str) -> Result<()> {
+        let message: Message = serde_json::from_str(text).map_err(|error| {
+            error::new(
+                Code::Unreachable,
+                format!("the worker sent something that is not JSON-RPC: {error}"),
+                "",
+            )
+        })?;
+        if message.method.as_deref() == Some("beat") {
+            self.missed_beats = 0;
+            if let Ok(load) = MachineLoad::deserialize(message.params) {
+                self.hello.load = load;
+            }
+            return Ok(());
+        }
+        // An answer that comes twice, or to a job that this worker does not have, finds no lease and is ignored.
+        let lease = message.id.as_ref().and_then(|id| id.as_str()).and_then(|id| self.running.remove(id));
+        let Some(lease) = lease else { return Ok(()) };
+        if let Some(output) = message.result {
+            return self.record_output(lease, output).await;
+        }
+        let (why, may_succeed_later) = match message.error {
+            Some(error) => (error.message, error.data.may_succeed_later),
+            None => ("the worker sent neither a result nor an error".to_owned(), true),
+        };
+        self.record_failure(&lease, why, may_succeed_later).await?;
+        self.give_jobs().await
+    }
+}

@@ -1,0 +1,166 @@
+//! What the service does in the job queue for one connected worker: records its results and failures, gives it new jobs,
+//! and keeps its leases alive. The loop in `mod.rs` calls these methods.
+//!
+//! A *lease* is a worker's right to a job for a few seconds. A *task* is all jobs for one picture or song. After a change
+//! the service rings a *bell*, a notice to all services on the database. Its topic is [`NEW_JOBS`], or the id of a task
+//! that has ended.
+
+use jobs::copies::copy_slow_job;
+use jobs::queue::{self, FailureOutcome, Lease, TakenJobs};
+use jobs::{DbError, Sql};
+use messages::Code;
+
+use super::WorkerConnection;
+use crate::error::{Error, Result};
+use crate::rpc::{Message, RunParams};
+use crate::state::NEW_JOBS;
+use crate::tasks;
+use crate::worker_list::{self, WorkerInfo};
+
+/// What a worker can take on at the moment.
+struct FreeCapacity {
+    /// The worker as the queue sees it, with the memory that its running jobs leave free.
+    worker: queue::Worker,
+    jobs_max: usize,
+    /// It runs no job at all.
+    is_idle: bool,
+}
+
+impl WorkerConnection {
+    /// Gives the worker as many new jobs as it has room for.
+    pub(super) async fn give_jobs(&mut self) -> Result<()> {
+        let capacity = self.free_capacity();
+        if capacity.jobs_max == 0 {
+            return Ok(());
+        }
+        let taken = self.lab.run(move |sql| take_jobs(sql, &capacity)).await?;
+        self.hand_out(taken).await
+    }
+
+    /// Records the output of a job, and gives the worker new jobs. Both happen in one transaction.
+    pub(super) async fn record_output(&mut self, lease: Lease, output: serde_json::Value) -> Result<()> {
+        let capacity = self.free_capacity();
+        let finished_lease = lease.clone();
+        let recorded = self.lab.run(move |sql| {
+            let has_task_ended = tasks::accept_output(sql, &finished_lease, &output)?;
+            Ok::<_, Error>((has_task_ended, take_jobs(sql, &capacity)?))
+        });
+        match recorded.await {
+            Ok((has_task_ended, taken)) => {
+                // If the task has ended, tell those who wait for it. Otherwise the next stage may have begun: tell the workers.
+                self.lab.ring_bell(if has_task_ended { lease.task } else { NEW_JOBS.to_owned() });
+                self.hand_out(taken).await
+            }
+            // The lease is over: the job was cancelled, or another worker has it by now. The output is dropped.
+            Err(error) if error.0.code == Code::Exists => self.give_jobs().await,
+            // The database does not answer.
+            Err(error) if error.0.code == Code::Busy => Err(error),
+            // The output was refused: the worker has not stored the bytes that it names, for example.
+            Err(error) => {
+                let may_succeed_later = true;
+                self.record_failure(&lease, error.0.message, may_succeed_later).await
+            }
+        }
+    }
+
+    /// Records that a job has failed. The queue decides whether it gets another attempt.
+    pub(super) async fn record_failure(
+        &mut self,
+        lease: &Lease,
+        why: String,
+        may_succeed_later: bool,
+    ) -> Result<()> {
+        let task = lease.task.clone();
+        let lease = lease.clone();
+        let is_task_dead = self.lab.run(move |sql| {
+            let outcome = match queue::fail_job(sql, &lease, &why, may_succeed_later) {
+                Err(queue::LeaseError::Late) => return Ok(false),
+                outcome => outcome?,
+            };
+            if outcome == FailureOutcome::Dead {
+                tasks::record_failure(sql, &lease.task, &why)?;
+            }
+            Ok::<_, Error>(outcome == FailureOutcome::Dead)
+        });
+        self.lab.ring_bell(if is_task_dead.await? { task } else { NEW_JOBS.to_owned() });
+        Ok(())
+    }
+
+    /// Refreshes the worker's entry in the list of workers, renews its leases, and tells it to stop jobs that are no longer
+    /// its own. Then looks for new jobs, as a bell can get lost.
+    pub(super) async fn renew_leases(&mut self) -> Result<()> {
+        let info = WorkerInfo {
+            name: self.hello.name.clone(),
+            tags: self.hello.tags.clone(),
+            jobs_max: self.hello.jobs_max,
+            running_jobs: self.running.values().map(|lease| lease.id.clone()).collect(),
+            load: self.hello.load.clone(),
+        };
+        let worker_id = self.id.clone();
+        let leases: Vec<(String, Lease)> =
+            self.running.iter().map(|(id, lease)| (id.clone(), lease.clone())).collect();
+        let lost_requests = self.lab.run(move |sql| {
+            worker_list::refresh(sql, &worker_id, &info)?;
+            let mut lost_requests = Vec::new();
+            for (request_id, lease) in &leases {
+                let is_renewed = queue::renew_lease(sql, lease)?;
+                if !is_renewed {
+                    lost_requests.push(request_id.clone());
+                }
+            }
+            Ok::<_, DbError>(lost_requests)
+        });
+        for request_id in lost_requests.await? {
+            self.running.remove(&request_id);
+            self.send_message(&Message::notification("stop", &request_id)).await?;
+        }
+        self.give_jobs().await
+    }
+
+    fn free_capacity(&self) -> FreeCapacity {
+        let memory_in_use: u64 = self.running.values().map(|lease| lease.memory).sum();
+        FreeCapacity {
+            worker: queue::Worker {
+                name: self.id.clone(),
+                memory: self.hello.memory.saturating_sub(memory_in_use),
+                tags: self.hello.tags.clone(),
+                machine: self.hello.machine_name.clone(),
+            },
+            jobs_max: self.hello.jobs_max.saturating_sub(self.running.len()),
+            is_idle: self.running.is_empty(),
+        }
+    }
+
+    /// Sends the worker a `run` request for each job that was taken for it. Announces the tasks that have failed for good.
+    async fn hand_out(&mut self, taken: TakenJobs) -> Result<()> {
+        for dead_task in taken.dead_tasks {
+            self.lab.ring_bell(dead_task.task);
+        }
+        for lease in taken.leases {
+            let input = serde_json::from_str(&lease.input).unwrap_or_default();
+            let request_id = format!("{}#{}", lease.id, lease.attempt);
+            let params = RunParams { kind: lease.kind.clone(), input };
+            let request = Message::request(request_id.as_str(), "run", params);
+            self.running.insert(request_id, lease);
+            self.send_message(&request).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Leases jobs to a worker, and notes in the records that their tasks have begun. On the way the queue may come across jobs
+/// that have no attempt left; their tasks are recorded as failed.
+fn take_jobs(sql: &mut dyn Sql, capacity: &FreeCapacity) -> Result<TakenJobs> {
+    let mut taken = queue::take_jobs(sql, &capacity.worker, capacity.jobs_max)?;
+    for queue::DeadTask { task, error } in &taken.dead_tasks {
+        tasks::record_failure(sql, task, error)?;
+    }
+    for lease in &taken.leases {
+        tasks::record_start(sql, &lease.task)?;
+    }
+    if capacity.is_idle && taken.leases.is_empty() {
+        // With nothing else to do, the worker also runs a job that is slow on another machine. The first result counts.
+        taken.leases.extend(copy_slow_job(sql, &capacity.worker)?);
+    }
+    Ok(taken)
+}
