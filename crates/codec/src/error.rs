@@ -117,6 +117,11 @@ impl CodecError {
     }
 }
 
+/// An error message of a decoder on one line, cut to 200 characters. It may quote the file, so it is not trusted.
+pub(crate) fn one_line(text: &str) -> String {
+    text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect::<String>().trim().to_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

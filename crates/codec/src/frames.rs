@@ -1,4 +1,5 @@
-//! Tells whether a file has more than one frame or page, without decoding any.
+//! Tells whether a GIF or TIFF has more than one frame or page, without decoding any, so that users can be told that only the
+//! first is shown. Other code that walks through a GIF uses the two helpers for its lengths, too.
 
 use crate::tiff::Directory;
 
@@ -27,6 +28,7 @@ pub(crate) fn gif_has_second_frame(bytes: &[u8]) -> bool {
 
 /// Bytes of the colour table that a GIF's flags announce.
 pub(crate) fn gif_colour_table_len(flags: u8) -> usize {
+    // The highest bit says whether there is a table. With n in the lowest three, it has 2^(n + 1) colours of 3 bytes.
     if flags & 0x80 == 0 { 0 } else { 3 << ((flags & 7) + 1) }
 }
 

@@ -1,7 +1,12 @@
-//! Decodes HEIC, the photos of iPhones and of many Android phones, with the crate heic-decoder.
+//! Decodes HEIC, the photos of iPhones and of many Android phones, with the crate heic-decoder. `headers` reads size and
+//! metadata; once the caller has checked the size, `pixels` reads the picture. A build without the feature `heic` has only the
+//! decoder's id.
 //!
-//! Two things are corrected for it. If a file does not name its colour matrix, BT.601 is meant (ISO/IEC 23000-22, §7.3.6.4), but
-//! the crate takes BT.709. And some of Samsung's files name a property 0, which stands for no property.
+//! Two things are corrected for the crate:
+//! - If a file does not name its colour matrix (the formula from its samples to RGB), BT.601 is meant (ISO/IEC 23000-22,
+//!   §7.3.6.4); the crate would take BT.709.
+//! - A file lists by number which *properties* (size, turn and so on) each of its pictures has. Some of Samsung's files list the
+//!   number 0, which stands for none; the crate would refuse them.
 
 /// The decoder's id, with its exact version.
 pub(crate) const DECODER: &str = "heic-decoder-0.1.1";
@@ -18,11 +23,10 @@ mod with_decoder {
     use heic_decoder::{ColorInfo, HeifError, RgbOptions};
 
     use crate::decode::Metadata;
-    use crate::error::CodecError;
+    use crate::error::{CodecError, one_line};
     use crate::exif::strip_prefix;
     use crate::heif::Heif;
-    use crate::jpeg::one_line;
-    use crate::version_metadata::XMP_BYTES_MAX;
+    use crate::jpeg_metadata::XMP_BYTES_MAX;
 
     /// The colour matrix is not specified (a code of ITU-T H.273).
     const UNSPECIFIED: u16 = 2;

@@ -1,6 +1,9 @@
-//! Compiles a function for several instruction sets. The fastest that the processor has is chosen when the function runs.
+//! A macro that compiles a function for several instruction sets of x86-64: AVX-512, AVX2, and the plain one. The fastest that
+//! the processor has is chosen when the function runs. Our JPEG encoder and decoder wrap their inner loops in it; what such a
+//! loop calls must be `#[inline(always)]`, so that it is compiled along with it.
 //!
-//! The crate `filters` does the same, but its functions do not count leading zeros, which is what `lzcnt` is for.
+//! A debug build has only the plain function, except that the tests of this crate also get the one for AVX2. The crate `filters`
+//! has a like macro, but without `lzcnt` (count leading zeros), which the JPEG encoder uses.
 
 macro_rules! for_several_instruction_sets {
     ($body:item) => {

@@ -1,4 +1,9 @@
-//! The tables that a JPEG may do without making its own (ITU-T T.81, annex K), and the order of coefficients.
+//! Tables from the JPEG standard (ITU-T T.81). Our encoder writes the suggested ones of annex K into each file; our decoder
+//! needs only [`ZIGZAG`].
+//!
+//! A JPEG stores brightness (*luma*) and colour (*chroma*) in blocks of 8 × 8 samples. Each block becomes 64 *coefficients*: its
+//! mean (*DC*), and the strengths of 63 patterns from coarse to fine (*AC*). Each coefficient is divided by its *quantization
+//! step*, then written with a Huffman code.
 
 /// The coefficients from low to high frequency, each by its position in a block of eight rows (figure A.6).
 pub(crate) const ZIGZAG: [u8; 64] = [
@@ -21,7 +26,9 @@ pub(crate) const CHROMA_STEPS: [u8; 64] = [
     99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99,
 ];
 
-/// A Huffman table as a file states it: how many codes there are of each length from 1 to 16, and their symbols.
+/// A Huffman table as a file states it: how many codes there are of each length from 1 to 16, and the symbols that they stand
+/// for. The low hex digit of a symbol says how many bits the coefficient has; for AC, the high one says how many zeros stand
+/// before it.
 pub(crate) struct HuffmanCodes {
     pub counts: [u8; 16],
     pub symbols: &'static [u8],

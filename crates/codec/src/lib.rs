@@ -19,8 +19,8 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod baseline;
 mod baseline_decoder;
+mod baseline_encoder;
 mod boxes;
 pub mod clip;
 mod compare;
@@ -34,22 +34,21 @@ mod heic;
 mod heif;
 mod instruction_sets;
 mod jpeg;
-mod jpeg_bits;
-mod jpeg_codes;
+mod jpeg_markers;
+mod jpeg_metadata;
 mod jpeg_tables;
-mod jpeg_transform;
 mod location;
 mod media;
 mod moment;
 mod orient;
 mod png_late_metadata;
 mod png_rows;
+mod png_text;
 mod preview;
 mod profile;
 mod quick_png;
 mod raw;
 mod row_encoder;
-mod scan;
 mod scanned_tiff;
 pub mod selftest;
 mod tiff;

@@ -1,4 +1,10 @@
-//! Tells the type of a file from its first bytes.
+//! Tells the type of a file from its first bytes, never from its name. There are three groups of types:
+//! - [`Media`]: pictures that calotype decodes;
+//! - [`UndecodedMedia`]: films and pictures that albums store without decoding them;
+//! - types that are only recognised, so that the error can name them.
+//!
+//! HEIC, CR3 and films consist of *boxes*. The first one, `ftyp`, lists *brands*: four letters for each format as which the file
+//! can be read.
 
 use crate::boxes::read_number;
 use crate::error::CodecError;
@@ -73,7 +79,7 @@ impl Media {
         }
     }
 
-    /// Whether the pixels come from a lossy format for photos. Then a version is written as JPEG.
+    /// Whether the pixels come from a lossy format for photos. Then an album keeps the filtered picture as a JPEG.
     pub(crate) const fn is_coded_as_jpeg(self) -> bool {
         matches!(self, Media::Jpeg | Media::Heic) || self.is_raw()
     }
@@ -128,7 +134,7 @@ impl Media {
         } else if starts(b"FUJIFILMCCD-RAW") {
             Ok(Media::Raf)
         } else if bytes.get(4..8) == Some(b"ftyp") && bytes.len() >= 12 {
-            // All other brands were handled above.
+            // The two checks at the top have caught all other brands.
             Ok(if bytes[8..12] == *b"crx " { Media::Cr3 } else { Media::Heic })
         } else {
             let found = if bytes.is_empty() { "the file is empty" } else { "not a photo or video" };
@@ -137,7 +143,8 @@ impl Media {
     }
 }
 
-/// The endings that fit the name of a file, the usual one first. `head` has its first 64 bytes. `None` if albums do not take such files.
+/// The endings that fit the name of a file, the usual one first. `head` has its first 64 bytes. `None` if albums do not take such
+/// files.
 pub fn file_name_endings(head: &[u8]) -> Option<&'static [&'static str]> {
     match UndecodedMedia::sniff(head) {
         Some(UndecodedMedia::Avif) => return Some(&["avif"]),

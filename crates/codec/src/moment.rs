@@ -42,11 +42,14 @@ impl Moment {
     /// Converts seconds since the beginning of 1970 to a date in UTC.
     pub fn from_unix(seconds: i64) -> Option<Moment> {
         let (day, second) = (seconds.div_euclid(SECONDS_PER_DAY), seconds.rem_euclid(SECONDS_PER_DAY) as u32);
-        // Howard Hinnant's `civil_from_days`: years begin in March, so that a leap day is the last day of its year.
+        // Howard Hinnant's `civil_from_days`. Years begin in March, so that a leap day is the last day of its year; the days are
+        // counted from 1 March of the year 0. The calendar repeats after an era of 400 years, which has 146,097 days.
         let day = day.checked_add(719_468)?;
         let (era, day_of_era) = (day.div_euclid(146_097), day.rem_euclid(146_097));
+        // Without the leap days (every 4 years, but not every 100, but every 400) each year has 365 days.
         let year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
         let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
+        // From March on, every 5 months have 153 days: 31, 30, 31, 30, 31.
         let months_since_march = (5 * day_of_year + 2) / 153;
         let month = if months_since_march < 10 { months_since_march + 3 } else { months_since_march - 9 };
         let year = u32::try_from(year_of_era + era * 400 + i64::from(month <= 2)).ok()?;

@@ -1,10 +1,11 @@
-//! Finds EXIF and XMP behind the pixels of a PNG. Some programs write them there, but the decoder reads only what stands before the pixels.
+//! Finds EXIF and XMP behind the pixels of a PNG. Some programs write them there, but the decoder reads only what stands before
+//! the pixels.
 
 use crate::boxes::read_number;
-use crate::location::png_text;
-use crate::version_metadata::XMP_BYTES_MAX;
+use crate::jpeg_metadata::XMP_BYTES_MAX;
+use crate::png_text::png_text;
 
-/// The EXIF block and the XMP packet behind the pixels. An XMP packet that is too long for a version is left out.
+/// The EXIF block and the XMP packet behind the pixels. An XMP packet that is too long for a filtered picture to keep is left out.
 pub(crate) fn exif_and_xmp_behind_pixels(png: &[u8]) -> (Option<Vec<u8>>, Option<Vec<u8>>) {
     let (mut exif, mut xmp, mut is_behind_pixels) = (None, None, false);
     // The chunks follow the signature of 8 bytes. Each has its length (4 bytes), its kind (4), its data, and a checksum (4).

@@ -1,5 +1,8 @@
-//! Decodes a PNG some rows at a time, for those that have 8 bits or fewer and are stored from the top down. The crate `image`, which
-//! decodes whole PNGs, uses the crate `png` with the same settings; so the pixels are the same.
+//! Decodes a PNG some rows at a time, so that it is never whole in memory. [`crate::open_rows`] uses it for files that have at
+//! most 8 bits a sample and are stored from the top down.
+//!
+//! Whole PNGs are decoded by the crate `image`, which uses the crate `png` with the same settings as here; so the pixels are the
+//! same.
 
 use std::io::{self, Cursor};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -29,7 +32,8 @@ impl PngRows<'_> {
         is_plain.then_some(PngRows { reader, row_bytes })
     }
 
-    /// Gives all samples to `take`. Returns whether the file was right. If it was not, what was taken counts for nothing.
+    /// Gives all samples to `take`. Returns `false` if the file turns out to be damaged; then the caller must discard what it
+    /// got.
     pub fn decode(mut self, mut take: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<bool> {
         let piece_rows = (PIECE_BYTES / self.row_bytes).max(1);
         let mut piece = vec![0; piece_rows * self.row_bytes];

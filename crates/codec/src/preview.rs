@@ -1,7 +1,7 @@
 //! Makes previews: small JPEGs that peers see before they have the picture itself.
 //!
 //! The peer that adds a picture makes its preview once. Other peers never make it again to compare, so its bytes may change with
-//! any version.
+//! any release of this program.
 
 use std::ops::ControlFlow;
 
@@ -19,8 +19,8 @@ const QUALITY: u8 = 80;
 /// Stands in the errors of a preview in place of an encoder's id.
 const NAME_IN_ERRORS: &str = "preview";
 
-/// Makes a JPEG whose long side has at most [`PREVIEW_SIDE_MAX`] pixels; small pictures keep their size. 16 bits become 8, and transparency
-/// becomes white.
+/// Makes a JPEG whose long side has at most [`PREVIEW_SIDE_MAX`] pixels; small pictures keep their size. 16 bits become 8, and
+/// transparency becomes white.
 pub fn preview(raster: &Raster) -> Result<Vec<u8>, EncodeError> {
     preview_within(raster, PREVIEW_SIDE_MAX)
 }
@@ -44,7 +44,7 @@ pub fn preview_with_profile(
     let icc = icc.filter(|_| colors == 3).and_then(profile::shortened);
     // The pixels are upright already.
     let metadata = Metadata { icc, ..Metadata::default() };
-    Ok(encode::jpeg(&eight_bit::opaque_samples(small), size, colors, QUALITY, &metadata)?.bytes)
+    Ok(encode::write_jpeg(&eight_bit::opaque_samples(small), size, colors, QUALITY, &metadata)?.bytes)
 }
 
 /// Scales a picture so that its long side has `side` pixels.

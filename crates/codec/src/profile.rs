@@ -1,11 +1,18 @@
-//! The colour profile of a preview: that of the picture, written anew with nothing but the numbers that say how its colours look
-//! (ICC.1:2022). So it is short, and no other byte of somebody's profile gets into a browser that shows the preview.
+//! Makes the colour profile of a preview. It is that of the picture, written anew with nothing but the numbers that say how its
+//! colours look: the three *primaries* (which red, green and blue it means), and for each a *curve* from sample to light. So it
+//! is short, and no other byte of a stranger's profile gets into a browser that shows the preview.
+//!
+//! A profile has this layout (ICC.1:2022). Numbers are big-endian, and each value begins with four letters for its type:
+//!
+//! ```text
+//! header (128 bytes) | number of tags (4) | for each tag: name (4), position (4) and length (4) of its value | the values
+//! ```
 
 use crate::boxes::read_number;
 
 /// Where the list of tags begins: behind the header (128 bytes) and their number (4).
 const TAGS_START: usize = 132;
-/// A tag has its name, its position and its length, of 4 bytes each.
+/// Bytes of a tag in that list.
 const TAG_LEN: usize = 12;
 /// Most tags that are looked at.
 const TAGS_MAX: u64 = 100;
@@ -16,35 +23,16 @@ const TEXT: &[u8] = b"mluc\0\0\0\0\0\0\0\x01\0\0\0\x0cenUS\0\0\0\x10\0\0\0\x1c\0
 /// The white of all profiles (D50). Its numbers begin at byte 8.
 const WHITE: &[u8] = b"XYZ \0\0\0\0\0\0\xf6\xd6\0\x01\0\0\0\0\xd3\x2d";
 
-/// The short form of a profile for red, green and blue. `None` if the profile has more than three primaries and their curves, as
-/// those of printers do.
+/// The short form of a profile for red, green and blue. `None` if the profile does not describe its colours by primaries and curves;
+/// those of printers have tables instead.
 pub(crate) fn shortened(icc: &[u8]) -> Option<Vec<u8>> {
+    // The header says from which colours to which the profile converts.
     if icc.get(16..24)? != b"RGB XYZ " {
         return None;
     }
-    let tag_count = read_number(icc, TAGS_START - 4, 4)?.min(TAGS_MAX) as usize;
-    let value = |name: &[u8; 4]| {
-        let mut tags = (0..tag_count).map(|index| TAGS_START + index * TAG_LEN);
-        let tag = tags.find(|tag| icc.get(*tag..*tag + 4).is_some_and(|found| found == name))?;
-        let (start, len) = (read_number(icc, tag + 4, 4)? as usize, read_number(icc, tag + 8, 4)? as usize);
-        icc.get(start..start.checked_add(len)?)
-    };
-    let primary = |name| value(name)?.get(..WHITE.len()).filter(|value| value.starts_with(b"XYZ "));
-    let curve = |name| {
-        let value = value(name)?;
-        let len = match value.get(..4)? {
-            // Points, of 2 bytes each.
-            b"curv" => (read_number(value, 8, 4)? as usize).checked_mul(2)?.checked_add(12)?,
-            // One of five formulas, with as many numbers of 4 bytes.
-            b"para" => {
-                let formula = read_number(value, 8, 2)? as usize;
-                12 + 4 * [1_usize, 3, 4, 5, 7].get(formula).copied()?
-            }
-            _ => return None,
-        };
-        value.get(..len).filter(|_| len <= CURVE_BYTES_MAX)
-    };
-    let values: [(&[u8; 4], &[u8]); 9] = [
+    let primary = |name| trim_primary(value_of_tag(icc, name)?);
+    let curve = |name| trim_curve(value_of_tag(icc, name)?);
+    Some(write_profile(&[
         (b"desc", TEXT),
         (b"cprt", TEXT),
         (b"wtpt", WHITE),
@@ -54,26 +42,59 @@ pub(crate) fn shortened(icc: &[u8]) -> Option<Vec<u8>> {
         (b"rTRC", curve(b"rTRC")?),
         (b"gTRC", curve(b"gTRC")?),
         (b"bTRC", curve(b"bTRC")?),
-    ];
+    ]))
+}
+
+fn value_of_tag<'a>(icc: &'a [u8], name: &[u8; 4]) -> Option<&'a [u8]> {
+    let tag_count = read_number(icc, TAGS_START - 4, 4)?.min(TAGS_MAX) as usize;
+    let mut tags = (0..tag_count).map(|index| TAGS_START + index * TAG_LEN);
+    let tag = tags.find(|tag| icc.get(*tag..*tag + 4).is_some_and(|found| found == name))?;
+    let (start, len) = (read_number(icc, tag + 4, 4)? as usize, read_number(icc, tag + 8, 4)? as usize);
+    icc.get(start..start.checked_add(len)?)
+}
+
+/// The value of a primary, without any bytes behind its numbers. It has the same form as [`WHITE`].
+fn trim_primary(value: &[u8]) -> Option<&[u8]> {
+    value.get(..WHITE.len()).filter(|value| value.starts_with(b"XYZ "))
+}
+
+/// The value of a curve, without any bytes behind its numbers. These begin at byte 12.
+fn trim_curve(value: &[u8]) -> Option<&[u8]> {
+    let len = match value.get(..4)? {
+        // A list of points, of 2 bytes each.
+        b"curv" => (read_number(value, 8, 4)? as usize).checked_mul(2)?.checked_add(12)?,
+        // One of five formulas, which have 1, 3, 4, 5 and 7 parameters of 4 bytes each.
+        b"para" => {
+            let formula = read_number(value, 8, 2)? as usize;
+            12 + 4 * [1_usize, 3, 4, 5, 7].get(formula).copied()?
+        }
+        _ => return None,
+    };
+    value.get(..len).filter(|_| len <= CURVE_BYTES_MAX)
+}
+
+/// A whole profile with these tags, each given by its name and its value.
+fn write_profile(values: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
     let values_start = TAGS_START + values.len() * TAG_LEN;
     let (mut tags, mut data) = (Vec::<u8>::new(), Vec::<u8>::new());
-    let mut last: (&[u8], usize) = (&[], 0);
-    for (name, value) in values {
+    let (mut last_value, mut position): (&[u8], usize) = (&[], 0);
+    for &(name, value) in values {
         // Equal values that follow each other are written once: the texts, and mostly the curves.
-        if value != last.0 {
-            last = (value, values_start + data.len());
+        if value != last_value {
+            (last_value, position) = (value, values_start + data.len());
             data.extend(value);
             data.resize(data.len().next_multiple_of(4), 0);
         }
-        tags.extend(
-            [&name[..], &(last.1 as u32).to_be_bytes(), &(value.len() as u32).to_be_bytes()].concat(),
-        );
+        tags.extend(name);
+        tags.extend((position as u32).to_be_bytes());
+        tags.extend((value.len() as u32).to_be_bytes());
     }
     let size = ((values_start + data.len()) as u32).to_be_bytes();
-    // A profile of version 4.2 for a display, with a date, which it must have.
+    // Bytes 4 to 39 of the header: version 4.2, for a display, from RGB to XYZ, with a date, which it must have. The rest of the
+    // header is zeros, but for the white at byte 68.
     let head = b"\0\0\0\0\x04\x20\0\0mntrRGB XYZ \x07\xe8\0\x01\0\x01\0\0\0\0\0\0acsp";
     let tag_count = (values.len() as u32).to_be_bytes();
-    Some([&size[..], head, &[0; 28], &WHITE[8..], &[0; 48], &tag_count, &tags, &data].concat())
+    [&size[..], head, &[0; 28], &WHITE[8..], &[0; 48], &tag_count, &tags, &data].concat()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use filters::Shape;
 
-use crate::baseline::JpegWriter;
+use crate::baseline_encoder::JpegWriter;
 use crate::decode::Metadata;
 use crate::encode::{self, ENCODER_PNG_QUICK};
 use crate::media::Media;
@@ -47,7 +47,8 @@ impl<'a> RowEncoder<'a> {
         self.id
     }
 
-    /// Writes the next rows, with all threads of the current rayon pool. Their number must be a multiple of 8, unless they are the last.
+    /// Writes the next rows, with all threads of the current rayon pool. Their number must be a multiple of 8, unless they are
+    /// the last.
     pub fn add_rows(&mut self, samples: &[u8]) -> io::Result<()> {
         match &mut self.format {
             Format::Jpeg(writer, out) => {

@@ -1,9 +1,12 @@
 //! Self-test: checks that this machine makes exactly the same pixels and files as all others.
 //!
-//! A version names the pixel engine and the encoder that made it, and other peers must get the same bytes from them. So filters
-//! are compared with the table in the crate `filters`. Encoders and decoders are compared with the table here: each file is
-//! written, then read. If one of them gives another result, this process must not use its id, nor any pixel engine that depends
-//! on it. The decoders of GIF, BMP and TIFF are not tested: they copy pixels rather than compute them.
+//! Peers check a filtered picture (a *version*) by making it again. For that it names two ids: its *pixel engine*, which is the
+//! decoder together with the filters (`zune-jpeg-0.5.15/calotype-2`), and its encoder. A machine that computes otherwise would
+//! make versions that nobody can confirm, and call honest ones false. So it must not use such an id.
+//!
+//! [`SelfTest::run`] compares with known results, the *golden* tables. Each filter is run on a test picture; that table is in
+//! the crate `filters`. Then the picture is written to files and read again ([`GOLDEN_FILES`]). The decoders of GIF, BMP and
+//! TIFF are not tested: they copy pixels rather than compute them. Callers ask [`SelfTest::check`] before they use an id.
 
 use std::sync::LazyLock;
 
@@ -32,8 +35,11 @@ pub struct Inexact {
     pub what: String,
 }
 
-/// What must come out when the test picture [`picture`] is written to a file and read again. The file's type, its channels, and
-/// whether it has 16 bits; then the first eight bytes of two hashes: BLAKE3 of the file, and the pixel hash of the decoded picture.
+/// What must come out when the test picture [`picture`] is written to a file and read again:
+/// 1. the type of the file;
+/// 2. the channels of the picture;
+/// 3. whether it has 16 bits;
+/// 4. the first eight bytes of two hashes: BLAKE3 of the file, and the pixel hash of the decoded picture.
 pub type GoldenFile = (Media, Channels, bool, [u64; 2]);
 
 /// A file for each encoder and its decoder.
@@ -69,9 +75,10 @@ impl SelfTest {
         SelfTest::against(&kernels, &files)
     }
 
-    /// Tests against these tables.
+    /// Tests against these tables: `kernels` for the filters, and `files` for the encoders and decoders.
     pub fn against(kernels: &[Golden], files: &[GoldenFile]) -> SelfTest {
         let mut inexact = Vec::new();
+        // The filters are a part of every pixel engine.
         if let Some(what) = filters::golden::differs(kernels) {
             inexact.extend(pixel_engines().into_iter().map(|id| Inexact { id, what: what.clone() }));
         }
@@ -84,23 +91,13 @@ impl SelfTest {
     /// Fails if the pixel engine or encoder `id` gives another result here than on other machines. Ids that this program does not
     /// know pass.
     pub fn check(&self, id: &str) -> Result<(), Inexact> {
-        // An id such as `png-0.18.1+late/…` depends on the plain decoder, without what stands after `+`.
-        let plain_id = match id.split_once('+') {
-            Some((decoder, rest)) => {
-                let engine = rest.find('/').map_or("", |slash| &rest[slash..]);
-                format!("{decoder}{engine}")
-            }
-            None => id.to_owned(),
-        };
-        // An encoder's later ids, such as `…/meta-2`, write the same pixels.
-        let depends_on = |id: &str, inexact: &Inexact| {
-            id.strip_prefix(&inexact.id).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-        };
-        let affects_id = |inexact: &&Inexact| depends_on(id, inexact) || depends_on(&plain_id, inexact);
+        let plain_id = with_plain_decoder(id);
+        let affects_id =
+            |inexact: &&Inexact| is_or_extends(id, &inexact.id) || is_or_extends(&plain_id, &inexact.id);
         self.0.iter().find(affects_id).map_or(Ok(()), |inexact| Err(inexact.clone()))
     }
 
-    /// The same check for one recipe. Some filters are tested only when they are first used; this tests them.
+    /// The same check for a recipe, a list of filters. Some filters are tested only when they are first used; this tests them.
     pub fn check_recipe(&self, id: &str, recipe: &Recipe) -> Result<(), Inexact> {
         self.check(id)?;
         filters::golden::late_filters_differ(recipe)
@@ -122,6 +119,23 @@ impl SelfTest {
         }
         lines
     }
+}
+
+/// A pixel engine without the suffix of its decoder: `png-0.18.1+late/calotype-2` becomes `png-0.18.1/calotype-2`. Only the plain
+/// decoder is tested, and the other one builds on it.
+fn with_plain_decoder(id: &str) -> String {
+    match id.split_once('+') {
+        Some((decoder, rest)) => {
+            let filters = rest.find('/').map_or("", |slash| &rest[slash..]);
+            format!("{decoder}{filters}")
+        }
+        None => id.to_owned(),
+    }
+}
+
+/// Whether `id` is `base`, or `base` with further parts. An encoder's longer ids, such as `…/meta-2`, differ only in the metadata.
+fn is_or_extends(id: &str, base: &str) -> bool {
+    id.strip_prefix(base).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Writes and reads one file of the table. If the written bytes differ, the decoder counts as different, too.

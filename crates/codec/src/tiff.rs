@@ -1,14 +1,22 @@
-//! Reads the first directory of a TIFF: a list of *entries*, each a tag (what it is) with its values. Sizes, colours and the
-//! positions of the pixels are entries. (TIFF 6.0, §2; BigTIFF: the Library of Congress's fdd000328.)
+//! Reads the first directory of a TIFF file: a list of *entries*, each a *tag* (what it is) with its values. Sizes, colours and
+//! the positions of the pixels are entries (TIFF 6.0, §2; BigTIFF: the Library of Congress's fdd000328):
 //!
-//! The directory is checked before the decoder reads it: the decoder allocates 32 bytes for each value that a directory merely claims
-//! to have.
+//! ```text
+//! directory   number of entries (2 bytes; BigTIFF: 8) | entries | position of the next page's directory, or 0 (4; 8)
+//! entry       tag (2) | type (2) | number of values (4; 8) | the values if they fit, else their position (4; 8)
+//! ```
+//!
+//! The pixels are decoded by the crate `tiff` ("the decoder"). This file does three things around it:
+//! - [`check_directory`] runs first, because the decoder allocates 32 bytes for each value that a directory merely claims to
+//!   have.
+//! - [`profile`] and [`xmp`] find metadata.
+//! - [`Directory`] lets `scanned_tiff` read entries, and change them in a copy of the file.
 
 use std::ops::Range;
 
 /// Most values of one entry that the decoder may read: strips, tiles, colours.
 const VALUES_MAX: u64 = 65_536;
-/// Longest colour profile that earlier programs could read, in bytes.
+/// Longest colour profile that earlier releases of calotype could read, in bytes.
 const PROFILE_BYTES_MAX: u64 = 1 << 19;
 /// Most entries of a directory; a BigTIFF may claim 2^64.
 const ENTRIES_MAX: u64 = 65_535;
@@ -52,7 +60,8 @@ pub(crate) fn xmp(bytes: &[u8]) -> Option<&[u8]> {
     bytes.get(directory.value_range(&directory.find(XMP)?)?)
 }
 
-/// Whether earlier programs took the file for damaged, because its colour profile is longer than they could read.
+/// Whether earlier releases took the file for damaged, because its colour profile is too long for them. A filtered picture of
+/// such a file must name a decoder that they do not know, or they would call it false.
 pub(crate) fn has_long_profile(bytes: &[u8]) -> bool {
     profile(bytes).is_some_and(|profile| profile.len() as u64 > PROFILE_BYTES_MAX)
 }
@@ -176,6 +185,7 @@ impl<'a> Directory<'a> {
         let mut write = |position: usize, number: u64, width: usize| {
             let bytes = match self.is_little_endian {
                 true => number.to_le_bytes(),
+                // The first `width` bytes are written, so the number is moved there.
                 false => (number << (64 - 8 * width)).to_be_bytes(),
             };
             copy[position..position + width].copy_from_slice(&bytes[..width]);

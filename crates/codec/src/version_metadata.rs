@@ -1,70 +1,18 @@
-//! Titles, descriptions, keywords and rights that a version (a filtered picture) keeps from its original, as XMP and IPTC.
+//! Chooses what a *version* (a filtered picture) keeps of its original's titles, descriptions, keywords and rights. These come
+//! in two formats: XMP, a text in XML (a *packet*), and the older IPTC, a list of numbered fields (*data sets*).
 //!
 //! What would no longer be true is left out: orientation and sizes, pictures of the unfiltered photo, and references to parts of
-//! the file that the version does not have. XMP or IPTC that cannot be understood, or that does not fit one segment of a JPEG, is
-//! dropped as a whole. The result depends only on the bytes of the original, so every peer writes the same.
+//! the file that the version does not have. XMP or IPTC that cannot be understood, or that does not fit one segment of a JPEG,
+//! is dropped as a whole. The result depends only on the bytes of the original, so every peer writes the same.
 //!
-//! XMP is a text of XML, a *packet*. IPTC is an older list of numbered fields, *data sets*; in a JPEG it stands within Photoshop's
-//! own metadata, a list of *resources*.
+//! A property of XMP has a name such as `dc:title`. What its *prefix* `dc` means, each packet declares for itself: the attribute
+//! `xmlns:dc` gives the address of a *namespace*. So some rules name namespaces, and first look up their prefixes.
 
+use crate::jpeg_metadata::{IPTC_BYTES_MAX, XMP_BYTES_MAX};
 use crate::{location, xmp};
 
-/// Longest XMP packet that a version keeps, in bytes: it must fit one segment of a JPEG (XMP part 3, §1.1.3).
-pub(crate) const XMP_BYTES_MAX: usize = 65_533 - XMP_HEAD.len();
-/// The same for the data sets of IPTC, which stand within a resource of Photoshop. The 13 bytes are the head of the resource, its
-/// length and its padding.
-pub(crate) const IPTC_BYTES_MAX: usize = 65_533 - PHOTOSHOP_HEAD.len() - 13;
-
-/// The beginning of a JPEG's segment with XMP.
-pub(crate) const XMP_HEAD: &[u8] = b"http://ns.adobe.com/xap/1.0/\0";
-/// The beginning of a JPEG's segment with Photoshop's resources.
-pub(crate) const PHOTOSHOP_HEAD: &[u8] = b"Photoshop 3.0\0";
-/// The number of Photoshop's resource with IPTC.
-const IPTC_RESOURCE: u16 = 0x0404;
-/// The beginning of that resource: its number and an empty name.
-const IPTC_RESOURCE_HEAD: &[u8] = b"8BIM\x04\x04\0\0";
-
-/// Finds the XMP packet and the data sets of IPTC in the headers of a JPEG, if they are not too long.
-pub(crate) fn xmp_and_iptc_of_jpeg(jpeg: &[u8]) -> (Option<Vec<u8>>, Option<Vec<u8>>) {
-    let (mut xmp, mut iptc) = (None, None);
-    for (marker, body) in header_segments(jpeg) {
-        match marker {
-            // APP1
-            0xe1 if xmp.is_none() => xmp = body.strip_prefix(XMP_HEAD).map(<[u8]>::to_vec),
-            // APP13
-            0xed if iptc.is_none() => {
-                let resources = body.strip_prefix(PHOTOSHOP_HEAD);
-                let sets = resources.and_then(|resources| location::resource(resources, IPTC_RESOURCE));
-                iptc = sets.map(<[u8]>::to_vec);
-            }
-            _ => {}
-        }
-    }
-    (xmp.filter(|xmp| xmp.len() <= XMP_BYTES_MAX), iptc.filter(|iptc| iptc.len() <= IPTC_BYTES_MAX))
-}
-
-/// The segments of a JPEG up to the first scan (its pixels), or up to the first that cannot be read. Each has its marker and its
-/// content.
-fn header_segments(jpeg: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
-    let mut position = 2;
-    std::iter::from_fn(move || {
-        // Fill bytes may stand before a marker.
-        while *jpeg.get(position)? == 0xff && *jpeg.get(position + 1)? == 0xff {
-            position += 1;
-        }
-        let marker = *jpeg.get(position + 1).filter(|_| jpeg[position] == 0xff)?;
-        // A marker without content, the end of the picture, or the first scan.
-        if matches!(marker, 0x01 | 0xd0..=0xda) {
-            return None;
-        }
-        let len = usize::from(u16::from_be_bytes(jpeg.get(position + 2..position + 4)?.try_into().ok()?));
-        let body = jpeg.get(position + 4..position + 2 + len)?;
-        position += 2 + len;
-        Some((marker, body))
-    })
-}
-
-/// How much of XMP a version keeps. The id of its encoder ends with the rules that it used.
+/// How much of XMP a version keeps. New versions use `Meta3`; `Meta2` is needed to make older ones again, byte for byte. The id
+/// of the encoder, which each version names, ends with the rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum XmpRules {
     /// `…/meta-2`: without orientation, sizes and thumbnails.
@@ -107,7 +55,7 @@ pub(crate) fn xmp_of_version(packet: &[u8], size: (u32, u32), rules: XmpRules) -
     let has_meta_3 = rules == XmpRules::Meta3;
     let outdated_prefixes = if has_meta_3 { outdated_prefixes(packet, size) } else { Vec::new() };
     let is_outdated = |name: &str| {
-        // `dc:title` has the prefix `dc`. The attribute that declares this prefix is called `xmlns:dc`.
+        // The declaration of an outdated prefix is removed too. There the prefix comes second: `xmlns:dc`.
         let (first, second) = name.split_once(':').unwrap_or(("", name));
         let prefix = if first == "xmlns" { second } else { first };
         let announces_film = has_meta_3 && FILM_PROPERTIES.iter().any(|begin| second.starts_with(begin));
@@ -119,48 +67,58 @@ pub(crate) fn xmp_of_version(packet: &[u8], size: (u32, u32), rules: XmpRules) -
 
 /// The prefixes in a packet whose properties are not true for a version of this width and height.
 fn outdated_prefixes(packet: &[u8], (width, height): (u32, u32)) -> Vec<&str> {
-    let properties = xmp::properties(packet);
-    // Each prefix that the packet declares, with its namespace.
-    let declarations: Vec<(&str, &str)> = properties
-        .iter()
-        .filter_map(|(name, namespace)| Some((name.strip_prefix("xmlns:")?, *namespace)))
-        .collect();
-    let is_in = |name: &str, namespace: &str| {
-        let prefix = name.split(':').next().unwrap_or_default();
-        declarations.iter().any(|(declared, uri)| *declared == prefix && uri.starts_with(namespace))
-    };
-    // Whether one of these two properties has another width or height than the version.
-    let differs = |namespace: &str, width_name: &str, height_name: &str| {
-        properties.iter().filter(|(name, _)| is_in(name, namespace)).any(|(name, value)| {
-            let local_name = name.rsplit(':').next().unwrap_or_default();
-            let side = if local_name == width_name { width } else { height };
-            let is_side = local_name == width_name || local_name == height_name;
-            is_side && value.trim().parse() != Ok(side)
-        })
-    };
-    let is_other_panorama =
-        differs(PANORAMA_NAMESPACE, "CroppedAreaImageWidthPixels", "CroppedAreaImageHeightPixels");
-    let has_other_regions = differs(DIMENSIONS_NAMESPACE, "w", "h");
+    let packet = Packet::read(packet);
+    let is_other_panorama = packet
+        .states_other_than(PANORAMA_NAMESPACE, "CroppedAreaImageWidthPixels", width)
+        || packet.states_other_than(PANORAMA_NAMESPACE, "CroppedAreaImageHeightPixels", height);
+    let has_other_regions = packet.states_other_than(DIMENSIONS_NAMESPACE, "w", width)
+        || packet.states_other_than(DIMENSIONS_NAMESPACE, "h", height);
     let is_outdated = |uri: &str| {
         FILE_PART_NAMESPACES.iter().any(|namespace| uri.starts_with(namespace))
             || is_other_panorama && uri.starts_with(PANORAMA_NAMESPACE)
             || has_other_regions && uri.starts_with(REGIONS_NAMESPACE)
     };
-    declarations.iter().filter(|(_, uri)| is_outdated(uri)).map(|(prefix, _)| *prefix).collect()
+    packet.declarations.iter().filter(|(_, uri)| is_outdated(uri)).map(|(prefix, _)| *prefix).collect()
 }
 
-/// The data sets of IPTC that a version keeps: all but previews and pictures, which show the unfiltered photo (IPTC-IIM 4.2, §§ 7 to 9).
+/// What an XMP packet says.
+struct Packet<'a> {
+    /// Each property with its value.
+    properties: Vec<(&'a str, &'a str)>,
+    /// Each prefix that the packet declares, with the address of its namespace.
+    declarations: Vec<(&'a str, &'a str)>,
+}
+
+impl<'a> Packet<'a> {
+    fn read(packet: &'a [u8]) -> Packet<'a> {
+        let properties = xmp::properties(packet);
+        let declarations =
+            properties.iter().filter_map(|(name, uri)| Some((name.strip_prefix("xmlns:")?, *uri))).collect();
+        Packet { properties, declarations }
+    }
+
+    /// Whether the packet has the property `local_name` of `namespace` with another value than `number`.
+    fn states_other_than(&self, namespace: &str, local_name: &str, number: u32) -> bool {
+        self.properties.iter().any(|(name, value)| {
+            name.rsplit(':').next() == Some(local_name)
+                && self.is_in(name, namespace)
+                && value.trim().parse() != Ok(number)
+        })
+    }
+
+    /// Whether the prefix of this name stands for `namespace`.
+    fn is_in(&self, name: &str, namespace: &str) -> bool {
+        let prefix = name.split(':').next().unwrap_or_default();
+        self.declarations.iter().any(|(declared, uri)| *declared == prefix && uri.starts_with(namespace))
+    }
+}
+
+/// The data sets of IPTC that a version keeps: all but previews and pictures, which show the unfiltered photo (IPTC-IIM 4.2, §§ 7
+/// to 9).
 pub(crate) fn iptc_of_version(sets: &[u8]) -> Option<Vec<u8>> {
     let fits = sets.len() <= IPTC_BYTES_MAX;
     let is_picture = |record, set| matches!((record, set), (2, 200..=202) | (7..=9, _));
     fits.then(|| location::without_data_sets(sets, is_picture)).flatten()
-}
-
-/// The content of a JPEG's segment with these data sets of IPTC.
-pub(crate) fn iptc_segment(sets: &[u8]) -> Vec<u8> {
-    // Photoshop pads the data of a resource to an even length.
-    let padding = &[0][..sets.len() % 2];
-    [PHOTOSHOP_HEAD, IPTC_RESOURCE_HEAD, &(sets.len() as u32).to_be_bytes(), sets, padding].concat()
 }
 
 #[cfg(test)]
@@ -168,6 +126,7 @@ mod tests {
     use filters::{Channels, Raster, Samples};
 
     use super::*;
+    use crate::jpeg_metadata::{PHOTOSHOP_HEAD, XMP_HEAD, iptc_segment, xmp_and_iptc_of_jpeg};
     use crate::{
         Decoded, ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, Limits, Media, Metadata, decode, encode_version,
         encode_version_by, without_location,

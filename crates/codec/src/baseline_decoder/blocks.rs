@@ -1,23 +1,30 @@
-//! A row of blocks, and how their coefficients become samples: the inverse discrete cosine transform.
+//! Holds the *coefficients* of one row of a JPEG while it is being decoded: the 64 numbers that the file stores for each block
+//! of 8 × 8 samples. `scan` fills them in through [`ComponentRow::block`]; then [`ComponentRow::write_samples`] turns them into
+//! samples.
 //!
-//! [`LANES`] blocks that stand side by side are transformed at once: their coefficients of the same position are stored side by side too, so
-//! that the compiler can use vector instructions.
-
-use std::num::Wrapping;
+//! The row is one *MCU* high. An MCU is the smallest set of blocks that covers the same pixels in all *components* (brightness
+//! and two for colour). It has 1 or 2 blocks of brightness across and down, and one of each other component.
+//!
+//! [`LANES`] blocks that stand side by side form a *group*, in which each has its own *lane*. Their coefficients are
+//! interleaved, so that the compiler can transform the whole group with vector instructions:
+//!
+//! ```text
+//!             lane 0     lane 1    …  lane 7
+//! group[0]    mean       mean      …  mean
+//! group[1]    2nd        2nd       …  2nd coefficient
+//! …
+//! ```
 
 use super::for_several_instruction_sets;
 use super::headers::{Component, Picture};
+use super::transform::{fill_with_means, transform};
 
 /// Blocks that are transformed at once.
 pub(super) const LANES: usize = 8;
 /// The coefficients of that many blocks, by their position in a block.
 pub(super) type Blocks = [[i16; LANES]; 64];
 
-/// Bits after the point in the constants of the transform.
-const CONST_BITS: usize = 12;
-/// Bits after the point that are kept between the two passes of the transform.
-const PASS1_BITS: usize = 2;
-/// How many coefficients, from low to high frequency, lie in the first four rows and columns of a block (T.81, figure A.6).
+/// The first 10 coefficients in the order of the file all lie in the first four rows and columns of a block (T.81, figure A.6).
 const COEFFICIENTS_IN_4_ROWS: u8 = 10;
 
 /// The blocks of all components in a row of MCUs.
@@ -33,7 +40,7 @@ pub(super) struct ComponentRow {
     /// All blocks of the uppermost row, then those of the next. A row is padded to a multiple of [`LANES`].
     groups: Vec<Blocks>,
     groups_across: usize,
-    /// For each group, how many coefficients its blocks have, up to the last that is not 0.
+    /// For each group, the most coefficients that one of its blocks has, without the zeros at the end.
     ends: Vec<u8>,
 }
 
@@ -61,7 +68,8 @@ impl ComponentRow {
         8 * LANES * self.groups_across
     }
 
-    /// The group in which a block is, its lane there, and the number of coefficients of the group.
+    /// Finds the block at `x`, `y`, counted in blocks. Returns its group, its lane there, and the group's item of `ends`, which
+    /// the caller must raise to the block's own number of coefficients.
     #[inline(always)]
     pub fn block(&mut self, x: usize, y: usize) -> (&mut Blocks, usize, &mut u8) {
         let group = y * self.groups_across + x / LANES;
@@ -75,12 +83,14 @@ impl ComponentRow {
 }
 
 for_several_instruction_sets! {
+    /// The loop of [`ComponentRow::write_samples`]. It is a free function so that it can be compiled for several processors.
     fn write_samples(row: &mut ComponentRow, component: &Component, samples: &mut [u8]) {
         let samples_across = row.samples_across();
         let groups = row.groups.chunks_mut(row.groups_across).zip(row.ends.chunks_mut(row.groups_across));
         for ((groups, ends), samples) in groups.zip(samples.chunks_mut(8 * samples_across)) {
             for (x, (blocks, end)) in groups.iter_mut().zip(ends).enumerate() {
                 let samples = &mut samples[8 * LANES * x..];
+                // The fewer coefficients a group has, the less of the transform it needs.
                 match *end {
                     0..=1 => fill_with_means(blocks, component.steps[0], samples, samples_across),
                     2..=COEFFICIENTS_IN_4_ROWS => transform::<4>(blocks, &component.steps, samples, samples_across),
@@ -90,99 +100,4 @@ for_several_instruction_sets! {
             }
         }
     }
-}
-
-/// Samples of blocks that have nothing but a mean.
-#[inline(always)]
-fn fill_with_means(blocks: &mut Blocks, step: i32, samples: &mut [u8], samples_across: usize) {
-    let mut row = [[0; 8]; LANES];
-    for (samples, mean) in row.iter_mut().zip(&mut blocks[0]) {
-        // The transform makes the mean eight times as large, and leaves out the 128 by which samples are shifted.
-        *samples = [(((i32::from(*mean) * step + 4) >> 3) + 128).clamp(0, 255) as u8; 8];
-        *mean = 0;
-    }
-    for y in 0..8 {
-        samples[y * samples_across..][..8 * LANES].copy_from_slice(row.as_flattened());
-    }
-}
-
-/// Transforms blocks of which only the first `N` rows and columns have coefficients: first all columns, then all rows. Sums wrap around, as
-/// they do in zune-jpeg; they only get so large in files that no encoder wrote.
-#[inline(always)]
-fn transform<const N: usize>(
-    blocks: &mut Blocks,
-    steps: &[i32; 64],
-    samples: &mut [u8],
-    samples_across: usize,
-) {
-    let mut columns = [[0_i32; LANES]; 64];
-    for x in 0..N {
-        for lane in 0..LANES {
-            let mut values = [Wrapping(0); 8];
-            for (y, value) in values.iter_mut().enumerate().take(N) {
-                *value = Wrapping(i32::from(blocks[y * 8 + x][lane]) * steps[y * 8 + x]);
-            }
-            let rounding = Wrapping(1 << (CONST_BITS - PASS1_BITS - 1));
-            for (y, value) in transform_8_values(values, rounding).into_iter().enumerate() {
-                columns[y * 8 + x][lane] = (value >> (CONST_BITS - PASS1_BITS)).0;
-            }
-        }
-    }
-    *blocks = [[0; LANES]; 64];
-    for (y, row) in columns.as_chunks::<8>().0.iter().enumerate() {
-        let mut halves = [[0_u32; LANES]; 2];
-        for lane in 0..LANES {
-            let mut values = [Wrapping(0); 8];
-            for (value, column) in values.iter_mut().zip(row).take(N) {
-                *value = Wrapping(column[lane]);
-            }
-            // The transform makes samples eight times as large in each of its passes, the square root of that in fact.
-            const BITS: usize = CONST_BITS + PASS1_BITS + 3;
-            // Half of the last digit, the 128 by which samples are shifted, and what zune-jpeg adds too: the rounding of the first pass.
-            let rounding = Wrapping((1 << (BITS - 1)) + (128 << BITS) + (1 << (CONST_BITS - PASS1_BITS - 1)));
-            let values =
-                transform_8_values(values, rounding).map(|value| (value >> BITS).0.clamp(0, 255) as u32);
-            // Eight samples of a block are put into two numbers, which takes no shuffling of vectors.
-            halves[0][lane] = values[0] | values[1] << 8 | values[2] << 16 | values[3] << 24;
-            halves[1][lane] = values[4] | values[5] << 8 | values[6] << 16 | values[7] << 24;
-        }
-        let samples = samples[y * samples_across..][..8 * LANES].as_chunks_mut::<8>().0;
-        for (lane, samples) in samples.iter_mut().enumerate() {
-            *samples = (u64::from(halves[0][lane]) | u64::from(halves[1][lane]) << 32).to_le_bytes();
-        }
-    }
-}
-
-/// The inverse transform of eight values (Loeffler, Ligtenberg, Moschytz, ICASSP 1989), with [`CONST_BITS`] more after the point. `rounding` is
-/// added to each result. The constants are those of zune-jpeg (`idct/scalar.rs`); some are cut off where others would round.
-#[inline(always)]
-fn transform_8_values(v: [Wrapping<i32>; 8], rounding: Wrapping<i32>) -> [Wrapping<i32>; 8] {
-    let c = Wrapping::<i32>;
-    // The even half. √2·c6, √2·(c2 − c6), √2·(c2 + c6), where ck = cos(kπ/16).
-    let rotated = (v[2] + v[6]) * c(2217);
-    let (two, six) = (rotated + v[2] * c(3135), rotated - v[6] * c(7567));
-    let (sum, difference) =
-        (((v[0] + v[4]) << CONST_BITS) + rounding, ((v[0] - v[4]) << CONST_BITS) + rounding);
-    let even = [sum + two, difference + six, difference - six, sum - two];
-    // The odd half. √2·c3; then √2 times (c3 − c7), (c1 + c3), (c3 + c5), (c3 − c5).
-    let all = (v[1] + v[3] + v[5] + v[7]) * c(4816);
-    let (outer, inner) = (all - (v[1] + v[7]) * c(3685), all - (v[3] + v[5]) * c(10497));
-    let (low, high) = ((v[3] + v[7]) * c(8034), (v[1] + v[5]) * c(1597));
-    // √2 times (c1 + c3 − c5 − c7), (c1 + c3 + c5 − c7), (c1 + c3 − c5 + c7), (−c1 + c3 + c5 − c7).
-    let odd = [
-        v[1] * c(6149) + outer - high,
-        v[3] * c(12586) + inner - low,
-        v[5] * c(8410) + inner - high,
-        v[7] * c(1223) + outer - low,
-    ];
-    [
-        even[0] + odd[0],
-        even[1] + odd[1],
-        even[2] + odd[2],
-        even[3] + odd[3],
-        even[3] - odd[3],
-        even[2] - odd[2],
-        even[1] - odd[1],
-        even[0] - odd[0],
-    ]
 }

@@ -1,6 +1,17 @@
-//! Reads the headers of a JPEG (ITU-T T.81, annex B), if it is of the ordinary kind.
+//! Reads the headers of a JPEG for our own decoder (ITU-T T.81, annex B). That decoder takes only ordinary files, and must give
+//! the same pixels as the crate zune-jpeg. So every function here returns `None` for anything unusual, and the file is left to
+//! zune-jpeg.
+//!
+//! The headers are *segments*, each a marker with its content. [`Picture::read`] collects three kinds, until the *scan* header
+//! says which tables each component uses and the coded pixels begin:
+//! - the *frame* header, with the size and the *components*: brightness (luma), and two for colour unless the picture is gray;
+//! - quantization *steps*, by which the 64 stored numbers (*coefficients*) of each block of 8 × 8 samples are multiplied;
+//! - Huffman tables, with the codes for these numbers.
+//!
+//! An *MCU* is the smallest set of blocks that covers the same pixels in all components.
 
-use super::codes::HuffmanTable;
+use super::huffman::HuffmanTable;
+use crate::jpeg_markers as markers;
 use crate::jpeg_tables::ZIGZAG;
 
 /// What the headers of an ordinary JPEG say.
@@ -35,6 +46,7 @@ struct FrameComponent {
     /// Blocks in an MCU.
     across: u8,
     down: u8,
+    /// Which table of quantization steps it uses.
     steps_number: u8,
 }
 
@@ -49,7 +61,7 @@ struct Tables {
 impl Picture<'_> {
     /// Reads the headers. `None` if the file is of another kind, or if there is anything unusual about it.
     pub fn read(bytes: &[u8]) -> Option<Picture<'_>> {
-        let mut rest = bytes.strip_prefix(&[0xff, 0xd8])?;
+        let mut rest = bytes.strip_prefix(&[0xff, markers::START_OF_PICTURE])?;
         let mut tables = Tables::default();
         let mut frame = None;
         let mut adobe_transform = None;
@@ -59,22 +71,26 @@ impl Picture<'_> {
             let length = usize::from(u16::from_be_bytes([*length_high, *length_low]));
             let (body, after_body) = after_length.split_at_checked(length.checked_sub(2)?)?;
             rest = after_body;
-            match (marker, body) {
-                (0xc0 | 0xc1, _) if frame.is_none() => frame = Some(read_frame(body)?),
-                (0xc4, _) => tables.define_codes(body)?,
-                (0xdb, _) => tables.define_steps(body)?,
-                (0xdd, [high, low]) => restart_interval = u16::from_be_bytes([*high, *low]).into(),
-                // zune-jpeg lets the later of these two headers decide about the colours.
-                (0xee, [b'A', b'd', b'o', b'b', b'e', ..]) if frame.is_none() => {
+            match (*marker, body) {
+                (markers::BASELINE_FRAME | markers::EXTENDED_FRAME, _) if frame.is_none() => {
+                    frame = Some(read_frame(body)?)
+                }
+                (markers::HUFFMAN_TABLES, _) => tables.define_codes(body)?,
+                (markers::QUANTIZATION_STEPS, _) => tables.define_steps(body)?,
+                (markers::RESTART_INTERVAL, [high, low]) => {
+                    restart_interval = u16::from_be_bytes([*high, *low]).into()
+                }
+                // Adobe's segment says how the colours are stored. If it follows the frame header, zune-jpeg reads the colours
+                // differently; so such a file is left to it.
+                (markers::APP14, [b'A', b'd', b'o', b'b', b'e', ..]) if frame.is_none() => {
                     adobe_transform = Some(*body.get(11)?);
                 }
-                (0xee, [b'A', b'd', b'o', b'b', b'e', ..]) => return None,
-                // Application data and comments.
-                (0xe0..=0xef | 0xfe, _) => {}
-                (0xda, _) => {
+                (markers::APP14, [b'A', b'd', b'o', b'b', b'e', ..]) => return None,
+                (markers::APP0..=markers::APP15 | markers::COMMENT, _) => {}
+                (markers::SCAN, _) => {
                     let ((width, height), frame_components) = frame?;
                     let luma = *frame_components.first()?;
-                    // 1 stands for YCbCr.
+                    // In Adobe's segment, 1 stands for the usual luma and two colour differences (YCbCr).
                     if frame_components.len() == 3 && adobe_transform.is_some_and(|transform| transform != 1)
                     {
                         return None;
@@ -115,6 +131,7 @@ impl Picture<'_> {
 
 /// Reads the size and the components (T.81, B.2.2).
 fn read_frame(body: &[u8]) -> Option<((usize, usize), Vec<FrameComponent>)> {
+    // Only 8 bits a sample. Each component has 3 bytes.
     let [8, height_high, height_low, width_high, width_low, count, components @ ..] = body else {
         return None;
     };
@@ -183,6 +200,7 @@ impl Tables {
 
     /// Reads the header of a scan (B.2.3) that has all components with all their coefficients.
     fn components_of_scan(&self, frame: &[FrameComponent], body: &[u8]) -> Option<Vec<Component>> {
+        // The number of components; for each its id and the numbers of its two Huffman tables; the range of coefficients.
         let (count, rest) = body.split_first()?;
         let (pairs, range) = rest.split_at_checked(2 * frame.len())?;
         if usize::from(*count) != frame.len() || range != [0, 63, 0] {
@@ -190,7 +208,9 @@ impl Tables {
         }
         let components = frame.iter().zip(pairs.as_chunks::<2>().0).map(|(component, [id, tables])| {
             let [means, others] = &self.codes;
-            (component.id == *id).then_some(())?;
+            if component.id != *id {
+                return None;
+            }
             Some(Component {
                 steps: (*self.steps.get(usize::from(component.steps_number))?)?,
                 mean_codes: means.get(usize::from(tables >> 4))?.clone()?,

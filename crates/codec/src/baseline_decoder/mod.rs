@@ -1,30 +1,39 @@
-//! Decodes ordinary JPEGs on two processor cores: those with 8 bits, in gray or YCbCr, whose rows follow each other in one scan. It gives the same
-//! pixels as zune-jpeg 0.5.15, byte for byte, in less time. All other files, and all in which anything is wrong, are left to zune-jpeg.
+//! Decodes ordinary JPEGs on two processor cores: those with 8 bits, in gray or YCbCr, that are stored from top to bottom in one
+//! pass. It gives the same pixels as the crate zune-jpeg 0.5.15, byte for byte, in less time. All other files, and all in which
+//! anything is wrong, are left to zune-jpeg.
 //!
-//! | module | what it does |
+//! [`decode`] returns the whole picture; [`RowDecoder`] hands on its rows as they come. Both work through the picture in rows of
+//! *blocks*, squares of 8 × 8 samples:
+//!
+//! | module | what it does, in this order |
 //! |---|---|
 //! | `headers` | tells whether a file is of this kind, and reads what its headers say |
-//! | `codes` | turns the coded data into *coefficients*, the numbers of which blocks of 8 × 8 samples are made |
-//! | `blocks` | keeps the coefficients of a row of blocks, and makes samples of them |
-//! | `pixels` | makes pixels of the samples |
-//! | `row_queue` | hands rows of coefficients from one thread to the other |
+//! | `scan`, `coefficients`, `huffman` | turn the coded data into *coefficients*, the 64 numbers that the file stores for a block |
+//! | `row_queue` | hands a row of coefficients from one thread to the other |
+//! | `blocks`, `transform` | hold the coefficients of a row, and make samples of them |
+//! | `pixels`, `colors` | make pixels of the samples |
 //!
-//! Codes have different lengths, so only one thread can read them. It is about as busy with that as another one is with all the rest.
+//! Codes have different lengths, so only one thread can read them. It is about as busy with that as another one is with all the
+//! rest.
 
 mod blocks;
-mod codes;
+mod coefficients;
+mod colors;
 mod headers;
+mod huffman;
 mod pixels;
 mod row_queue;
+mod scan;
+mod transform;
 
 use std::io;
 use std::thread;
 
 use blocks::BlockRow;
-use codes::ScanReader;
 use headers::Picture;
 use pixels::PixelWriter;
 use row_queue::{CloseOnDrop, RowQueue};
+use scan::ScanReader;
 
 use crate::instruction_sets::for_several_instruction_sets;
 
@@ -35,7 +44,8 @@ const ROWS_BETWEEN: usize = 4;
 /// Stack of the second thread in bytes. It needs a few KiB, and more in a debug build.
 const STACK_BYTES: usize = 256 << 10;
 
-/// Decodes a picture of this size: gray samples or RGB, row by row. `None` if the file is of another kind, or if anything is wrong with it.
+/// Decodes a picture of this size: gray samples or RGB, row by row. `None` if the file is of another kind, or if anything is
+/// wrong with it.
 pub(crate) fn decode(bytes: &[u8], size: (u32, u32)) -> Option<Vec<u8>> {
     let picture = Picture::read(bytes).filter(|picture| picture.has_size(size))?;
     decode_picture(&picture, is_worth_two_threads(&picture))
@@ -46,13 +56,14 @@ fn decode_picture(picture: &Picture, is_parallel: bool) -> Option<Vec<u8>> {
     let mut rest = &mut samples[..];
     let is_whole = decode_rows(picture, is_parallel, |writer, row| {
         let written = writer.write_row(row, rest);
+        // `take` moves the slice out, so that the shorter one can outlive this call.
         rest = &mut std::mem::take(&mut rest)[written..];
         true
     });
     is_whole.then_some(samples)
 }
 
-/// The same, but hands on the samples while later ones are still being decoded. No picture is in memory then.
+/// Decodes a picture and hands on its samples while later ones are still being decoded. So it is never whole in memory.
 pub(crate) struct RowDecoder<'a>(Picture<'a>);
 
 impl RowDecoder<'_> {
@@ -61,7 +72,8 @@ impl RowDecoder<'_> {
         Picture::read(bytes).filter(|picture| picture.has_size(size)).map(RowDecoder)
     }
 
-    /// Gives all samples to `take`, several rows at a time. Returns whether the file was right. If it was not, what was taken counts for nothing.
+    /// Gives all samples to `take`, several rows at a time. Returns `false` if the file turns out to be damaged or
+    /// unusual; then the caller must discard what it got.
     ///
     /// `take` may be called by another thread, and should allocate no memory there: see [`decode_on_two_threads`].
     pub fn decode(&self, mut take: impl FnMut(&[u8]) -> io::Result<()> + Send) -> io::Result<bool> {
@@ -82,7 +94,8 @@ fn is_worth_two_threads(picture: &Picture) -> bool {
     picture.width * picture.height >= PIXELS_FOR_TWO_THREADS && has_second_core()
 }
 
-/// Reads all rows of blocks, and has `write` make pixels of them until it returns `false`. Returns whether the file was right.
+/// Reads all rows of blocks, and has `write` make pixels of each. Returns `false` if the data is damaged or unusual, or as soon
+/// as `write` returns `false`.
 fn decode_rows(
     picture: &Picture,
     is_parallel: bool,
@@ -93,16 +106,17 @@ fn decode_rows(
     let mut writer = PixelWriter::new(picture, &row);
     let mut write = |row: &mut BlockRow| write(&mut writer, row);
     let result = if is_parallel { decode_on_two_threads(picture, &mut reader, &mut write) } else { None };
+    // Without a second thread, this one reads and writes in turn.
     let is_read = result
         .unwrap_or_else(|| (0..picture.mcu_rows()).all(|_| reader.read_row(&mut row) && write(&mut row)));
     is_read && reader.is_at_end()
 }
 
-/// Reads the rows on this thread, and runs `write` on another one. Returns whether the data was right, or `None` if the other thread cannot be
-/// started.
+/// Reads the rows on this thread, and runs `write` on another one. Returns whether all rows could be read, or `None` if the other
+/// thread cannot be started.
 ///
-/// `write` should allocate no memory. For each thread that does, glibc takes 64 MiB of address space, and a decoder process has little of it. The
-/// start of a thread allocates a few bytes too, but if the space is refused, these come from elsewhere.
+/// `write` should allocate no memory. For each thread that does, glibc takes 64 MiB of address space, and a decoder process has
+/// little of it. The start of a thread allocates a few bytes too, but if the space is refused, these come from elsewhere.
 fn decode_on_two_threads(
     picture: &Picture,
     reader: &mut ScanReader,
@@ -128,6 +142,7 @@ fn decode_on_two_threads(
             }
             is_read
         });
+        // Closes the queue: the other thread writes the rows that are left, and ends.
         drop(CloseOnDrop(&queue));
         Some(thread.join().is_ok() && is_read)
     })

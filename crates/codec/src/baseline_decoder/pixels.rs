@@ -1,14 +1,27 @@
-//! Makes pixels of samples. Where chroma has fewer samples than luma, those between are interpolated: each new sample is three parts the nearest
-//! one and one part the next, as in libjpeg's "fancy upsampling". Between rows this needs a row of the blocks above and below.
+//! Makes the pixels of a JPEG from its blocks, one row of blocks after the other. [`PixelWriter::write_row`]
+//! 1. turns the blocks of each component into a *plane* of samples: one plane for brightness (*luma*), and two for colour
+//!    (*chroma*) unless the picture is gray;
+//! 2. finds the chroma for each row of pixels;
+//! 3. has `colors` turn luma and chroma into red, green and blue.
+//!
+//! In many files two rows of pixels share one row of chroma. Then each gets three parts of that row and one part of the next row
+//! on its side, as in libjpeg's "fancy upsampling". The rows of the planes belong together like this:
+//!
+//! ```text
+//! luma row      0 | 1  2 | 3  4 | … | 15 16 |
+//! chroma row    0 |  1   |  2   | … |   8   | 9
+//! ```
+//!
+//! Luma row 16 needs chroma row 9, which is in the next row of blocks. So it waits: the last row of each plane becomes row 0 of
+//! the next call, and is written then.
 
 use std::ops::Range;
 
 use super::blocks::{BlockRow, ComponentRow};
+use super::colors::{PAIRS, interpolate, write_colors};
 use super::for_several_instruction_sets;
 use super::headers::Picture;
 
-/// Pairs of pixels that are computed at once.
-const PAIRS: usize = 16;
 /// Rows of chroma in a row of blocks, with one above and one below.
 const CHROMA_ROWS: usize = 1 + 8 + 1;
 
@@ -21,7 +34,7 @@ pub(super) struct PixelWriter<'a> {
     rows_left: usize,
     /// The samples of each component in a row of blocks. The first row is the last one of the blocks above.
     planes: Vec<Plane>,
-    /// Rows of blue and red chroma, interpolated between the rows of samples. At both ends a sample is repeated.
+    /// Blue and red chroma for the row of pixels that is being written. The samples at both ends are repeated once.
     chroma: [Vec<u8>; 2],
 }
 
@@ -66,8 +79,9 @@ impl<'a> PixelWriter<'a> {
         8 * picture.luma_blocks.1 + 1
     }
 
-    /// Writes the pixels of the next row of blocks to the beginning of `out`, and sets their coefficients to 0. Returns the number of bytes; what is
-    /// behind them may be overwritten too. The last row of pixels waits for the blocks below, if chroma is to be interpolated between rows.
+    /// Writes the pixels of the next row of blocks to the beginning of `out`, and sets their coefficients to 0. Returns the
+    /// number of bytes; what is behind them may be overwritten too. The last row of pixels waits for the blocks below, if chroma
+    /// is to be interpolated between rows.
     pub fn write_row(&mut self, row: &mut BlockRow, out: &mut [u8]) -> usize {
         let is_first = self.block_rows_written == 0;
         self.block_rows_written += 1;
@@ -79,7 +93,7 @@ impl<'a> PixelWriter<'a> {
             plane.copy_row(last_row, 0);
             blocks.write_samples(component, &mut plane.samples[plane.samples_across..]);
             if last_row == 8 {
-                // Above and below the picture, its own rows are repeated.
+                // This may be chroma that needs a row above and below. Beyond the picture, its own rows are repeated.
                 if is_first {
                     plane.copy_row(1, 0);
                 }
@@ -88,9 +102,13 @@ impl<'a> PixelWriter<'a> {
                 }
             }
         }
-        let rows = match (self.picture.luma_blocks.1, is_first, is_last) {
-            (1, ..) => 1..9,
-            (_, is_first, is_last) => usize::from(is_first)..16 + usize::from(is_last),
+        // The rows of the luma plane that can be written now.
+        let rows = if self.picture.luma_blocks.1 == 1 {
+            1..9
+        } else {
+            let start = if is_first { 1 } else { 0 };
+            let end = if is_last { 17 } else { 16 };
+            start..end
         };
         // The last blocks may reach beyond the picture.
         let rows = rows.start..rows.end.min(rows.start + self.rows_left);
@@ -101,7 +119,7 @@ impl<'a> PixelWriter<'a> {
 }
 
 for_several_instruction_sets! {
-    /// Writes these rows of the planes.
+    /// Writes the pixels for these rows of the luma plane.
     fn write_pixels(writer: &mut PixelWriter, rows: Range<usize>, out: &mut [u8]) {
         let picture = writer.picture;
         let row_bytes = picture.row_bytes();
@@ -110,23 +128,12 @@ for_several_instruction_sets! {
         for (number, y) in rows.enumerate() {
             let out = &mut out[number * row_bytes..];
             let [luma, blue, red] = &writer.planes[..] else {
+                // A gray picture: its only plane has the pixels.
                 out[..row_bytes].copy_from_slice(&writer.planes[0].row(y)[..row_bytes]);
                 continue;
             };
             for (plane, row) in [blue, red].into_iter().zip(&mut writer.chroma) {
-                let row = &mut row[..chroma_samples + 2];
-                if rows_share_chroma {
-                    let nearest = y.div_ceil(2);
-                    let next = if y % 2 == 0 { nearest + 1 } else { nearest - 1 };
-                    let samples = plane.row(nearest).iter().zip(plane.row(next));
-                    for (out, (nearest, next)) in row[1..=chroma_samples].iter_mut().zip(samples) {
-                        *out = interpolate(*nearest, *next);
-                    }
-                } else {
-                    row[1..=chroma_samples].copy_from_slice(&plane.row(y)[..chroma_samples]);
-                }
-                row[0] = row[1];
-                row[chroma_samples + 1] = row[chroma_samples];
+                fill_chroma_row(plane, y, rows_share_chroma, row, chroma_samples);
             }
             let chroma = [&writer.chroma[0][..], &writer.chroma[1][..]];
             if pairs_share_chroma {
@@ -138,77 +145,20 @@ for_several_instruction_sets! {
     }
 }
 
-/// Three parts of one sample and one part of the other.
+/// Fills `row` with the `chroma_samples` samples of `plane` that belong to luma row `y`, and repeats the first and the last one.
 #[inline(always)]
-fn interpolate(nearest: u8, next: u8) -> u8 {
-    ((3 * u16::from(nearest) + u16::from(next) + 2) >> 2) as u8
-}
-
-/// Chroma for the pairs of pixels from `first_pair`: that of all left pixels, then that of all right ones. `SHARED` tells whether a pair has one
-/// sample, or each pixel. Another sample stands before the row.
-#[inline(always)]
-fn chroma_of_pairs<const SHARED: bool>(row: &[u8], first_pair: usize) -> [[u8; PAIRS]; 2] {
-    const ROOM: &str = "the row has room for all pairs";
-    let mut chroma = [[0; PAIRS]; 2];
-    if SHARED {
-        let samples: &[u8; PAIRS + 2] = row[first_pair..].first_chunk().expect(ROOM);
-        for i in 0..PAIRS {
-            chroma[0][i] = interpolate(samples[i + 1], samples[i]);
-            chroma[1][i] = interpolate(samples[i + 1], samples[i + 2]);
+fn fill_chroma_row(plane: &Plane, y: usize, rows_share_chroma: bool, row: &mut [u8], chroma_samples: usize) {
+    let row = &mut row[..chroma_samples + 2];
+    if rows_share_chroma {
+        let nearest = y.div_ceil(2);
+        let next = if y.is_multiple_of(2) { nearest + 1 } else { nearest - 1 };
+        let samples = plane.row(nearest).iter().zip(plane.row(next));
+        for (out, (nearest, next)) in row[1..=chroma_samples].iter_mut().zip(samples) {
+            *out = interpolate(*nearest, *next);
         }
     } else {
-        let samples: &[u8; 2 * PAIRS] = row[1 + 2 * first_pair..].first_chunk().expect(ROOM);
-        for i in 0..PAIRS {
-            chroma[0][i] = samples[2 * i];
-            chroma[1][i] = samples[2 * i + 1];
-        }
+        row[1..=chroma_samples].copy_from_slice(&plane.row(y)[..chroma_samples]);
     }
-    chroma
-}
-
-/// Writes a row of pixels to the beginning of `out`. What is behind it may be overwritten.
-#[inline(always)]
-fn write_colors<const SHARED: bool>(luma: &[u8], [blue, red]: [&[u8]; 2], out: &mut [u8], width: usize) {
-    /// Two pixels are written as a number of eight bytes, of which the next pair overwrites two.
-    const BYTES: usize = 6 * PAIRS + 2;
-    for (group, luma) in
-        luma.as_chunks::<{ 2 * PAIRS }>().0.iter().enumerate().take(width.div_ceil(2 * PAIRS))
-    {
-        let first_pair = group * PAIRS;
-        let blue = chroma_of_pairs::<SHARED>(blue, first_pair);
-        let red = chroma_of_pairs::<SHARED>(red, first_pair);
-        let mut pixels = [[0; PAIRS]; 2];
-        for i in 0..PAIRS {
-            for side in 0..2 {
-                pixels[side][i] = to_rgb(luma[2 * i + side], blue[side][i], red[side][i]);
-            }
-        }
-        let write = |bytes: &mut [u8; BYTES]| {
-            for i in 0..PAIRS {
-                let pair = u64::from(pixels[0][i]) | u64::from(pixels[1][i]) << 24;
-                bytes[6 * i..6 * i + 8].copy_from_slice(&pair.to_le_bytes());
-            }
-        };
-        let out = &mut out[6 * first_pair..];
-        let bytes_left = 3 * (width - 2 * first_pair);
-        match out.first_chunk_mut::<BYTES>() {
-            Some(bytes) if bytes_left >= 6 * PAIRS => write(bytes),
-            _ => {
-                let mut bytes = [0; BYTES];
-                write(&mut bytes);
-                let len = bytes_left.min(6 * PAIRS);
-                out[..len].copy_from_slice(&bytes[..len]);
-            }
-        }
-    }
-}
-
-/// Red, green and blue in the lowest three bytes, by the formula of JFIF 1.02 with 14 bits after the point. The constants are those of zune-jpeg
-/// (`color_convert/scalar.rs`).
-#[inline(always)]
-fn to_rgb(luma: u8, blue: u8, red: u8) -> u32 {
-    const ROUNDING: i32 = (1 << 13) - 1;
-    let (blue, red) = (i32::from(blue) - 128, i32::from(red) - 128);
-    let color = |chroma: i32| (i32::from(luma) + ((chroma + ROUNDING) >> 14)).clamp(0, 255) as u32;
-    color(red * 22_970) | color(-red * 11_700 - blue * 5_638) << 8 | color(blue * 29_032) << 16
+    row[0] = row[1];
+    row[chroma_samples + 1] = row[chroma_samples];
 }

@@ -1,4 +1,10 @@
-//! Hands rows of blocks from the thread that reads them to the one that writes their pixels, and back for the next.
+//! Connects the two threads of our JPEG decoder. One reads the file into rows of blocks ([`BlockRow`]); the other writes their
+//! pixels. A fixed number of rows goes round between them:
+//!
+//! ```text
+//! reading thread:  take_written → fill the row     → give_read
+//! writing thread:  take_read    → write its pixels → give_written
+//! ```
 
 use std::collections::VecDeque;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};

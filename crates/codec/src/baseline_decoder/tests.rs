@@ -74,7 +74,8 @@ fn samples(side_max: u16) -> impl Strategy<Value = Sample> {
             sampling: if is_gray { R_4_4_4 } else { sampling },
             quality,
             restart_interval,
-            // Of a picture in colours, the encoder would then write a scan for each component; and with restart markers, wrong codes.
+            // Of a picture in colours, the encoder would then write a scan for each component; and with restart markers, wrong
+            // codes.
             has_own_codes: has_own_codes && is_gray && restart_interval == 0,
             contrast,
             seed,

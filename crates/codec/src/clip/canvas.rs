@@ -62,8 +62,8 @@ impl Canvas {
         start..start + area.width as usize * RGBA
     }
 
-    /// Draws a frame. `pixels` must be all pixels of `area` as RGBA, also those outside of the canvas. Returns the rows that may have
-    /// changed since the frame before.
+    /// Draws a frame. `pixels` must be all pixels of `area` as RGBA, also those outside of the canvas. Returns the rows that may
+    /// have changed since the frame before.
     pub fn draw(&mut self, area: Area, pixels: &[u8], mode: Mode, disposal: Disposal) -> Range<u32> {
         self.pixels.resize(self.width as usize * self.height as usize * RGBA, 0);
         let visible_area = self.clip_area(area);

@@ -90,5 +90,5 @@ impl<'a> Reader<'a> {
 }
 
 fn damaged(error: &gif::DecodingError) -> CodecError {
-    CodecError::damaged("GIF", crate::jpeg::one_line(&error.to_string()))
+    CodecError::damaged("GIF", crate::error::one_line(&error.to_string()))
 }

@@ -1,8 +1,9 @@
 //! Reduces the colours of a frame to the 255 that a GIF can hold beside the transparent one.
 //!
 //! All colours start in one group. The group whose colours differ most is cut in two at its mean, again and again; in the end each
-//! group gives one colour. This is median cut, but the next group is chosen as in Wu's quantiser ("Efficient statistical computations
-//! for optimal color quantization", Graphics Gems II). Only integers are used, so a frame gets the same colours on every machine.
+//! group gives one colour. This is median cut, but the next group is chosen as in Wu's quantiser ("Efficient statistical
+//! computations for optimal color quantization", Graphics Gems II). Only integers are used, so a frame gets the same colours on
+//! every machine.
 
 use std::collections::HashMap;
 use std::ops::Range;

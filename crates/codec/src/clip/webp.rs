@@ -1,7 +1,13 @@
 //! Reads the frames of an animated WebP (WebP container specification).
 //!
-//! The decoder `image-webp` gets each frame as a WebP file of its own, and [`Canvas`] puts the frames together. `image-webp` could do that
-//! too, but it does not clear the parts that the file wants cleared.
+//! The file is a sequence of *chunks*, each named by four letters. A frame is a chunk `ANMF`:
+//!
+//! ```text
+//! left | top | width | height | milliseconds (3 bytes each) | flags (1) | the chunks of a still picture
+//! ```
+//!
+//! The decoder `image-webp` gets each frame as a WebP file of its own, and [`Canvas`] puts the frames together. `image-webp`
+//! could do that too, but it does not clear the parts that the file wants cleared.
 
 use std::io::Cursor;
 
@@ -109,6 +115,7 @@ impl<'a> Reader<'a> {
         let pixels =
             decode_frame(&frame[FRAME_HEAD_LEN..], size).map_err(|error| damaged(&error.to_string()))?;
         let pixels = pixels.ok_or_else(|| damaged("a frame has another size than it says"))?;
+        // Flag 1 clears the area after this frame; flag 2 replaces its pixels instead of blending over them.
         let disposal = if flags & 1 == 0 { Disposal::Keep } else { Disposal::Clear };
         let mode = if flags & 2 == 0 { Mode::Blend } else { Mode::Replace };
         let rows = canvas.draw(area, &pixels, mode, disposal);
@@ -122,6 +129,7 @@ fn decode_frame(
     (width, height): (u32, u32),
 ) -> Result<Option<Vec<u8>>, image_webp::DecodingError> {
     let has_alpha = chunks(frame_chunks, 0).any(|chunk| chunk.name == b"ALPH");
+    // The head of a file goes before the chunks; its length is filled in below. A chunk of alpha needs the extended header.
     let mut file = b"RIFF\0\0\0\0WEBP".to_vec();
     if has_alpha {
         file.extend(extended_header(HAS_ALPHA, width, height));

@@ -2,6 +2,9 @@
 //!
 //! The file has only the area of a frame that changed, with up to 255 colours of its own. Pixels within it that did not change are
 //! written as transparent: they keep the colour that is on the screen, so they do not flicker.
+//!
+//! So a frame cannot make a pixel transparent. For that, the frame *before* must tell the player to clear the screen. This is why
+//! each frame is held back until the next one has come.
 
 use std::io::Write;
 
@@ -10,7 +13,8 @@ use gif::{DisposalMethod, Encoder, Frame, Repeat};
 
 use super::canvas::Area;
 use super::palette::Palette;
-use super::{ClipError, ClipWriter, RGBA, changed_area, rgba};
+use super::writer::changed_area;
+use super::{ClipError, ClipWriter, RGBA, rgba};
 use crate::encode::EncodeError;
 use crate::media::Media;
 
@@ -43,6 +47,16 @@ struct PendingFrame {
     ms: u32,
 }
 
+/// An area of a frame as a GIF stores it.
+struct IndexedPixels {
+    /// For each pixel the number of its colour.
+    numbers: Vec<u8>,
+    /// The palette: red, green and blue for each number.
+    colors: Vec<u8>,
+    /// The number that stands for transparent pixels.
+    transparent: u8,
+}
+
 /// What happens to the screen after a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScreenAfter {
@@ -62,89 +76,6 @@ impl<W: Write> GifWriter<W> {
             pending_frame: None,
             owed_ms: 0,
         }
-    }
-
-    /// Writes what stands before the first frame. After `finish` there is no output left, so further frames are ignored.
-    fn write_header(&mut self, frame: &Raster) -> Result<(), ClipError> {
-        let side = frame.width.max(frame.height);
-        if side > SIDE_MAX {
-            return Err(EncodeError::Side { media: Media::Gif, side, most: SIDE_MAX }.into());
-        }
-        self.size = (frame.width, frame.height);
-        let Some(output) = self.output.take() else { return Ok(()) };
-        let encoder = Encoder::new(output, frame.width as u16, frame.height as u16, &[]);
-        let mut encoder = encoder.map_err(to_clip_error)?;
-        // The file says how often the clip is repeated after the first time, as a number of 16 bits.
-        let repeat = match self.plays {
-            Some(plays) => Repeat::Finite((plays.clamp(1, 1 << 16) - 1) as u16),
-            None => Repeat::Infinite,
-        };
-        encoder.set_repeat(repeat).map_err(to_clip_error)?;
-        self.encoder = Some(encoder);
-        Ok(())
-    }
-
-    fn write_frame(&mut self, frame: &PendingFrame, screen_after: ScreenAfter) -> Result<(), ClipError> {
-        let (frame_width, frame_height) = self.size;
-        let Area { left, top, width, height } = match screen_after {
-            ScreenAfter::Cleared => Area { left: 0, top: 0, width: frame_width, height: frame_height },
-            ScreenAfter::Kept => {
-                // A frame needs at least one pixel, even if nothing changed.
-                let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
-                changed_area(&self.screen, &frame.pixels, frame_width).unwrap_or(one_pixel)
-            }
-        };
-        let rows = (top..top + height).map(|y| {
-            let start = (y as usize * frame_width as usize + left as usize) * RGBA;
-            start..start + width as usize * RGBA
-        });
-        let screen = &self.screen;
-        // The colours that change; `None` for pixels that stay as they are on the screen.
-        let new_colors = rows.flat_map(|row| {
-            let frame_row = frame.pixels[row.clone()].as_chunks::<RGBA>().0;
-            let screen_row = screen[row].as_chunks::<RGBA>().0;
-            frame_row.iter().zip(screen_row).map(|(new, old)| {
-                let [red, green, blue, alpha] = *new;
-                (new != old && alpha > 0).then_some([red, green, blue])
-            })
-        });
-        let mut palette = Palette::new(new_colors.clone().flatten());
-        // The last number of the palette stands for transparent pixels.
-        let transparent = palette.colors.len() as u8;
-        let buffer: Vec<u8> =
-            new_colors.map(|color| color.map_or(transparent, |color| palette.number_of(color))).collect();
-        let mut colors = palette.colors.concat();
-        colors.extend([0; 3]);
-
-        let ms = frame.ms + self.owed_ms;
-        let delay = (ms / 10).min(u32::from(u16::MAX));
-        // What is beyond the longest time that a frame can have is lost.
-        self.owed_ms = if delay == u32::from(u16::MAX) { 0 } else { ms % 10 };
-        let is_cleared = screen_after == ScreenAfter::Cleared;
-        let frame = Frame {
-            delay: delay as u16,
-            dispose: if is_cleared { DisposalMethod::Background } else { DisposalMethod::Keep },
-            transparent: Some(transparent),
-            left: left as u16,
-            top: top as u16,
-            width: width as u16,
-            height: height as u16,
-            palette: Some(colors),
-            buffer: buffer.into(),
-            ..Frame::default()
-        };
-        match &mut self.encoder {
-            Some(encoder) => encoder.write_frame(&frame).map_err(to_clip_error),
-            // Only after `finish`.
-            None => Ok(()),
-        }
-    }
-}
-
-fn to_clip_error(error: gif::EncodingError) -> ClipError {
-    match error {
-        gif::EncodingError::Io(error) => error.into(),
-        error => EncodeError::from_encoder(ENCODER_GIF)(&error).into(),
     }
 }
 
@@ -185,5 +116,102 @@ impl<W: Write> ClipWriter for GifWriter<W> {
             encoder.into_inner().map_err(to_clip_error)?.flush()?;
         }
         Ok(())
+    }
+}
+
+impl<W: Write> GifWriter<W> {
+    /// Writes what stands before the first frame. After `finish` there is no output left, so further frames are ignored.
+    fn write_header(&mut self, frame: &Raster) -> Result<(), ClipError> {
+        let side = frame.width.max(frame.height);
+        if side > SIDE_MAX {
+            return Err(EncodeError::Side { media: Media::Gif, side, most: SIDE_MAX }.into());
+        }
+        self.size = (frame.width, frame.height);
+        let Some(output) = self.output.take() else { return Ok(()) };
+        let encoder = Encoder::new(output, frame.width as u16, frame.height as u16, &[]);
+        let mut encoder = encoder.map_err(to_clip_error)?;
+        // The file says how often the clip is repeated after the first time, as a number of 16 bits.
+        let repeat = match self.plays {
+            Some(plays) => Repeat::Finite((plays.clamp(1, 1 << 16) - 1) as u16),
+            None => Repeat::Infinite,
+        };
+        encoder.set_repeat(repeat).map_err(to_clip_error)?;
+        self.encoder = Some(encoder);
+        Ok(())
+    }
+
+    fn write_frame(&mut self, frame: &PendingFrame, screen_after: ScreenAfter) -> Result<(), ClipError> {
+        let (frame_width, frame_height) = self.size;
+        let area = match screen_after {
+            ScreenAfter::Cleared => Area { left: 0, top: 0, width: frame_width, height: frame_height },
+            ScreenAfter::Kept => {
+                // A frame needs at least one pixel, even if nothing changed.
+                let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
+                changed_area(&self.screen, &frame.pixels, frame_width).unwrap_or(one_pixel)
+            }
+        };
+        let IndexedPixels { numbers, colors, transparent } = self.index_pixels(&frame.pixels, area);
+        let delay = self.take_delay(frame.ms);
+        let is_cleared = screen_after == ScreenAfter::Cleared;
+        let frame = Frame {
+            delay,
+            dispose: if is_cleared { DisposalMethod::Background } else { DisposalMethod::Keep },
+            transparent: Some(transparent),
+            left: area.left as u16,
+            top: area.top as u16,
+            width: area.width as u16,
+            height: area.height as u16,
+            palette: Some(colors),
+            buffer: numbers.into(),
+            ..Frame::default()
+        };
+        match &mut self.encoder {
+            Some(encoder) => encoder.write_frame(&frame).map_err(to_clip_error),
+            // Only after `finish`.
+            None => Ok(()),
+        }
+    }
+
+    /// Makes a palette for the pixels of `area` that differ from the screen, and finds the number of each.
+    fn index_pixels(&self, pixels: &[u8], Area { left, top, width, height }: Area) -> IndexedPixels {
+        let frame_width = self.size.0;
+        let rows = (top..top + height).map(|y| {
+            let start = (y as usize * frame_width as usize + left as usize) * RGBA;
+            start..start + width as usize * RGBA
+        });
+        let screen = &self.screen;
+        // The colours that change; `None` for pixels that stay as they are on the screen.
+        let new_colors = rows.flat_map(|row| {
+            let frame_row = pixels[row.clone()].as_chunks::<RGBA>().0;
+            let screen_row = screen[row].as_chunks::<RGBA>().0;
+            frame_row.iter().zip(screen_row).map(|(new, old)| {
+                let [red, green, blue, alpha] = *new;
+                (new != old && alpha > 0).then_some([red, green, blue])
+            })
+        });
+        let mut palette = Palette::new(new_colors.clone().flatten());
+        // The last number of the palette stands for transparent pixels.
+        let transparent = palette.colors.len() as u8;
+        let numbers: Vec<u8> =
+            new_colors.map(|color| color.map_or(transparent, |color| palette.number_of(color))).collect();
+        let mut colors = palette.colors.concat();
+        colors.extend([0; 3]);
+        IndexedPixels { numbers, colors, transparent }
+    }
+
+    /// How long a frame of `frame_ms` is shown, in hundredths of a second. What is left over is kept for the next frame.
+    fn take_delay(&mut self, frame_ms: u32) -> u16 {
+        let ms = frame_ms + self.owed_ms;
+        let delay = (ms / 10).min(u32::from(u16::MAX));
+        // What is beyond the longest time that a frame can have is lost.
+        self.owed_ms = if delay == u32::from(u16::MAX) { 0 } else { ms % 10 };
+        delay as u16
+    }
+}
+
+fn to_clip_error(error: gif::EncodingError) -> ClipError {
+    match error {
+        gif::EncodingError::Io(error) => error.into(),
+        error => EncodeError::from_encoder(ENCODER_GIF)(&error).into(),
     }
 }

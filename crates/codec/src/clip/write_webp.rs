@@ -1,6 +1,13 @@
 //! Writes a lossless animated WebP (WebP container specification).
 //!
-//! The file has only the area of a frame that changed, which replaces what was there. `image-webp` encodes it.
+//! The file is a sequence of *chunks*, each with a name of four letters and its length:
+//!
+//! ```text
+//! RIFF, length, WEBP | VP8X (flags, size) | ICCP (colour profile) | ANIM (repeats) | ANMF for each frame | EXIF | XMP
+//! ```
+//!
+//! A frame has only the area that changed, which replaces what was there. The crate `image-webp` encodes that area as a still
+//! WebP, whose chunks become the content of the frame.
 
 use std::io::{Seek, SeekFrom, Write};
 
@@ -8,13 +15,14 @@ use filters::Raster;
 use image_webp::{ColorType, WebPEncoder};
 
 use super::canvas::Area;
-use super::{ClipError, ClipWriter, RGBA, changed_area, rgba};
+use super::writer::changed_area;
+use super::{ClipError, ClipWriter, RGBA, rgba};
 use crate::decode::Metadata;
 use crate::encode::{EncodeError, WEBP_SIDE_MAX, kept_metadata};
 use crate::media::Media;
 use crate::version_metadata::XmpRules;
 
-/// The encoder's id, which versions of clips name.
+/// The encoder's id. A filtered clip in an album names it, so that other peers can make the same bytes again.
 pub const ENCODER_CLIP: &str = "image-webp-0.2.4/lossless/clip";
 /// Longest time of a frame, in milliseconds. The file has three bytes for it.
 const MS_MAX: u32 = 0xff_ffff;
@@ -117,22 +125,10 @@ impl<W: Write + Seek> WebpWriter<W> {
         // Four bytes of background colour, which players ignore, then how often the clip plays.
         self.write_chunk(b"ANIM", &[&[0; 4][..], &plays.to_le_bytes()].concat())
     }
-}
 
-impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
-    fn add(&mut self, frame: &Raster, ms: u32) -> Result<(), ClipError> {
-        if self.len == 0 {
-            self.write_header(frame)?;
-        }
-        let pixels = rgba(frame);
-        let (frame_width, frame_height) = self.size;
-        let area = if self.last_frame.is_empty() {
-            Area { left: 0, top: 0, width: frame_width, height: frame_height }
-        } else {
-            // A frame needs at least one pixel, even if nothing changed.
-            let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
-            changed_area(&self.last_frame, &pixels, frame_width).unwrap_or(one_pixel)
-        };
+    /// Writes one area of a frame, which is shown for `ms` milliseconds. `pixels` are those of the whole frame.
+    fn write_frame(&mut self, pixels: &[u8], area: Area, ms: u32) -> Result<(), ClipError> {
+        let frame_width = self.size.0;
         // The file counts left and top in units of two pixels, so the area may have to begin one pixel before.
         let (left, top) = (area.left & !1, area.top & !1);
         let (width, height) = (area.width + area.left % 2, area.height + area.top % 2);
@@ -160,7 +156,25 @@ impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
         body.push(REPLACES);
         // The chunks of the encoded file, without its head (`RIFF`, the length, `WEBP`).
         body.extend(&file[12..]);
-        self.write_chunk(b"ANMF", &body)?;
+        self.write_chunk(b"ANMF", &body)
+    }
+}
+
+impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
+    fn add(&mut self, frame: &Raster, ms: u32) -> Result<(), ClipError> {
+        if self.len == 0 {
+            self.write_header(frame)?;
+        }
+        let pixels = rgba(frame);
+        let (frame_width, frame_height) = self.size;
+        let area = if self.last_frame.is_empty() {
+            Area { left: 0, top: 0, width: frame_width, height: frame_height }
+        } else {
+            // A frame needs at least one pixel, even if nothing changed.
+            let one_pixel = Area { left: 0, top: 0, width: 1, height: 1 };
+            changed_area(&self.last_frame, &pixels, frame_width).unwrap_or(one_pixel)
+        };
+        self.write_frame(&pixels, area, ms)?;
         self.last_frame = pixels;
         Ok(())
     }
@@ -172,6 +186,7 @@ impl<W: Write + Seek> ClipWriter for WebpWriter<W> {
         for (name, body) in std::mem::take(&mut self.last_chunks) {
             self.write_chunk(name, &body)?;
         }
+        // The length of the file stands at byte 4, and counts from byte 8. The first chunk, with the flags, begins at byte 12.
         let len = u32::try_from(self.len - 8)
             .map_err(|_| EncodeError::from_encoder(ENCODER_CLIP)(&"it has more than 4 GB"))?;
         let (width, height) = self.size;

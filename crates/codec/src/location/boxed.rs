@@ -1,5 +1,9 @@
-//! Removes the location from files that consist of boxes: HEIC, AVIF, JPEG XL, Canon's CR3, MP4 and MOV. It is overwritten with
-//! zeros or blanks, so the file keeps its length and nothing else moves.
+//! Removes the location from files that consist of *boxes*: HEIC, AVIF, JPEG XL, Canon's CR3, MP4 and MOV. A box has a kind of
+//! four letters and a content, which may be further boxes.
+//!
+//! The functions read the original from `bytes`, and change `out`, which begins as a copy of it. The location is overwritten
+//! with zeros or blanks, so the file keeps its length and nothing moves. What cannot be read but might tell a location is added
+//! to `unread`, for the user.
 
 use std::ops::Range;
 
@@ -43,6 +47,7 @@ impl Stripper {
     pub(super) fn strip_boxes(&mut self, bytes: &[u8], range: Range<usize>, out: &mut [u8]) {
         self.depth += 1;
         for IsoBox { kind, kind_start, body, body_start, .. } in boxes(&bytes[range.clone()]) {
+            // From positions within `range` to positions in the file.
             let (kind_start, body_start) = (range.start + kind_start, range.start + body_start);
             let body_range = body_start..body_start + body.len();
             match &kind {
@@ -55,6 +60,7 @@ impl Stripper {
                     out[kind_start..kind_start + 4].copy_from_slice(b"free");
                 }
                 b"meta" => self.strip_film_metadata(bytes, body_range, out),
+                // Says of which type a track is.
                 b"hdlr" => {
                     let track = body.get(8..12).unwrap_or_default();
                     // Not only tracks have a type here: also metadata (`mdta`, `mdir`) and references to files (`url `, `alis`).
@@ -69,6 +75,7 @@ impl Stripper {
                 b"Exif" if body.len() > 4 => {
                     self.strip_exif(&body[4..], &mut out[body_start + 4..body_range.end]);
                 }
+                // A compressed box of JPEG XL.
                 b"brob" => {
                     self.unread.insert("packed metadata".to_owned());
                 }
@@ -96,6 +103,7 @@ impl Stripper {
     fn strip_film_metadata(&mut self, bytes: &[u8], range: Range<usize>, out: &mut [u8]) {
         let metadata = boxes_in_meta(&bytes[range.clone()]);
         let metadata_start = range.end - metadata.len();
+        // Version, flags and the number of keys take 8 bytes.
         let key_list = find_box(metadata, b"keys").and_then(|keys| keys.get(8..)).unwrap_or_default();
         let are_location_keys: Vec<bool> = boxes(key_list).map(|key| is_location_key(key.body)).collect();
         let Some(value_list) = boxes(metadata).find(|found| found.kind == *b"ilst") else { return };

@@ -1,5 +1,14 @@
-//! Removes the location from maker notes, the part of EXIF that each maker writes in a format of its own. The formats are known
-//! from ExifTool 13.
+//! Removes the location from *maker notes*, the part of EXIF that each maker of cameras writes in a format of its own. The
+//! formats are known from ExifTool 13. The functions read the original, and change `out`, which begins as a copy of it.
+//!
+//! Most notes are a directory as in a TIFF: a list of entries, each with a *tag* that says what it is.
+//! [`Stripper::strip_maker_notes`] tries in this order:
+//! 1. Nikon's format, and those of [`NOTE_FORMATS`]: the values of the tags that tell a location are overwritten.
+//! 2. Any other notes are overwritten as a whole if they have words about a location. If they stay and their maker is unknown,
+//!    the user is told.
+//!
+//! Adobe's converter moves the notes into a block of its own when it makes a DNG; [`Stripper::strip_adobe_data`] finds them
+//! there.
 
 use super::{Stripper, readable};
 use crate::boxes::read_number;
@@ -46,28 +55,6 @@ const PLAIN_ADOBE_BLOCKS: [&[u8]; 3] = [b"CRW ", b"SR2 ", b"RAF "];
 const ADOBE_NOTES_STARTS: [usize; 2] = [6, 18];
 
 impl Stripper {
-    /// Strips the private data of Adobe's converter, which has the notes of the camera and other data of the original file.
-    pub(super) fn strip_adobe_data(&mut self, data: &[u8], maker: &[u8], out: &mut [u8]) {
-        let mut start = ADOBE_HEAD.len();
-        while let Some(len) = read_number(data, start + 4, 4) {
-            let kind = &data[start..start + 4];
-            let content_start = start + 8;
-            // The last block may be cut off.
-            let content_end = content_start.saturating_add(len as usize).min(data.len());
-            let (block, block_out) =
-                (&data[content_start..content_end], &mut out[content_start..content_end]);
-            let notes = if kind == b"MakN" { notes_in_adobe_block(block) } else { None };
-            if let Some((notes, original_start)) = notes {
-                let notes_out = &mut block_out[block.len() - notes.bytes().len()..];
-                self.strip_maker_notes(&notes, original_start, maker, notes_out);
-            } else {
-                let name = format!("data of Adobe's converter ({})", readable(kind));
-                self.strip_unknown(block, block_out, (!PLAIN_ADOBE_BLOCKS.contains(&kind)).then_some(name));
-            }
-            start = content_end.next_multiple_of(2);
-        }
-    }
-
     /// Strips the notes of a camera. In known formats the location is overwritten, and nothing moves. `original_start` is where the
     /// notes began in the EXIF block that the camera wrote.
     pub(super) fn strip_maker_notes(
@@ -94,8 +81,9 @@ impl Stripper {
             |format: &&NoteFormat| lower_maker.starts_with(format.maker) && bytes.starts_with(format.head);
         let format = NOTE_FORMATS.iter().find(is_format);
         if let Some(format) = format {
-            // Offsets of values count from the beginning of the EXIF block or of the notes. The right choice is the one with which
-            // all values lie within the notes.
+            // Some cameras count the offsets of values from the beginning of the EXIF block, so that the notes begin at
+            // `original_start`; others count from the notes, which then begin at 0. With the right choice all values lie within
+            // them.
             let fits = |notes_start: usize| {
                 let entries = notes.entries(format.directory);
                 let mut values = entries.filter_map(|entry| notes.claimed_value_range(&entry));
@@ -118,6 +106,28 @@ impl Stripper {
         // Removes all of the notes if they mention a location. Otherwise they stay, and are reported unless they are known.
         self.strip_unknown(bytes, out, (!is_known).then_some(name));
     }
+
+    /// Strips the private data of Adobe's converter, which has the notes of the camera and other data of the original file.
+    pub(super) fn strip_adobe_data(&mut self, data: &[u8], maker: &[u8], out: &mut [u8]) {
+        let mut start = ADOBE_HEAD.len();
+        while let Some(len) = read_number(data, start + 4, 4) {
+            let kind = &data[start..start + 4];
+            let content_start = start + 8;
+            // The last block may be cut off.
+            let content_end = content_start.saturating_add(len as usize).min(data.len());
+            let (block, block_out) =
+                (&data[content_start..content_end], &mut out[content_start..content_end]);
+            let notes = if kind == b"MakN" { notes_in_adobe_block(block) } else { None };
+            if let Some((notes, original_start)) = notes {
+                let notes_out = &mut block_out[block.len() - notes.bytes().len()..];
+                self.strip_maker_notes(&notes, original_start, maker, notes_out);
+            } else {
+                let name = format!("data of Adobe's converter ({})", readable(kind));
+                self.strip_unknown(block, block_out, (!PLAIN_ADOBE_BLOCKS.contains(&kind)).then_some(name));
+            }
+            start = content_end.next_multiple_of(2);
+        }
+    }
 }
 
 /// The notes of the camera in a block of Adobe's converter, and where they began in the original file.
@@ -137,7 +147,8 @@ fn has_entries(notes: &Exif<'_>, directory: usize) -> bool {
     notes.entries(directory).next().is_some()
 }
 
-/// Overwrites the values of some tags of a directory in maker notes. `notes_start` is where the notes begin, as its offsets count.
+/// Overwrites the values of some tags of a directory in maker notes. `notes_start` is subtracted from the offsets of the
+/// values, to get positions within the notes.
 fn wipe_values(notes: &Exif<'_>, directory: usize, tags: &[u16], notes_start: usize, out: &mut [u8]) {
     for entry in notes.entries(directory).filter(|entry| tags.contains(&entry.tag)) {
         let value = match notes.claimed_value_range(&entry) {

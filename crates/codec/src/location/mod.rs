@@ -1,21 +1,38 @@
-//! Removes the location from a file: where a photo was taken. Cameras write it into EXIF's GPS directory, into XMP and IPTC, and into
-//! notes of their own.
+//! Removes the location from a file: where a photo was taken. Cameras write it into EXIF's GPS directory, into XMP and IPTC, and
+//! into notes of their own.
 //!
 //! Only metadata changes; the coded pixels stay byte for byte. In a JPEG, a TIFF and a WebP nothing moves either: the location is
 //! overwritten with zeros or blanks, so that all offsets stay right, also those of gain maps and maker notes.
 //!
-//! Some metadata cannot be read but could tell the location. It is removed as a whole if nobody will miss it. Otherwise it stays, and
-//! [`Stripped::unread`] names it. Comments may name a place in words that only people understand: see [`Stripped::texts`].
+//! Some metadata cannot be read but could tell the location. It is removed as a whole if nobody will miss it. Otherwise it stays,
+//! and [`Stripped::unread`] names it. Comments may name a place in words that only people understand: see [`Stripped::texts`].
+//!
+//! [`strip_location`] chooses by the type of the file. To *strip* something is to remove the location from it, and each module adds
+//! the methods for one format to [`Stripper`]:
+//!
+//! | modules | format |
+//! |---|---|
+//! | `jpeg`, `png`, `gif`, `webp` | these files |
+//! | `boxed` | HEIC, AVIF, JPEG XL, CR3 and films |
+//! | `tiff` | TIFF files, most camera RAW, and the EXIF block of any file |
+//! | `xmp`, `extended_xmp`, `photoshop`, `maker_notes`, `thermal` | other metadata within files |
+//! | `names` | the names and words that tell a location |
 
 mod boxed;
-mod chunks;
+mod extended_xmp;
+mod gif;
 mod jpeg;
+mod jpeg_segments;
 mod maker_notes;
 mod names;
 mod photoshop;
+mod png;
 #[cfg(test)]
 mod tests;
+mod thermal;
 mod tiff;
+mod webp;
+mod xmp;
 
 use std::collections::BTreeSet;
 
@@ -24,9 +41,7 @@ use crate::error::CodecError;
 use crate::exif::Exif;
 use crate::media::Media;
 use crate::undecoded::UndecodedMedia;
-use crate::xmp;
 
-pub(crate) use chunks::png_text;
 pub(crate) use photoshop::{resource, without_data_sets};
 
 /// How deep pictures within the metadata of pictures are searched.
@@ -52,6 +67,7 @@ pub fn without_location(bytes: &[u8], limits: &Limits) -> Result<Option<Vec<u8>>
 
 /// Removes the location from a file, and says which parts could not be read.
 pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecError> {
+    // Films, AVIF and JPEG XL are stored without being decoded, so they have no `Media` of their own.
     let undecoded = UndecodedMedia::sniff(bytes);
     // An AVIF has the same form as a HEIC. The other undecoded types are handled by the first arm below.
     let media = if undecoded.is_some() { Media::Heic } else { sniff(bytes, limits)? };
@@ -60,12 +76,10 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
         ..Stripper::default()
     };
     let mut out = bytes.to_vec();
+    let is_film_or_jpeg_xl =
+        matches!(undecoded, Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov | UndecodedMedia::JpegXl));
     let is_readable = match media {
-        _ if matches!(
-            undecoded,
-            Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov | UndecodedMedia::JpegXl)
-        ) =>
-        {
+        _ if is_film_or_jpeg_xl => {
             // A JPEG XL without boxes has no metadata.
             if !bytes.starts_with(&[0xff, 0x0a]) {
                 stripper.strip_boxes(bytes, 0..bytes.len(), &mut out);
@@ -130,70 +144,6 @@ impl Stripper {
         let (tiff, tiff_out) = (&block[prefix_len..], &mut out[prefix_len..]);
         if Exif::new(block).is_none() || self.strip_tiff(tiff, tiff_out).is_none() {
             out.fill(0);
-        }
-    }
-
-    /// Strips an XMP packet. It is removed as a whole if it cannot be read, or if it declares a DOCTYPE: XMP has none, and it
-    /// could hide a location behind a name of its own.
-    fn strip_xmp(&mut self, packet: &[u8], out: &mut [u8]) {
-        let is_film_removed = self.is_film_removed;
-        let is_unwanted = |name: &str| {
-            names::is_location_property(name) || (is_film_removed && names::announces_film(name))
-        };
-        let has_doctype = find(packet, b"<!DOCTYPE").is_some();
-        let kept = if has_doctype { None } else { xmp::without_properties(packet, is_unwanted) };
-        let mut kept = kept.unwrap_or_default();
-        self.strip_base64_jpegs(&mut kept);
-        if kept != packet {
-            out[..kept.len()].copy_from_slice(&kept);
-            out[kept.len()..].fill(b' ');
-        }
-    }
-
-    /// Strips pictures that are stored in XMP as text (Base64), such as thumbnails. Each can have metadata of its own.
-    fn strip_base64_jpegs(&mut self, text: &mut [u8]) {
-        /// How a JPEG begins in Base64.
-        const JPEG: &[u8] = b"/9j/";
-        let mut search_start = 0;
-        while let Some(distance) = find(&text[search_start..], JPEG) {
-            let start = search_start + distance;
-            // A picture is the whole value of a property.
-            let byte_before = text[..start].iter().rfind(|byte| !byte.is_ascii_whitespace());
-            if !matches!(byte_before, Some(b'>' | b'"' | b'\'')) {
-                search_start = start + JPEG.len();
-                continue;
-            }
-            let len = text[start..].iter().position(|byte| matches!(byte, b'<' | b'"' | b'\''));
-            let end = len.map_or(text.len(), |len| start + len);
-            self.strip_base64_jpeg(&mut text[start..end]);
-            search_start = end;
-        }
-    }
-
-    /// Strips one such picture. Blanks and line ends between its letters stay where they are, also those written as references (`&#xA;`).
-    fn strip_base64_jpeg(&mut self, text: &mut [u8]) {
-        use base64::Engine as _;
-        use base64::engine::general_purpose::STANDARD_NO_PAD as BASE64;
-        let mut letter_positions = Vec::with_capacity(text.len());
-        let mut is_in_reference = false;
-        for (position, byte) in text.iter().enumerate() {
-            match byte {
-                b'&' => is_in_reference = true,
-                b';' => is_in_reference = false,
-                b'+' | b'/' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' if !is_in_reference => {
-                    letter_positions.push(position);
-                }
-                _ => {}
-            }
-        }
-        let letters: Vec<u8> = letter_positions.iter().map(|position| text[*position]).collect();
-        let Ok(picture) = BASE64.decode(&letters) else { return text.fill(b' ') };
-        let mut stripped = picture.clone();
-        self.strip_inner_jpeg(&picture, &mut stripped);
-        if stripped != picture {
-            for (position, letter) in letter_positions.into_iter().zip(BASE64.encode(&stripped).bytes()) {
-                text[position] = letter;
-            }
         }
     }
 

@@ -19,8 +19,9 @@ const LOCATION_NAMES: [&str; 49] = [
     "waterbody", "worldregion",
 ];
 
-/// Whether a property of XMP tells where a picture was taken, whoever wrote it, under any prefix and in almost any letter case. The address
-/// of the photographer (`CiAdrCity`) does not tell that, nor does the subject's position within the picture (`SubjectLocation`).
+/// Whether a property of XMP tells where a picture was taken, whoever wrote it, under any prefix and in almost any letter case.
+/// The address of the photographer (`CiAdrCity`) does not tell that, nor does the subject's position within the picture
+/// (`SubjectLocation`).
 pub(super) fn is_location_property(name: &str) -> bool {
     let (prefix, local_name) = name.rsplit_once(':').unwrap_or(("", name));
     if XML_PREFIXES.contains(&prefix) || XML_PREFIXES.contains(&name) {

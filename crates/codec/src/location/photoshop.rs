@@ -1,6 +1,15 @@
-//! Removes the location from Photoshop's image resources, and from IPTC, which a JPEG has in one of these resources.
+//! Removes the location from the metadata that Photoshop writes into JPEGs and TIFFs, and from IPTC, which is a part of it. The
+//! `strip` functions read the original from `bytes`, and change `out`, which begins as a copy of it.
 //!
-//! A *resource* is a piece of metadata with a number. IPTC is a list of *data sets*, short texts with numbers.
+//! Photoshop's metadata is a list of *resources*. IPTC, in one of them, is a list of *data sets*: short texts such as a title or
+//! a city.
+//!
+//! ```text
+//! resource   "8BIM" | number (2 bytes) | length of the name (1) | name | length of the data (4) | data
+//! data set   0x1c | number of its record, a group of data sets (1) | its own number (1) | length (2) | text
+//! ```
+//!
+//! [`resource`] and [`without_data_sets`] also serve the code that reads IPTC and chooses what filtered pictures keep of it.
 
 use super::Stripper;
 use super::names::is_location_data_set;
@@ -22,6 +31,7 @@ impl Stripper {
     pub(super) fn strip_resources(&mut self, bytes: &[u8], out: &mut [u8]) {
         let (mut iptc_range, mut digest_range) = (None, None);
         let mut rest = bytes;
+        // Zeros may follow the last resource.
         while rest.iter().any(|byte| *byte != 0) {
             let start = bytes.len() - rest.len();
             let Some(resource) = Resource::first_of(rest) else {
@@ -50,6 +60,7 @@ impl Stripper {
             }
             rest = resource.after;
         }
+        // A digest that matched the old IPTC must match the new one.
         if let (Some(iptc), Some(digest)) = (iptc_range, digest_range)
             && md5(&bytes[iptc.clone()]) == bytes[digest.clone()]
         {
@@ -86,8 +97,7 @@ impl<'a> Resource<'a> {
     /// The resource with which `bytes` begins.
     fn first_of(bytes: &'a [u8]) -> Option<Resource<'a>> {
         let number = u16::from_be_bytes(bytes.strip_prefix(b"8BIM")?.get(..2)?.try_into().ok()?);
-        // Behind these 6 bytes stand a name with its length, the length of the data (4 bytes), and the data. Name and data are padded
-        // to an even length.
+        // The name with its length byte is padded to an even length, and so is the data.
         let name_len = (usize::from(*bytes.get(6)?) + 1).next_multiple_of(2);
         let (head_len, data_start) = (6 + name_len, 10 + name_len);
         let data_len = u32::from_be_bytes(bytes.get(head_len..data_start)?.try_into().ok()?) as usize;
@@ -113,7 +123,6 @@ pub(crate) fn resource(bytes: &[u8], number: u16) -> Option<&[u8]> {
 pub(crate) fn without_data_sets(bytes: &[u8], is_unwanted: impl Fn(u8, u8) -> bool) -> Option<Vec<u8>> {
     let mut out = Vec::new();
     let mut rest = bytes;
-    // A data set begins with this marker. The number of its record, its own number and its length follow.
     while let [0x1c, record, number, high, low, ..] = rest {
         // If the highest bit is set, this is not the length, but the number of bytes that the length takes. Nobody writes that
         // for texts, so such data counts as unreadable.

@@ -474,7 +474,7 @@ fn thermal_pictures_lose_the_location() {
 
 fn chunk(kind: &[u8], data: &[u8]) -> Vec<u8> {
     let body = [kind, data].concat();
-    let sum = chunks::crc(&body).to_be_bytes();
+    let sum = super::png::crc(&body).to_be_bytes();
     [&(data.len() as u32).to_be_bytes()[..], &body, &sum].concat()
 }
 

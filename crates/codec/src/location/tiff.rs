@@ -1,4 +1,12 @@
-//! Removes the location from TIFF structures: directories of entries, in EXIF blocks and TIFF files.
+//! Removes the location from a TIFF structure: an EXIF block, a TIFF file or camera RAW. The functions read the original from
+//! `bytes`, and change `out`, which begins as a copy of it.
+//!
+//! The structure has *directories* (IFDs) of *entries*. An entry has a *tag*, the number that says what it is, and a value; a
+//! value of more than 4 bytes lies elsewhere in the structure ([`crate::exif`] has the layout). Each entry of each directory is
+//! one of these:
+//! - it tells the location, as the pointer to the GPS directory does: its value is overwritten, and the entry is removed;
+//! - it holds metadata in another format, such as XMP: that is stripped where it stands;
+//! - it is harmless, and stays.
 
 use std::ops::Range;
 
@@ -35,7 +43,7 @@ const LAYERS: u16 = 0x935c;
 /// Most directories that are searched. A TIFF file has one for each page.
 const DIRECTORIES_MAX: usize = 1000;
 
-/// The ranges of the directories. They must not be overwritten, even if a value claims to be there.
+/// Protects the header and the directories, whose ranges it has: a damaged file may claim that a value lies within them.
 struct DirectoryGuard(Vec<Range<usize>>);
 
 impl DirectoryGuard {
@@ -53,65 +61,33 @@ impl DirectoryGuard {
     }
 }
 
+/// The structure that is being stripped.
+struct Structure<'a> {
+    bytes: &'a [u8],
+    /// Reads its directories and entries.
+    exif: &'a Exif<'a>,
+    /// The name of the camera's maker, which tells the format of the maker's notes.
+    maker: &'a [u8],
+    guard: &'a DirectoryGuard,
+}
+
 impl Stripper {
-    /// Strips a TIFF structure. A value that tells the location is overwritten and its entry removed. Only the entries after
-    /// that one move.
+    /// Strips a TIFF structure. `None` if `bytes` are none.
     pub(super) fn strip_tiff(&mut self, bytes: &[u8], out: &mut [u8]) -> Option<()> {
         let exif = Exif::new(bytes)?;
         let directories = directories(&exif);
+        // A directory ends with its link to the next one, of 4 bytes.
         let directory_range = |start: &usize| Some(*start..exif.next_ifd_link(*start)? + 4);
         let guard = DirectoryGuard(directories.iter().filter_map(directory_range).collect());
         let maker = exif.find(exif.first_ifd(), MAKER).and_then(|entry| exif.value_range(&entry));
         let maker = maker.map_or(&[][..], |range| &bytes[range]);
+        let tiff = Structure { bytes, exif: &exif, maker, guard: &guard };
         for directory in &directories {
             let entries: Vec<Entry> = exif.entries(*directory).collect();
             // From the last to the first, as the removal of an entry moves those after it.
             for (index, entry) in entries.iter().enumerate().rev() {
                 let value = exif.value_range(entry).filter(|range| guard.may_change(range));
-                let tells_location = match (entry.tag, &value) {
-                    (GPS_IFD, _) => {
-                        wipe_gps_directory(&exif, entry, &guard, out);
-                        true
-                    }
-                    (CREDENTIALS, _) => true,
-                    (tag, _) if EARTH_AREA.contains(&tag) => true,
-                    // The value fits the entry itself, which is too short for a location, or it is not where the entry says.
-                    (_, None) => false,
-                    (XMP, Some(range)) => {
-                        self.strip_xmp(&bytes[range.clone()], &mut out[range.clone()]);
-                        false
-                    }
-                    (IPTC, Some(range)) => {
-                        photoshop::strip_data_sets(&bytes[range.clone()], &mut out[range.clone()]);
-                        false
-                    }
-                    (PHOTOSHOP, Some(range)) => {
-                        self.strip_resources(&bytes[range.clone()], &mut out[range.clone()]);
-                        false
-                    }
-                    (PRIVATE_DATA, Some(range)) if bytes[range.clone()].starts_with(ADOBE_HEAD) => {
-                        self.strip_adobe_data(&bytes[range.clone()], maker, &mut out[range.clone()]);
-                        false
-                    }
-                    (MAKER_NOTES | PRIVATE_DATA, Some(range)) => {
-                        let notes = exif.with_bytes(&bytes[range.clone()]);
-                        self.strip_maker_notes(&notes, range.start, maker, &mut out[range.clone()]);
-                        false
-                    }
-                    (ORIGINAL_FILE, Some(_)) => {
-                        self.unread.insert("the original RAW file in it".to_owned());
-                        false
-                    }
-                    (tag, Some(range)) if exif.is_text(entry) && !PERSONAL_TEXTS.contains(&tag) => {
-                        let mentions_location = super::names::mentions_location(&bytes[range.clone()]);
-                        if mentions_location && tag == LAYERS {
-                            self.unread.insert("Photoshop's layers".to_owned());
-                        }
-                        mentions_location && tag != LAYERS
-                    }
-                    _ => false,
-                };
-                if tells_location {
+                if self.strip_entry(&tiff, entry, &value, out) {
                     if let Some(range) = value {
                         guard.wipe(out, range);
                     }
@@ -121,6 +97,62 @@ impl Stripper {
             self.strip_thumbnail(&exif, *directory, &guard, out);
         }
         Some(())
+    }
+
+    /// Removes the location from what an entry holds or points to. Returns whether the entry itself must be removed.
+    ///
+    /// `value` is where its value is, if that lies outside the entry and may be changed.
+    fn strip_entry(
+        &mut self,
+        tiff: &Structure<'_>,
+        entry: &Entry,
+        value: &Option<Range<usize>>,
+        out: &mut [u8],
+    ) -> bool {
+        let Structure { bytes, exif, maker, guard } = *tiff;
+        match (entry.tag, value) {
+            (GPS_IFD, _) => {
+                wipe_gps_directory(exif, entry, guard, out);
+                true
+            }
+            (CREDENTIALS, _) => true,
+            (tag, _) if EARTH_AREA.contains(&tag) => true,
+            // The value fits the entry itself, which is too short for a location, or it is not where the entry says.
+            (_, None) => false,
+            (XMP, Some(range)) => {
+                self.strip_xmp(&bytes[range.clone()], &mut out[range.clone()]);
+                false
+            }
+            (IPTC, Some(range)) => {
+                photoshop::strip_data_sets(&bytes[range.clone()], &mut out[range.clone()]);
+                false
+            }
+            (PHOTOSHOP, Some(range)) => {
+                self.strip_resources(&bytes[range.clone()], &mut out[range.clone()]);
+                false
+            }
+            (PRIVATE_DATA, Some(range)) if bytes[range.clone()].starts_with(ADOBE_HEAD) => {
+                self.strip_adobe_data(&bytes[range.clone()], maker, &mut out[range.clone()]);
+                false
+            }
+            (MAKER_NOTES | PRIVATE_DATA, Some(range)) => {
+                let notes = exif.with_bytes(&bytes[range.clone()]);
+                self.strip_maker_notes(&notes, range.start, maker, &mut out[range.clone()]);
+                false
+            }
+            (ORIGINAL_FILE, Some(_)) => {
+                self.unread.insert("the original RAW file in it".to_owned());
+                false
+            }
+            (tag, Some(range)) if exif.is_text(entry) && !PERSONAL_TEXTS.contains(&tag) => {
+                let mentions_location = super::names::mentions_location(&bytes[range.clone()]);
+                if mentions_location && tag == LAYERS {
+                    self.unread.insert("Photoshop's layers".to_owned());
+                }
+                mentions_location && tag != LAYERS
+            }
+            _ => false,
+        }
     }
 
     /// Strips the thumbnail of a directory, which may have metadata of its own.

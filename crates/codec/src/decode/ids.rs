@@ -1,0 +1,77 @@
+//! The ids of the decoders, and of *pixel engines*.
+//!
+//! Peers check a filtered picture (a *version*) by making it again from its original, and comparing the pixels. That works only
+//! with the same decoder and the same filters. So each version names both in its pixel engine, such as
+//! `zune-jpeg-0.5.15/calotype-2`.
+
+use filters::PIXEL_ENGINE;
+
+use super::Probe;
+use crate::media::Media;
+
+/// The ids of all decoders: the crate with its exact version. A test compares them with Cargo.lock.
+///
+/// A suffix with `+` stands for work that calotype does on top of the crate. A kind of file gets such a suffix if earlier
+/// releases of calotype read it differently, or not at all. Without it, these releases would make other pixels of such a file,
+/// and conclude that an honest version of it is false.
+pub const DECODERS: &[&str] = &[
+    "zune-jpeg-0.5.15",
+    "png-0.18.1",
+    "gif-0.14.2",
+    "image-webp-0.2.4",
+    "image-0.25.10",
+    "tiff-0.11.3",
+    RAW_DECODER,
+    LATE_METADATA_DECODER,
+    SCANNED_TIFF_DECODER,
+    GIF_CLIP_DECODER,
+    WEBP_CLIP_DECODER,
+    #[cfg(feature = "heic")]
+    crate::heic::DECODER,
+];
+/// All frames of an animation. Earlier releases read only the first one.
+pub(crate) const GIF_CLIP_DECODER: &str = "gif-0.14.2+clip";
+pub(crate) const WEBP_CLIP_DECODER: &str = "image-webp-0.2.4+clip";
+/// The JPEG in a camera's RAW.
+pub(super) const RAW_DECODER: &str = "zune-jpeg-0.5.15+raw";
+/// A PNG with EXIF or XMP behind its pixels.
+pub(super) const LATE_METADATA_DECODER: &str = "png-0.18.1+late";
+/// A TIFF of the kinds in [`crate::scanned_tiff`], or with a long colour profile.
+pub(super) const SCANNED_TIFF_DECODER: &str = "tiff-0.11.3+scans";
+
+/// The decoder for most files of a type.
+pub(crate) const fn decoder_id(media: Media) -> &'static str {
+    match media {
+        Media::Jpeg => "zune-jpeg-0.5.15",
+        Media::Png => "png-0.18.1",
+        Media::Gif => "gif-0.14.2",
+        Media::Webp => "image-webp-0.2.4",
+        Media::Bmp => "image-0.25.10",
+        Media::Tiff => "tiff-0.11.3",
+        Media::Heic => crate::heic::DECODER,
+        Media::Dng | Media::Cr2 | Media::Cr3 | Media::Nef | Media::Arw | Media::Raf => RAW_DECODER,
+    }
+}
+
+impl Probe {
+    /// The pixel engine for versions of this file: the decoder and the filters that their pixels depend on.
+    pub fn pixel_engine(&self) -> String {
+        engine_with(self.decoder)
+    }
+}
+
+/// The pixel engine for a type of file: the decoder and the filters that the pixels of a version depend on, as in
+/// `zune-jpeg-0.5.15/calotype-2`. A single file may need another one; [`Probe::pixel_engine`] tells.
+pub fn pixel_engine(media: Media) -> String {
+    engine_with(decoder_id(media))
+}
+
+/// All pixel engines of this program.
+pub fn pixel_engines() -> Vec<String> {
+    DECODERS.iter().map(|decoder| engine_with(decoder)).collect()
+}
+
+/// The pixel engine that consists of this decoder and the filters of this program.
+fn engine_with(decoder: &str) -> String {
+    format!("{decoder}/{PIXEL_ENGINE}")
+}

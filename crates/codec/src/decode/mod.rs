@@ -1,0 +1,110 @@
+//! The entry points for reading a picture file.
+//!
+//! All of them go the same way: [`sniff`] tells the type of the file, [`Opened::new`] reads its header and checks the size
+//! against the limits, and only then the pixels are read and turned upright. The `probe` functions stop after the header.
+//!
+//! | | header | pixels |
+//! |---|---|---|
+//! | the whole picture, for filters | [`probe`] | [`decode()`], or [`open_rows`] to take them row by row |
+//! | a check of the whole file, and a preview | [`probe_for_preview`] | [`decode_for_preview`] |
+//! | only a preview | [`probe_for_preview`] | [`decode_small`] |
+
+mod ids;
+mod image_crate;
+mod opened;
+mod rows;
+mod types;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use filters::Raster;
+
+use crate::media::Media;
+use crate::{CodecError, jpeg, orient};
+pub use ids::{DECODERS, pixel_engine, pixel_engines};
+pub(crate) use ids::{GIF_CLIP_DECODER, WEBP_CLIP_DECODER};
+pub(crate) use image_crate::PNG_CHUNKS_MAX;
+use opened::{Opened, Purpose, Reader};
+pub use rows::{PictureRows, open_rows};
+pub use types::{Decoded, Limits, Metadata, Probe};
+
+/// Fewest pixels of the long side when a picture is decoded at a smaller size. That is twice the side of a preview, as
+/// in libvips, because a picture that is decoded at a smaller size is sharper than a resampled one.
+const REDUCED_SIDE_MIN: u16 = 2 * crate::PREVIEW_SIDE_MAX as u16;
+/// Most pixels of a JPEG of which only a preview is made, as a multiple of [`Limits::pixels_max`]. Phones make 200 megapixels,
+/// panoramas have more.
+pub const PREVIEW_PIXELS_FACTOR: u64 = 8;
+
+/// Reads the header: the type and the size. No memory is allocated for the size that it claims.
+pub fn probe(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
+    probe_for(Purpose::Pixels, bytes, limits)
+}
+
+/// The same for [`decode_for_preview`]: a large JPEG may have more pixels than the limits allow.
+pub fn probe_for_preview(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
+    probe_for(Purpose::Preview, bytes, limits)
+}
+
+fn probe_for(purpose: Purpose, bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || Ok(Opened::new(purpose, media, bytes, limits)?.probe))
+}
+
+/// Reads the header, and the metadata that a filtered picture takes over.
+pub(crate) fn probe_and_metadata(bytes: &[u8], limits: &Limits) -> Result<(Probe, Metadata), CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || {
+        let opened = Opened::new(Purpose::Pixels, media, bytes, limits)?;
+        Ok((opened.probe, opened.metadata))
+    })
+}
+
+/// Decodes the first picture of a file and turns it upright.
+/// A damaged JPEG still gives the pixels that it has; then [`Decoded::damaged`] says what is wrong.
+pub fn decode(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || Opened::new(Purpose::Pixels, media, bytes, limits)?.decode())
+}
+
+/// Decodes a whole file to check it and to make a preview. A JPEG with more pixels than the limits allow is decoded at a smaller
+/// size.
+pub fn decode_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || Opened::new(Purpose::Preview, media, bytes, limits)?.decode())
+}
+
+/// Decodes a file just well enough for [`preview()`](crate::preview()): a large JPEG at a half, a quarter or an eighth of its
+/// size, all other files as [`decode()`] does. The size and the pixels may change with any release of this program.
+pub fn decode_small(bytes: &[u8], limits: &Limits) -> Result<Raster, CodecError> {
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || {
+        let opened = Opened::new(Purpose::Preview, media, bytes, limits)?;
+        if let Reader::Jpeg(jpeg, headers) = &opened.reader
+            && let Some(raster) = jpeg::reduced(jpeg, headers, REDUCED_SIDE_MIN)
+        {
+            return Ok(orient::turn_upright(raster, opened.probe.orientation));
+        }
+        Ok(opened.decode()?.raster)
+    })
+}
+
+/// Tells the type of a file, if it is not too long.
+pub(crate) fn sniff(bytes: &[u8], limits: &Limits) -> Result<Media, CodecError> {
+    let len = bytes.len() as u64;
+    if len > limits.file_bytes_max {
+        return Err(CodecError::FileTooLarge { bytes: len, limit: limits.file_bytes_max });
+    }
+    Media::sniff(bytes)
+}
+
+/// Runs a decoder, and turns a panic into an error. No decoder is known to panic in the pinned versions, but older versions did
+/// (image-rs has a corpus of such files), and they read bytes of strangers. They keep no state between calls, so unwinding leaves
+/// nothing half done.
+pub(crate) fn catch_panics<T>(
+    media: Media,
+    decode: impl FnOnce() -> Result<T, CodecError>,
+) -> Result<T, CodecError> {
+    catch_unwind(AssertUnwindSafe(decode)).unwrap_or_else(|_| {
+        Err(CodecError::Damaged { media: media.name(), reason: "it upsets the decoder".to_owned() })
+    })
+}

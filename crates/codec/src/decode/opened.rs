@@ -1,0 +1,250 @@
+//! A picture file between its two steps. [`Opened::new`] reads the header and checks the size against the limits, without memory
+//! for the pixels. [`Opened::decode`] then reads the pixels, and turns them *upright*: as their EXIF orientation says.
+//!
+//! Each type of file is opened by a function of its own. It returns what the header says ([`Probe`]), the metadata, notes for
+//! people, and a [`Reader`] for the second step. The function for PNG, GIF, WebP, BMP and most TIFFs is in
+//! [`super::image_crate`].
+
+use filters::{Channels, Raster};
+use image::ImageDecoder;
+
+use super::ids::{RAW_DECODER, SCANNED_TIFF_DECODER, decoder_id};
+use super::image_crate::read_samples;
+use super::{Decoded, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN};
+use crate::exif::Exif;
+use crate::media::Media;
+use crate::moment::Moment;
+use crate::scanned_tiff::ScannedTiff;
+use crate::tiff as tiff_directory;
+use crate::{CodecError, frames, jpeg, jpeg_metadata, orient, raw, xmp};
+
+pub(super) const CMYK_NOTE: &str = "CMYK converted by the plain formula: colours may be off";
+pub(super) const FIRST_FRAME_NOTE: &str = "only the first frame is shown";
+
+/// What a file is opened for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// To have all its pixels, for a filter.
+    Pixels,
+    /// To make a preview. A smaller picture is enough.
+    Preview,
+}
+
+/// A file whose header is known and within the limits.
+pub(super) struct Opened<'a> {
+    pub probe: Probe,
+    pub metadata: Metadata,
+    /// See [`Decoded::notes`].
+    pub notes: Vec<String>,
+    pub reader: Reader<'a>,
+}
+
+/// What will decode the pixels.
+pub(super) enum Reader<'a> {
+    /// The bytes of the JPEG, which may be a section of the file, and its headers.
+    Jpeg(&'a [u8], jpeg::Headers),
+    #[cfg(feature = "heic")]
+    Heic(&'a [u8]),
+    /// A TIFF whose colours we compute ourselves.
+    ScannedTiff(&'a [u8], ScannedTiff, Limits),
+    /// A decoder of the crate `image`.
+    Image(Box<dyn ImageDecoder + 'a>, Channels),
+}
+
+impl<'a> Opened<'a> {
+    pub fn new(
+        purpose: Purpose,
+        media: Media,
+        bytes: &'a [u8],
+        limits: &Limits,
+    ) -> Result<Opened<'a>, CodecError> {
+        match media {
+            Media::Jpeg => Opened::jpeg(purpose, bytes, limits),
+            #[cfg(feature = "heic")]
+            Media::Heic => Opened::heic(bytes, limits),
+            raw if raw.is_raw() => Opened::raw(purpose, raw, bytes, limits),
+            other => Opened::by_crate_image(other, bytes, limits),
+        }
+    }
+
+    fn jpeg(purpose: Purpose, bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
+        let headers = jpeg::headers(bytes)?;
+        // CMYK is four components while it is being decoded.
+        let components = if headers.cmyk { 4 } else { headers.channels.count() as u64 };
+        let reduced_size = jpeg::reduced_size(headers.size, REDUCED_SIDE_MIN);
+        let size_check = CodecError::check_size(limits, headers.size, components);
+        // A picture that is too large may still get a preview, if it can be decoded at a smaller size.
+        let only_small =
+            size_check.is_err() && purpose == Purpose::Preview && jpeg::is_reducible(bytes, &headers);
+        if only_small {
+            let pixels_max = limits.pixels_max.saturating_mul(PREVIEW_PIXELS_FACTOR);
+            // The whole picture is never in memory, so only its pixels are counted here, not its bytes.
+            let no_bytes = 0;
+            CodecError::check_size(&Limits { pixels_max, ..*limits }, headers.size, no_bytes)?;
+            CodecError::check_size(limits, reduced_size, components)?;
+        } else {
+            size_check?;
+        }
+        let mut notes = Vec::new();
+        let (xmp, iptc) = jpeg_metadata::xmp_and_iptc_of_jpeg(bytes);
+        let mut metadata = Metadata { exif: headers.exif.clone(), icc: headers.icc.clone(), xmp, iptc };
+        if headers.cmyk {
+            metadata.icc = None;
+            notes.push(CMYK_NOTE.to_owned());
+        }
+        let mut probe = StoredHeader {
+            media: Media::Jpeg,
+            size: headers.size,
+            bytes_per_pixel: headers.channels.count() as u64,
+            exif: metadata.exif.as_deref(),
+            xmp: metadata.xmp.as_deref(),
+            frames_ignored: false,
+        }
+        .probe();
+        if only_small {
+            let (width, height) = reduced_size;
+            probe.decoded_bytes = u64::from(width) * u64::from(height) * headers.channels.count() as u64;
+            probe.only_small = true;
+            notes.push("it has more pixels than filters take: a smaller picture of it is shown".to_owned());
+        }
+        Ok(Opened { probe, metadata, notes, reader: Reader::Jpeg(bytes, headers) })
+    }
+
+    /// Opens the JPEG that a camera put into its RAW.
+    fn raw(
+        purpose: Purpose,
+        media: Media,
+        bytes: &'a [u8],
+        limits: &Limits,
+    ) -> Result<Opened<'a>, CodecError> {
+        let jpeg = raw::largest_jpeg(bytes);
+        let jpeg = jpeg.ok_or_else(|| CodecError::damaged(media.name(), "there is no JPEG in it to show"))?;
+        let mut opened = Opened::jpeg(purpose, jpeg, limits)?;
+        let probe = &mut opened.probe;
+        (probe.media, probe.decoder) = (media, RAW_DECODER);
+        // What the RAW says counts more than what its JPEG says.
+        if let Some((orientation, taken)) = raw::orientation_and_time(media, bytes) {
+            let stored_size = orient::turn_size((probe.width, probe.height), probe.orientation);
+            (probe.width, probe.height) = orient::turn_size(stored_size, orientation);
+            probe.orientation = orientation;
+            if let Some(Moment { second, micros }) = taken {
+                (probe.taken, probe.taken_micros) = (Some(second), micros);
+            }
+        }
+        opened.notes.push("shown is the JPEG that the camera put into it".to_owned());
+        Ok(opened)
+    }
+
+    #[cfg(feature = "heic")]
+    fn heic(bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
+        let headers = crate::heic::headers(bytes)?;
+        CodecError::check_size(limits, headers.size, headers.bytes_per_pixel)?;
+        let mut probe = StoredHeader {
+            media: Media::Heic,
+            size: headers.size,
+            bytes_per_pixel: headers.bytes_per_pixel,
+            exif: headers.metadata.exif.as_deref(),
+            xmp: headers.metadata.xmp.as_deref(),
+            frames_ignored: false,
+        }
+        .probe();
+        // In a HEIC the orientation of EXIF does not count: the file itself says how to turn the picture, and the decoder does that.
+        (probe.width, probe.height) = headers.size;
+        probe.orientation = 1;
+        Ok(Opened { probe, metadata: headers.metadata, notes: Vec::new(), reader: Reader::Heic(bytes) })
+    }
+
+    /// Opens a TIFF whose colours the crate `image` does not know.
+    pub fn scanned_tiff(
+        bytes: &'a [u8],
+        scanned: ScannedTiff,
+        limits: &Limits,
+    ) -> Result<Opened<'a>, CodecError> {
+        let bytes_per_pixel = scanned.channels.count() as u64 * u64::from(scanned.bits / 8);
+        CodecError::check_size(limits, scanned.size, bytes_per_pixel)?;
+        let frames_ignored = frames::tiff_has_second_page(bytes);
+        let note = frames_ignored.then(|| FIRST_FRAME_NOTE.to_owned());
+        let xmp = tiff_directory::xmp(bytes);
+        let probe = StoredHeader {
+            media: Media::Tiff,
+            size: scanned.size,
+            bytes_per_pixel,
+            exif: Some(bytes),
+            xmp,
+            frames_ignored,
+        }
+        .probe();
+        let metadata = Metadata {
+            icc: tiff_directory::profile(bytes).map(<[u8]>::to_vec),
+            xmp: xmp.filter(|xmp| xmp.len() <= jpeg_metadata::XMP_BYTES_MAX).map(<[u8]>::to_vec),
+            ..Metadata::default()
+        };
+        Ok(Opened {
+            probe: Probe { decoder: SCANNED_TIFF_DECODER, ..probe },
+            metadata,
+            notes: note.into_iter().collect(),
+            reader: Reader::ScannedTiff(bytes, scanned, *limits),
+        })
+    }
+
+    /// Decodes the pixels and turns them upright.
+    pub fn decode(self) -> Result<Decoded, CodecError> {
+        let Opened { probe, metadata, notes, reader } = self;
+        // The size of the stored picture; that of the probe is upright.
+        let (width, height) = orient::turn_size((probe.width, probe.height), probe.orientation);
+        let stored = |channels, samples| Raster { width, height, channels, samples };
+        let (raster, damaged) = match reader {
+            Reader::Jpeg(bytes, headers) if probe.only_small => {
+                let reduced = jpeg::reduced(bytes, &headers, REDUCED_SIDE_MIN);
+                let refused = || CodecError::damaged("JPEG", "no smaller picture can be made of it");
+                (reduced.ok_or_else(refused)?, jpeg::damage(bytes, None))
+            }
+            Reader::Jpeg(bytes, headers) => {
+                let pixels = jpeg::pixels(bytes, &headers)?;
+                (stored(headers.channels, pixels.samples), pixels.damaged)
+            }
+            #[cfg(feature = "heic")]
+            Reader::Heic(bytes) => (crate::heic::pixels(bytes, (width, height))?, None),
+            Reader::ScannedTiff(bytes, scanned, limits) => {
+                (stored(scanned.channels, scanned.pixels(bytes, &limits)?), None)
+            }
+            Reader::Image(decoder, channels) => (stored(channels, read_samples(probe.media, decoder)?), None),
+        };
+        let raster = orient::turn_upright(raster, probe.orientation);
+        Ok(Decoded { raster, probe, damaged, notes, metadata })
+    }
+}
+
+/// What the header of a file says about the stored picture, before it is turned upright.
+pub(super) struct StoredHeader<'a> {
+    pub media: Media,
+    pub size: (u32, u32),
+    /// Bytes of a decoded pixel.
+    pub bytes_per_pixel: u64,
+    pub exif: Option<&'a [u8]>,
+    pub xmp: Option<&'a [u8]>,
+    pub frames_ignored: bool,
+}
+
+impl StoredHeader<'_> {
+    /// What it says about the upright picture, with the decoder for most files of this type.
+    pub fn probe(self) -> Probe {
+        let exif = self.exif.and_then(Exif::new);
+        let orientation = exif.map_or(1, |exif| exif.orientation());
+        let (width, height) = orient::turn_size(self.size, orientation);
+        let taken = exif.and_then(|exif| exif.capture_time()).or_else(|| xmp::capture_time(self.xmp?));
+        let taken_micros = taken.as_ref().map_or(0, |moment| moment.micros);
+        Probe {
+            media: self.media,
+            width,
+            height,
+            decoded_bytes: u64::from(width) * u64::from(height) * self.bytes_per_pixel,
+            orientation,
+            frames_ignored: self.frames_ignored,
+            taken: taken.map(|moment| moment.second),
+            taken_micros,
+            decoder: decoder_id(self.media),
+            only_small: false,
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The entry points for writing a picture to a file. They choose the format and the metadata, and leave the rest to `jpeg`,
+//! `webp` or `png`.
+//!
+//! | function | writes |
+//! |---|---|
+//! | [`encode_version`] | a *version*: a filtered picture as an album keeps it |
+//! | [`encode_version_by`] | a version once more, with the bytes that the encoder which it names gave |
+//! | [`encode_as`] | the same bytes as for a version, but in a format that the caller chooses |
+//! | [`encode_file`] | a file for other programs, whose bytes no peer has to make again |
+
+mod error;
+mod ids;
+mod jpeg;
+mod metadata;
+mod png;
+mod webp;
+
+use filters::{Raster, Samples};
+
+pub(crate) use self::png::png_file_info;
+use self::png::{Compression, write_png};
+use crate::decode::Metadata;
+use crate::eight_bit;
+use crate::media::Media;
+use crate::version_metadata::XmpRules;
+pub use error::EncodeError;
+pub(crate) use ids::ENCODER_PNG_QUICK;
+use ids::{ENCODER_IDS, meta_3_id};
+pub use ids::{ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS};
+pub(crate) use jpeg::{start_jpeg_file, write_jpeg};
+use metadata::KeptMetadata;
+pub(crate) use metadata::kept_metadata;
+use webp::write_webp;
+
+/// JPEG quality of a version, from 1 to 100.
+const QUALITY: u8 = 92;
+/// Longest side of a WebP, in pixels.
+pub(crate) const WEBP_SIDE_MAX: u32 = 16_383;
+/// Longest side of a JPEG, in pixels.
+const JPEG_SIDE_MAX: u32 = 65_535;
+
+/// A version as it is stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Encoded {
+    /// The file.
+    pub bytes: Vec<u8>,
+    /// The type of the file.
+    pub media: Media,
+    /// The encoder that wrote it, one of [`ENCODERS`].
+    pub encoder: &'static str,
+}
+
+/// Writes a version of a picture. `source` is the type of the original file.
+///
+/// The version is a JPEG if the source was a JPEG, a HEIC or camera RAW, and the picture has 8 bits and no alpha. Otherwise it is
+/// lossless: a WebP, or a PNG if it has 16 bits or a side of more than 16,383 pixels.
+///
+/// The version keeps metadata without what is no longer true:
+/// - EXIF, with the orientation reset and the thumbnail wiped; in a JPEG only if it fits one segment;
+/// - the colour profile, unless it is for other channels;
+/// - XMP, and in a JPEG also IPTC.
+pub fn encode_version(raster: &Raster, source: Media, metadata: &Metadata) -> Result<Encoded, EncodeError> {
+    encode_version_with(XmpRules::Meta3, raster, source, metadata)
+}
+
+fn encode_version_with(
+    xmp_rules: XmpRules,
+    raster: &Raster,
+    source: Media,
+    metadata: &Metadata,
+) -> Result<Encoded, EncodeError> {
+    let KeptMetadata { metadata, needs_meta_3_id } = kept_metadata(raster, metadata, xmp_rules)?;
+    let side = raster.width.max(raster.height);
+    let encoded = match &raster.samples {
+        Samples::U8(samples)
+            if source.is_coded_as_jpeg() && !raster.channels.has_alpha() && side <= JPEG_SIDE_MAX =>
+        {
+            write_jpeg(samples, (raster.width, raster.height), raster.channels.colors(), QUALITY, &metadata)
+        }
+        Samples::U8(samples) if side <= WEBP_SIDE_MAX => write_webp(raster, samples, metadata),
+        _ => write_png(raster, metadata, Compression::ForVersions),
+    }?;
+    Ok(if needs_meta_3_id { with_meta_3_id(encoded) } else { encoded })
+}
+
+/// Writes a version with the bytes that the id `encoder` stands for, so that a peer can compare them. Earlier releases of
+/// calotype kept no XMP and IPTC, or more of the XMP; their ids say so.
+pub fn encode_version_by(
+    encoder: &str,
+    raster: &Raster,
+    source: Media,
+    metadata: &Metadata,
+) -> Result<Encoded, EncodeError> {
+    if ENCODER_IDS.iter().any(|ids| ids.meta_2 == encoder) {
+        return encode_version_with(XmpRules::Meta2, raster, source, metadata);
+    }
+    if ENCODER_IDS.iter().any(|ids| ids.plain == encoder) {
+        let (exif, icc) = (metadata.exif.clone(), metadata.icc.clone());
+        let without_xmp_and_iptc = Metadata { exif, icc, ..Metadata::default() };
+        return encode_version(raster, source, &without_xmp_and_iptc);
+    }
+    encode_version(raster, source, metadata)
+}
+
+/// Writes a picture as a PNG, WebP or JPEG. A PNG holds everything; a WebP is lossless, but has 8 bits; a JPEG has 8 bits and
+/// white in place of transparency. Metadata is kept as in [`encode_version`].
+pub fn encode_as(media: Media, raster: &Raster, metadata: &Metadata) -> Result<Encoded, EncodeError> {
+    write_as(media, raster, metadata, Compression::ForVersions)
+}
+
+/// Writes a picture like [`encode_as`], but for a file that leaves the album. A PNG takes a fifth of the time, and photos become
+/// no larger. A later release of this program may write other bytes, so no album may refer to them.
+pub fn encode_file(media: Media, raster: &Raster, metadata: &Metadata) -> Result<Encoded, EncodeError> {
+    write_as(media, raster, metadata, Compression::Quick)
+}
+
+fn write_as(
+    media: Media,
+    raster: &Raster,
+    metadata: &Metadata,
+    compression: Compression,
+) -> Result<Encoded, EncodeError> {
+    let KeptMetadata { metadata, needs_meta_3_id } = kept_metadata(raster, metadata, XmpRules::Meta3)?;
+    let check_side = |most: u32| match raster.width.max(raster.height) {
+        side if side > most => Err(EncodeError::Side { media, side, most }),
+        _ => Ok(()),
+    };
+    let encoded = match media {
+        Media::Jpeg => {
+            check_side(JPEG_SIDE_MAX)?;
+            let (samples, size) = (eight_bit::opaque_samples(raster), (raster.width, raster.height));
+            write_jpeg(&samples, size, raster.channels.colors(), QUALITY, &metadata)
+        }
+        Media::Webp => {
+            check_side(WEBP_SIDE_MAX)?;
+            write_webp(raster, &eight_bit::samples(raster), metadata)
+        }
+        Media::Png => write_png(raster, metadata, compression),
+        other => Err(EncodeError::NotWritten { media: other }),
+    }?;
+    Ok(if needs_meta_3_id { with_meta_3_id(encoded) } else { encoded })
+}
+
+/// Marks in the encoder's id that the newest rules for XMP made a difference to this file.
+fn with_meta_3_id(encoded: Encoded) -> Encoded {
+    Encoded { encoder: meta_3_id(encoded.encoder), ..encoded }
+}
+
+/// Checks that a picture of this size has as many samples as it needs.
+fn check_sample_count(found: usize, (width, height): (u32, u32), channels: usize) -> Result<(), EncodeError> {
+    let (found, expected) = (found as u64, u64::from(width) * u64::from(height) * channels as u64);
+    if expected == found && found > 0 { Ok(()) } else { Err(EncodeError::SampleCount { expected, found }) }
+}

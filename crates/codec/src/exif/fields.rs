@@ -1,0 +1,88 @@
+//! Reads the two things that calotype wants from EXIF: how the picture must be turned, and when it was taken.
+//!
+//! EXIF has *directories* (IFDs) of entries, each known by a number, its *tag*. The orientation is in the first directory; the
+//! dates are mostly in a second one, to which the first points.
+
+use super::{Exif, ORIENTATION};
+use crate::moment::Moment;
+
+/// Tags of dates, the best one first: taken, digitized, changed. The second tag of each is that of the fraction of its second.
+const DATE_TAGS: [(u16, u16); 3] = [(0x9003, 0x9291), (0x9004, 0x9292), (0x0132, 0x9290)];
+
+impl Exif<'_> {
+    /// The orientation, 1 to 8. It is 1 if the field is missing or has another value.
+    pub fn orientation(&self) -> u8 {
+        let entry = self.find(self.first_ifd(), ORIENTATION);
+        let value = entry.and_then(|entry| self.number(&entry)).unwrap_or(1);
+        if (1..=8).contains(&value) { value as u8 } else { 1 }
+    }
+
+    /// When the picture was taken, by the first field that holds a date. Some writers put these fields in the first directory.
+    pub fn capture_time(&self) -> Option<Moment> {
+        let first_ifd = self.first_ifd();
+        let exif_ifd = self.exif_ifd();
+        let text = |tag| {
+            let ifds = exif_ifd.into_iter().chain([first_ifd]);
+            ifds.into_iter().find_map(|ifd| self.text(&self.find(ifd, tag)?))
+        };
+        DATE_TAGS.into_iter().find_map(|(date_tag, fraction_tag)| {
+            let moment = Moment::read(text(date_tag)?)?;
+            Some(match text(fraction_tag) {
+                Some(digits) => moment.with_fraction(digits),
+                None => moment,
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The first field that holds a date counts, with its own fraction; each may lie in the first directory.
+    #[test]
+    fn the_first_field_with_a_date_says_when_a_picture_was_taken() {
+        let block = |fields: &[(u16, &str)], in_first: bool| {
+            let count = (fields.len() as u16).to_le_bytes();
+            let mut out = b"II*\0\x08\0\0\0".to_vec();
+            if !in_first {
+                out.extend([1, 0, 0x69, 0x87, 4, 0, 1, 0, 0, 0, 26, 0, 0, 0, 0, 0, 0, 0]);
+            }
+            out.extend(count);
+            let mut texts = Vec::new();
+            let behind = out.len() + fields.len() * 12 + 4;
+            for (tag, text) in fields {
+                out.extend([&tag.to_le_bytes()[..], &[2, 0], &(text.len() as u32).to_le_bytes()].concat());
+                let mut value = text.as_bytes().to_vec();
+                value.resize(4, 0);
+                if text.len() > 4 {
+                    value = ((behind + texts.len()) as u32).to_le_bytes().to_vec();
+                    texts.extend(text.as_bytes());
+                }
+                out.extend(value);
+            }
+            [&out[..], &[0; 4], &texts].concat()
+        };
+        let none = "0000:00:00 00:00:00\0";
+        for in_first in [false, true] {
+            let check = |fields: &[(u16, &str)], expect: Option<(&str, u32)>| {
+                let found = Exif::new(&block(fields, in_first)).unwrap().capture_time();
+                let found = found.as_ref().map(|moment| (&moment.second[..], moment.micros));
+                assert_eq!(found, expect, "{fields:?}");
+            };
+            check(&[(0x9003, "2019:07:21 23:06:38\0\0")], Some(("2019-07-21T23:06:38", 0)));
+            check(&[(0x9004, "2019:07:21 23:06:38\0")], Some(("2019-07-21T23:06:38", 0)));
+            check(
+                &[(0x9003, none), (0x9004, "2019:07:21 23:06:38"), (0x9291, "9"), (0x9292, "25\0")],
+                Some(("2019-07-21T23:06:38", 250_000)),
+            );
+            check(
+                &[(0x0132, "2020:01:01 00:00:00\0"), (0x9003, "2019:07:21 23:06:38\0"), (0x9291, "123456\0")],
+                Some(("2019-07-21T23:06:38", 123_456)),
+            );
+            check(&[(0x0132, "2020:01:01 00:00:00\0"), (0x9003, none)], Some(("2020-01-01T00:00:00", 0)));
+            check(&[(0x9003, none), (0x9004, "    :  :     :  :  \0")], None);
+            check(&[], None);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Removes the location from a GIF (GIF89a, appendix B).
+//!
+//! Behind its header a GIF is a sequence of *blocks*: frames, and extensions. Only two kinds of extensions can tell a location:
+//! comments, and those of applications, one of which has XMP. A GIF has no offsets, so the blocks are copied to a new file, and
+//! unwanted ones are left out.
+//!
+//! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
+//! if anything else was changed, because they sign the bytes of the file.
+
+use std::ops::Range;
+
+use super::{Stripper, find, names, readable};
+use crate::frames::{gif_colour_table_len, gif_data_end};
+
+// The first byte of a block.
+const EXTENSION: u8 = 0x21;
+const FRAME: u8 = 0x2c;
+/// The last block of the file.
+const TRAILER: u8 = 0x3b;
+// The second byte of an extension.
+const COMMENT: u8 = 0xfe;
+const APPLICATION: u8 = 0xff;
+/// Where the data of an application extension begins: behind these two bytes, the length of its id, and the id of 11 bytes.
+const APPLICATION_DATA_START: usize = 14;
+
+/// Ids of application extensions that are known to be without a location.
+const GIF_PLAIN: [&[u8]; 3] = [b"NETSCAPE2.0", b"ANIMEXTS1.0", b"ICCRGBG1012"];
+/// The id of the application extension with content credentials.
+const GIF_CREDENTIALS: &[u8] = b"C2PA_GIF\x01\0\0";
+
+/// Content credentials that were copied to the new file.
+struct Credentials {
+    /// Where they are in the new file.
+    range: Range<usize>,
+    mention_location: bool,
+}
+
+impl Stripper {
+    /// Returns the file without the location, up to its trailer. `None` if its header is cut off.
+    pub(super) fn strip_gif(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
+        // The header, and the colour table that may follow it.
+        let mut start = 13 + gif_colour_table_len(*bytes.get(10)?);
+        let mut out = bytes.get(..start)?.to_vec();
+        let mut credentials = None;
+        while let Some(end) = block_end(bytes, start) {
+            let block = &bytes[start..end];
+            let application_id = block
+                .get(3..APPLICATION_DATA_START)
+                .filter(|_| block.starts_with(&[EXTENSION, APPLICATION, 11]));
+            match application_id {
+                Some(b"XMP DataXMP") => self.copy_gif_xmp(block, &mut out),
+                Some(GIF_CREDENTIALS) => {
+                    let range = out.len()..out.len() + block.len();
+                    credentials =
+                        Some(Credentials { range, mention_location: names::mentions_location(block) });
+                    out.extend(block);
+                }
+                // Left out.
+                Some(_) if names::mentions_location(block) => {}
+                Some(id) => {
+                    if !GIF_PLAIN.contains(&id) {
+                        self.unread.insert(format!("the extension {}", readable(id)));
+                    }
+                    out.extend(block);
+                }
+                None if block.starts_with(&[EXTENSION, COMMENT]) => {
+                    let text = gif_text(&block[2..]);
+                    if !names::mentions_location(&text) {
+                        self.report_text("the comment", &text);
+                        out.extend(block);
+                    }
+                }
+                None => out.extend(block),
+            }
+            start = end;
+            if block[0] == TRAILER {
+                break;
+            }
+        }
+        if let Some(Credentials { range, mention_location }) = credentials
+            && (mention_location || !bytes.starts_with(&out))
+        {
+            out.drain(range);
+        }
+        // Zeros behind the end stay, so that a file without a location is not changed.
+        out.extend(bytes[start..].iter().take_while(|byte| **byte == 0));
+        Some(out)
+    }
+
+    /// Appends the extension with XMP to `out`, without the location. It is left out if the end of its packet is not found.
+    fn copy_gif_xmp(&mut self, block: &[u8], out: &mut Vec<u8>) {
+        // Unlike other data, the packet is not cut into pieces with lengths. The bytes 0x01, 0xff, 0xfe … 0x00 follow it; they lead
+        // a reader of pieces to the end, whichever byte it takes for a length.
+        let data = &block[APPLICATION_DATA_START..];
+        if let Some(len) = find(data, b"\x01\xff\xfe") {
+            let mut stripped = block.to_vec();
+            self.strip_xmp(&data[..len], &mut stripped[APPLICATION_DATA_START..][..len]);
+            out.extend(stripped);
+        }
+    }
+}
+
+/// Where the block that begins at `start` ends. `None` if no block begins there.
+fn block_end(bytes: &[u8], start: usize) -> Option<usize> {
+    match *bytes.get(start)? {
+        EXTENSION => Some(gif_data_end(bytes, start + 2)),
+        // 10 bytes with the flags at their end, a colour table, the width of the codes (1 byte), then the data.
+        FRAME => Some(gif_data_end(bytes, start + 11 + gif_colour_table_len(*bytes.get(start + 9)?))),
+        TRAILER => Some(start + 1),
+        _ => None,
+    }
+}
+
+/// The text of a GIF's comment, which is cut into pieces. Each begins with its length.
+fn gif_text(mut blocks: &[u8]) -> Vec<u8> {
+    let mut text = Vec::new();
+    while let [len @ 1..=u8::MAX, rest @ ..] = blocks {
+        let (block, next_blocks) = rest.split_at(rest.len().min(usize::from(*len)));
+        text.extend(block);
+        blocks = next_blocks;
+    }
+    text
+}

@@ -1,0 +1,170 @@
+//! Removes the location from a PNG (3rd edition, §5).
+//!
+//! A PNG is a sequence of *chunks*, each named by four letters. It has no offsets, so the chunks are copied to a new file, where
+//! they may be shorter or missing. The location may be in the chunk with EXIF, or in a text chunk: as XMP, as other metadata in
+//! hex digits, or in words. Any other chunk is left out if it mentions a location; if it stays and its kind is unknown, it is
+//! reported to the user.
+//!
+//! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
+//! if anything else was changed, because they sign the bytes of the file.
+
+use super::{Stripper, find, names, readable};
+use crate::png_text::TextChunk;
+
+/// Chunks of a PNG without a location: those of the standard and its extensions, and those of ImageMagick and Apple.
+const PNG_PLAIN: [&[u8]; 36] = [
+    b"IHDR", b"PLTE", b"IDAT", b"IEND", b"tRNS", b"cHRM", b"gAMA", b"iCCP", b"sBIT", b"sRGB", b"cICP",
+    b"mDCV", b"mDCv", b"cLLI", b"cLLi", b"bKGD", b"hIST", b"pHYs", b"sPLT", b"tIME", b"acTL", b"fcTL",
+    b"fdAT", b"oFFs", b"pCAL", b"sCAL", b"gIFg", b"gIFt", b"gIFx", b"sTER", b"vpAg", b"caNv", b"orNT",
+    b"iDOT", b"CgBI", b"gdAT",
+];
+/// The keyword of a PNG's text that is XMP.
+const XMP_KEYWORD: &[u8] = b"XML:com.adobe.xmp";
+/// Keywords of texts that do not tell where a picture was taken (PNG, 3rd edition, §11.3.3): who made it, when, and with what.
+const PLAIN_KEYWORDS: [&[u8]; 7] =
+    [b"Author", b"Copyright", b"Creation Time", b"Disclaimer", b"Software", b"Source", b"Warning"];
+/// The beginning of ImageMagick's keywords for metadata. The type of the metadata follows; the text has its bytes as hex digits.
+const HEX_KEYWORD_HEAD: &[u8] = b"Raw profile type ";
+
+impl Stripper {
+    /// Returns the file without the location. `None` if it ends before its last chunk.
+    pub(super) fn strip_png(&mut self, bytes: &[u8]) -> Option<Vec<u8>> {
+        // The signature of the format.
+        let mut out = bytes.get(..8)?.to_vec();
+        // Where `out` has content credentials, and whether they mention a location.
+        let (mut credentials, mut credentials_mention_location) = (Vec::new(), false);
+        let mut start = 8;
+        loop {
+            // A chunk has the length of its data (4 bytes), its kind (4), the data, and a checksum (4).
+            let len = u32::from_be_bytes(bytes.get(start..start + 4)?.try_into().ok()?) as usize;
+            let kind = bytes.get(start + 4..start + 8)?;
+            let data = bytes.get(start + 8..(start + 8).checked_add(len)?)?;
+            let chunk = bytes.get(start..start + 12 + len)?;
+            start += chunk.len();
+            // Content credentials stay for now; whether they must go is known only at the end.
+            if kind == b"caBX" {
+                credentials.push(out.len()..out.len() + chunk.len());
+                credentials_mention_location |= names::mentions_location(data);
+                out.extend(chunk);
+                continue;
+            }
+            match self.strip_png_chunk(kind, data) {
+                Some((_, new_data)) if new_data == data => out.extend(chunk),
+                Some((new_kind, new_data)) => {
+                    out.extend((new_data.len() as u32).to_be_bytes());
+                    let kind_start = out.len();
+                    out.extend(new_kind);
+                    out.extend(new_data);
+                    out.extend(crc(&out[kind_start..]).to_be_bytes());
+                }
+                // The chunk is left out.
+                None => {}
+            }
+            if kind == b"IEND" {
+                break;
+            }
+        }
+        if credentials_mention_location || out != bytes {
+            credentials.into_iter().rev().for_each(|chunk| drop(out.drain(chunk)));
+        }
+        Some(out)
+    }
+
+    /// Removes the location from a chunk. Returns its type, which may change, and its content. `None` if the whole chunk is removed.
+    fn strip_png_chunk(&mut self, kind: &[u8], data: &[u8]) -> Option<([u8; 4], Vec<u8>)> {
+        let same_kind: [u8; 4] = kind.try_into().ok()?;
+        let mut out = data.to_vec();
+        match kind {
+            b"eXIf" => {
+                self.strip_exif(data, &mut out);
+                // A block that cannot be read has become all zeros.
+                let has_content = out.iter().any(|byte| *byte != 0);
+                has_content.then_some((same_kind, out))
+            }
+            b"tEXt" | b"zTXt" | b"iTXt" => self.strip_png_text(same_kind, data),
+            _ => {
+                let name = format!("the chunk {}", readable(kind));
+                self.strip_unknown(data, &mut out, (!PNG_PLAIN.contains(&kind)).then_some(name));
+                (out == data).then_some((same_kind, out))
+            }
+        }
+    }
+
+    /// The same for a text chunk.
+    fn strip_png_text(&mut self, kind: [u8; 4], data: &[u8]) -> Option<([u8; 4], Vec<u8>)> {
+        let Some(text_chunk) = TextChunk::read(&kind, data, self.text_bytes_max) else {
+            return (!names::mentions_location(data)).then(|| (kind, data.to_vec()));
+        };
+        let TextChunk { keyword, plain_head, text } = text_chunk;
+        let mut new_text = text.clone();
+        if keyword == XMP_KEYWORD {
+            self.strip_xmp(&text, &mut new_text);
+        } else if let Some(metadata_kind) = keyword.strip_prefix(HEX_KEYWORD_HEAD) {
+            self.strip_hex_metadata(metadata_kind, &mut new_text);
+        } else if names::is_location_property(&String::from_utf8_lossy(keyword))
+            || find(keyword, b"GPS").is_some()
+            || names::mentions_location(&text)
+        {
+            return None;
+        } else if !PLAIN_KEYWORDS.contains(&keyword) && !keyword.contains(&b':') {
+            // Keywords with a colon are properties that programs write, as in `date:create`.
+            self.report_text(&format!("the text {}", readable(keyword)), &text);
+        }
+        if new_text == text {
+            return Some((kind, data.to_vec()));
+        }
+        // A changed text is written without compression.
+        let plain_kind = if kind == *b"iTXt" { *b"iTXt" } else { *b"tEXt" };
+        Some((plain_kind, [plain_head, new_text].concat()))
+    }
+
+    /// Removes the location from metadata that ImageMagick wrote as hex digits: decodes them, strips the bytes, and writes them
+    /// back into the same places of `text`. `kind` is the type of the metadata.
+    fn strip_hex_metadata(&mut self, kind: &[u8], text: &mut [u8]) {
+        // An empty line, a line with the type, one with the length; then the digits.
+        let line_ends = text.iter().enumerate().filter(|(_, byte)| **byte == b'\n');
+        let digits_start = line_ends.map(|(position, _)| position + 1).nth(2).unwrap_or(text.len());
+        let is_digit = |position: &usize| text[*position].is_ascii_hexdigit();
+        let digit_positions: Vec<usize> = (digits_start..text.len()).filter(is_digit).collect();
+        let digit = |position: usize| char::from(text[position]).to_digit(16).unwrap_or(0) as u8;
+        let byte_positions = digit_positions.chunks_exact(2);
+        let data: Vec<u8> = byte_positions.map(|pair| digit(pair[0]) << 4 | digit(pair[1])).collect();
+        let mut out = data.clone();
+        match kind {
+            // XMP with the address that stands before it in a JPEG.
+            b"exif" | b"APP1" if data.starts_with(b"http") => {
+                let xml_start = data.iter().position(|byte| *byte == b'<').unwrap_or(data.len());
+                self.strip_xmp(&data[xml_start..], &mut out[xml_start..]);
+            }
+            b"exif" | b"APP1" => self.strip_exif(&data, &mut out),
+            b"xmp" => self.strip_xmp(&data, &mut out),
+            b"iptc" | b"8bim" if data.starts_with(b"8BIM") => self.strip_resources(&data, &mut out),
+            b"iptc" => super::photoshop::strip_data_sets(&data, &mut out),
+            b"icc" | b"icm" => {}
+            _ => self.strip_unknown(&data, &mut out, Some(format!("the profile {}", readable(kind)))),
+        }
+        if out != data {
+            for (pair, byte) in digit_positions.chunks_exact(2).zip(out) {
+                text[pair[0]] = b"0123456789abcdef"[usize::from(byte >> 4)];
+                text[pair[1]] = b"0123456789abcdef"[usize::from(byte & 15)];
+            }
+        }
+    }
+}
+
+/// CRC-32 as PNG has it (ISO 3309).
+pub(super) fn crc(bytes: &[u8]) -> u32 {
+    let add_bit = |crc: u32| (crc >> 1) ^ (0xedb8_8320 & (crc & 1).wrapping_neg());
+    let add_byte = |crc: u32, byte: &u8| (0..8).fold(crc ^ u32::from(*byte), |crc, _| add_bit(crc));
+    !bytes.iter().fold(!0, add_byte)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn checksums_are_those_of_every_png() {
+        assert_eq!(crc(b"IEND"), 0xae42_6082);
+    }
+}

@@ -1,0 +1,49 @@
+//! Removes the location from a WebP (WebP container specification).
+//!
+//! A WebP is a sequence of *chunks*, each named by four letters. Nothing moves: the location is overwritten in EXIF and XMP, and
+//! any other chunk is overwritten as a whole if it mentions one. Chunks of unknown kinds that stay are reported to the user.
+
+use super::{Stripper, readable};
+
+/// The known kinds of chunks, which are not reported.
+const WEBP_PLAIN: [&[u8]; 8] = [b"VP8 ", b"VP8L", b"VP8X", b"ALPH", b"ANIM", b"ANMF", b"ICCP", b"C2PA"];
+
+impl Stripper {
+    /// Removes the location from `out`, which begins as a copy of the file `bytes`. `None` if a chunk is cut off.
+    pub(super) fn strip_webp(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Option<()> {
+        let size = u32::from_le_bytes(bytes.get(4..8)?.try_into().ok()?) as usize;
+        // Some writers give too large a size; decoders read such files, too.
+        let end = size.checked_add(8)?.min(bytes.len());
+        let mut credentials = Vec::new();
+        // The header of the file has 12 bytes. A chunk has its kind (4 bytes), the length of its data (4), and the data.
+        let mut start = 12;
+        while start + 8 <= end {
+            let kind = &bytes[start..start + 4];
+            let len = u32::from_le_bytes(bytes[start + 4..start + 8].try_into().ok()?) as usize;
+            let range = start + 8..(start + 8).checked_add(len)?;
+            let (data, data_out) = (bytes.get(range.clone())?, &mut out[range.clone()]);
+            match kind {
+                b"EXIF" => self.strip_exif(data, data_out),
+                b"XMP " => self.strip_xmp(data, data_out),
+                kind => {
+                    let name = format!("the chunk {}", readable(kind));
+                    self.strip_unknown(data, data_out, (!WEBP_PLAIN.contains(&kind)).then_some(name));
+                }
+            }
+            if kind == b"C2PA" {
+                credentials.push(range);
+            }
+            // Data is padded to an even length.
+            start += 8 + len.next_multiple_of(2);
+        }
+        // Data behind the chunks is cut off, as it could be anything. Zeros stay.
+        if bytes[end..].iter().any(|byte| *byte != 0) {
+            out.truncate(end);
+        }
+        // Content credentials (C2PA) sign the bytes of the file, so they are no longer valid in a changed one.
+        if out != bytes {
+            credentials.into_iter().for_each(|range| out[range].fill(0));
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,74 @@
+//! Reads the size and the date of a JPEG XL (ISO/IEC 18181), without decoding it.
+//!
+//! The coded picture is the *codestream*, whose header has the size. A file is either the bare codestream, or a sequence of
+//! *boxes*, each named by four letters: these hold the codestream, and EXIF or XMP with the date.
+
+use super::{UndecodedFile, UndecodedMedia, cut_off_message};
+use crate::boxes::find_box;
+use crate::exif::Exif;
+use crate::xmp;
+
+/// How a codestream begins.
+const SIGNATURE: [u8; 2] = [0xff, 0x0a];
+
+/// The error says what is wrong with the file.
+pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str> {
+    let (mut codestream, mut taken, mut damaged) = (bytes, None, None);
+    if !bytes.starts_with(&SIGNATURE) {
+        let whole = find_box(bytes, b"jxlc");
+        // If the codestream is split over several boxes, each has a number of 4 bytes before its share.
+        let first_share = || find_box(bytes, b"jxlp")?.get(4..);
+        codestream = whole.or_else(first_share).ok_or("it has no picture")?;
+        let exif_time = find_box(bytes, b"Exif").and_then(|block| Exif::new(block.get(4..)?)?.capture_time());
+        taken = exif_time.or_else(|| xmp::capture_time(find_box(bytes, b"xml ")?));
+        damaged = cut_off_message(bytes);
+    }
+    let (width, height) = jpeg_xl_size(codestream).ok_or("its header ends early")?;
+    Ok(UndecodedFile { kind: UndecodedMedia::JpegXl, width, height, taken, damaged })
+}
+
+/// Width and height from the header of a codestream, as the picture is shown.
+fn jpeg_xl_size(codestream: &[u8]) -> Option<(u32, u32)> {
+    /// Ratios of width to height that the header can name instead of the width.
+    const RATIOS: [(u64, u64); 7] = [(1, 1), (12, 10), (4, 3), (3, 2), (16, 9), (5, 4), (2, 1)];
+    let mut bits = BitReader { bytes: codestream.strip_prefix(&SIGNATURE)?, position: 0 };
+    let is_small = bits.read(1)? == 1;
+    let read_side = |bits: &mut BitReader| -> Option<u64> {
+        if is_small {
+            // A multiple of 8 pixels, up to 256.
+            return Some((bits.read(5)? + 1) * 8);
+        }
+        // Two bits say how many bits the number has.
+        let bit_count = [9, 13, 18, 30][bits.read(2)? as usize];
+        Some(bits.read(bit_count)? + 1)
+    };
+    let height = read_side(&mut bits)?;
+    let width = match bits.read(3)? as usize {
+        0 => read_side(&mut bits)?,
+        ratio => height * RATIOS[ratio - 1].0 / RATIOS[ratio - 1].1,
+    };
+    // A bit says whether all further fields have their defaults. If not, a bit says whether there are extra fields. The first of
+    // these is the orientation of EXIF less 1; from orientation 5 on, the picture lies on its side.
+    let is_on_its_side = bits.read(1)? == 0 && bits.read(1)? == 1 && bits.read(3)? >= 4;
+    let (width, height) = (u32::try_from(width).ok()?, u32::try_from(height).ok()?);
+    Some(if is_on_its_side { (height, width) } else { (width, height) })
+}
+
+/// Reads bits, beginning with the lowest bit of each byte.
+struct BitReader<'a> {
+    bytes: &'a [u8],
+    /// The number of bits that were read.
+    position: usize,
+}
+
+impl BitReader<'_> {
+    /// Reads a number of `count` bits.
+    fn read(&mut self, count: usize) -> Option<u64> {
+        (0..count).try_fold(0, |number, n| {
+            let byte = self.bytes.get(self.position / 8)?;
+            let bit = u64::from(byte >> (self.position % 8) & 1);
+            self.position += 1;
+            Some(number | bit << n)
+        })
+    }
+}
