@@ -1,16 +1,16 @@
-//! Gives each error about files, pictures and versions its error code and a hint what to do about it. The message is that of the
-//! error itself.
+//! Turns the errors of several crates into the [`Failure`] that a user sees: an error code, the error's own message, and a hint
+//! what to do about it. The errors come from decoding, filtering and encoding pictures, and from the store on the disk.
 
 use std::borrow::Cow;
 use std::fmt::Display;
 use std::io::ErrorKind;
-use std::path::Path;
 
 use codec::{ClipError, CodecError, EncodeError, Inexact};
 use filters::{FilterError, RecipeError};
 use store::{BlobError, CommitError, OpenError};
 
 use crate::DecodeError;
+pub use crate::read_file::read_file;
 use messages::{Code, Failure};
 
 /// An error with a code and a remedy.
@@ -103,6 +103,7 @@ impl ExplainedError for ClipError {
     }
 }
 
+/// This machine failed its self-test: it computes other pixels than the peers that would check a filtered picture.
 impl ExplainedError for Inexact {
     fn explain(&self) -> (Code, Cow<'static, str>) {
         let hint = "nothing was made, since nobody could make it again: try another build or machine, and please report this";
@@ -150,31 +151,6 @@ impl ExplainedError for OpenError {
         };
         (code, hint.into())
     }
-}
-
-/// Reads a file of at most `bytes_max` bytes. Fails if it cannot be read, is not a file, or is too large. The message does not name
-/// the file; the caller adds its name.
-pub fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
-    let metadata = std::fs::metadata(path).map_err(|error| read_failure(&error))?;
-    if !metadata.is_file() {
-        return Err(Failure::new(Code::NotAnImage, "not a file", "give image files or folders of them"));
-    }
-    if metadata.len() > bytes_max {
-        let message = format!("{} bytes are more than the limit of {bytes_max}", metadata.len());
-        return Err(Failure::new(Code::TooLarge, message, "scale it down, or save it in a smaller format"));
-    }
-    std::fs::read(path).map_err(|error| read_failure(&error))
-}
-
-fn read_failure(error: &std::io::Error) -> Failure {
-    let code = match error.kind() {
-        ErrorKind::NotFound => {
-            return Failure::new(Code::NotFound, "no such file", "check the path; quote it if it has spaces");
-        }
-        ErrorKind::PermissionDenied => Code::Denied,
-        _ => Code::Internal,
-    };
-    Failure::new(code, format!("cannot be read: {error}"), "check the file's permissions")
 }
 
 #[cfg(test)]

@@ -1,28 +1,30 @@
-//! The limits of a decoder: size of the file and the picture, memory, and time.
+//! How much memory and time a decoder process may take, and how much the process that started it (the *parent*) accepts from it.
+//!
+//! A picture takes memory in both processes, and each has its own limit:
+//! - The decoder limits its own address space. The limit is low while it reads the header of a file, and then rises to a
+//!   multiple of the size that the header announces. The methods of [`Limits`] compute it.
+//! - The parent has a budget for all pictures together, [`ADMITTED_BYTES`]. It *admits* a picture when it has reserved a share
+//!   of that budget for it; until then the decoder waits.
+//!
+//! Constants with `TIMES` in their names are factors. A *clip* is an animation.
 
 use std::time::Duration;
 
 use codec::{Media, Probe};
 
-// Two processes take memory for a picture: the decoder, whose address space is limited, and the one that started it, which reserves
-// ("admits") memory before it lets the decoder go on.
+// The address space of a decoder.
 
-/// Address space that a decoder may take, as a multiple of the decoded samples: its own planes (the coefficients of a progressive JPEG
-/// take twice the samples), the samples, and a copy of them turned upright.
+/// As a multiple of the bytes of the decoded picture: 2 for the decoder's working data (the coefficients of a progressive JPEG
+/// take that much), 1 for the picture, and 1 for a copy that is turned upright.
 const DECODER_TIMES: u64 = 4;
 /// The same multiple for a HEIC. Its decoder takes up to 19 bytes a pixel, of which the samples are 3.
 const DECODER_TIMES_HEIC: u64 = 8;
-/// The same for a clip, as a multiple of one frame of 4 bytes a pixel. An animation takes the canvas, the frame that is drawn on it,
-/// and the area that is restored afterwards. A still picture, which is a clip of one frame, may take more: [`DECODER_TIMES`] × 8 bytes
-/// a pixel.
+/// The same for a clip, as a multiple of one frame of 4 bytes a pixel. An animation needs 3: the canvas, the frame that is drawn
+/// on it, and the area that is restored afterwards. But a still picture can be read as a clip of one frame, and its pixels may
+/// have 8 bytes: it needs up to 2 × [`DECODER_TIMES`].
 const DECODER_TIMES_CLIP: u64 = 10;
-/// Processor time that a clip (an animation) may take, as a multiple of that of a picture.
-pub const CLIP_TIMES: u64 = 10;
-/// Clips that are read at once. They do not count for [`AT_ONCE_MAX`], because a clip stays open until all its frames are filtered.
-pub const CLIPS_AT_ONCE: usize = 4;
-/// Memory that is reserved for a clip, as a multiple of one frame: the frame, its filtered result, the first result for the
-/// preview, and what the filter (one) and the writer (two) keep of earlier frames.
-pub const ADMITTED_TIMES_CLIP: u64 = 6;
+
+// The memory that the parent reserves.
 
 /// Memory for decoded pictures at one time, in bytes. It is twice the largest picture, so that any picture fits if it is alone.
 /// One that would need more, such as a large HEIC, gets all of it.
@@ -31,9 +33,22 @@ pub const ADMITTED_BYTES: u64 = 1 << 30;
 pub const ADMITTED_TIMES: u64 = 2;
 /// The same for a HEIC, with the memory that its decoder takes meanwhile.
 pub const ADMITTED_TIMES_HEIC: u64 = 6;
+/// Memory that is reserved for a clip, as a multiple of one frame: the frame, its filtered result, the first result for the
+/// preview, and what the filter (one) and the writer (two) keep of earlier frames.
+pub const ADMITTED_TIMES_CLIP: u64 = 6;
+
+// Processors and their time.
+
 /// Most decoders that work at once, however many processors there are.
 pub const AT_ONCE_MAX: usize = 4;
-/// Most bytes of one frame, the JSON in which a decoder answers (see `wire`). Metadata, previews and pixels come after it.
+/// Clips that are read at once. They do not count for [`AT_ONCE_MAX`], because a clip stays open until all its frames are filtered.
+pub const CLIPS_AT_ONCE: usize = 4;
+/// Processor time that a clip (an animation) may take, as a multiple of that of a picture.
+pub const CLIP_TIMES: u64 = 10;
+
+// The parts of a decoder's answer.
+
+/// Most bytes of one piece of JSON in which a decoder answers. Metadata, previews and pixels come after it.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of one block of metadata, such as EXIF or a colour profile; the decoder leaves out larger ones.
 pub const METADATA_BYTES_MAX: u64 = 64 << 20;
@@ -43,17 +58,20 @@ pub const PREVIEW_BYTES_MAX: u64 = 4 << 20;
 pub const TEXT_MAX: usize = 300;
 /// Most notes about a file that are taken from a decoder.
 pub const NOTES_MAX: usize = 8;
-/// Largest file in bytes for a decoder that many pictures share (see `series`). For larger ones the start of a decoder of their own is a
-/// small part of the work.
+/// Pixels are sent in chunks of this many bytes, from the last to the first, and the memory of each chunk is freed once it is sent.
+pub const CHUNK_BYTES: usize = 1 << 20;
+
+// Small pictures.
+
+/// Largest file in bytes for a decoder that many pictures share (see `series`). For larger ones the start of a decoder of their
+/// own is a small part of the work.
 const SMALL_FILE_BYTES: u64 = 2 << 20;
 /// Most pixels of a picture for such a decoder.
 const SMALL_PIXELS: u64 = 4 << 20;
 /// How long to wait for such a decoder before the file gets a decoder of its own.
 const SMALL_PATIENCE: Duration = Duration::from_secs(10);
 /// Largest JPEG in bytes that serves as its own preview, if its sides are also no longer than those of a preview.
-const SHOWN_BYTES_MAX: u64 = 64 << 10;
-/// Pixels are sent in chunks of this many bytes, from the last to the first, and the memory of each chunk is freed once it is sent.
-pub const CHUNK_BYTES: usize = 1 << 20;
+const OWN_PREVIEW_BYTES_MAX: u64 = 64 << 10;
 
 /// What one decoding may take. Only tests use other values than the default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +94,8 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// The limits of a decoder that stays for many small pictures. All of them together may take the processor time of a single picture.
+    /// The limits of a decoder that stays for many small pictures. All of them together may take the processor time of a single
+    /// picture.
     pub(super) fn for_small_pictures(for_one_picture: &Limits) -> Limits {
         let codec::Limits { pixels_max, decoded_bytes_max, file_bytes_max } = for_one_picture.codec;
         let codec = codec::Limits {
@@ -117,6 +136,7 @@ impl Limits {
 
 /// Whether a file is so small that it serves as its own preview.
 pub(super) fn is_its_own_preview(header: &Probe, file_bytes: u64) -> bool {
-    let fits = header.width.max(header.height) <= codec::PREVIEW_SIDE_MAX && file_bytes <= SHOWN_BYTES_MAX;
+    let fits =
+        header.width.max(header.height) <= codec::PREVIEW_SIDE_MAX && file_bytes <= OWN_PREVIEW_BYTES_MAX;
     header.media == Media::Jpeg && fits
 }

@@ -1,16 +1,20 @@
-//! Hands on the pixels of a picture while the decoder is still at work, so that the picture is never whole in memory. Decoders send
-//! ordinary JPEGs and PNGs so; all other pictures come whole.
+//! Hands on the pixels of a picture while the decoder process is still at work, so that the picture is never whole in memory.
+//! Decoders send ordinary JPEGs and PNGs in this way; all other pictures come whole.
+//!
+//! [`Decoder::start_decoding`] reads the decoder's answer up to the first pixel. The caller then takes the pixels with
+//! [`PictureRows::next`].
 
 use codec::{Metadata, Probe};
 use filters::Channels;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::wire::{GO, Question, RowsEnd, SampleLayout};
-use super::{
-    AnswerFailure, DecodeError, Decoder, DecoderProcess, Lifetime, MemoryReservation, Picture, PictureAnswer,
-    end_process, read_answer, read_description, read_raster, within,
-};
+use crate::ask::{MemoryReservation, PictureAnswer};
+use crate::error::{AnswerFailure, DecodeError};
+use crate::process::{DecoderProcess, Lifetime, end_process, within};
+use crate::receive::{read_answer, read_description, read_raster};
+use crate::wire::{GO, Question, RowsEnd, SampleLayout};
+use crate::{Decoder, Picture};
 
 /// A picture that is decoded, or is being decoded.
 #[allow(clippy::large_enum_variant, reason = "one at a time, and moved once")]
@@ -25,6 +29,7 @@ pub struct PictureRows {
     pub channels: Channels,
     pub metadata: Metadata,
     samples_left: usize,
+    /// How long to wait for a piece.
     patience: std::time::Duration,
     process: DecoderProcess,
     /// The permit for a decoder, and the memory for the picture, which the decoder may take.
@@ -37,7 +42,7 @@ pub enum RowsPiece {
     Samples(Vec<u8>),
     /// All samples have come. `peak_bytes` is as in [`Picture`].
     End { peak_bytes: Option<u64> },
-    /// The file is not as ordinary as it seemed, and the samples so far count for nothing. [`Decoder::decode`] reads it.
+    /// The decoder found a fault in the file. The caller must discard the samples so far, and use [`Decoder::decode`] instead.
     Void,
 }
 
@@ -75,6 +80,7 @@ impl Decoder {
         let (probe, reserved_memory) =
             self.ask_for_header(file, question, MemoryReservation::Made, process).await?;
         let rest = async {
+            // Memory is reserved, so the decoder may go on.
             process.stdin.write_all(&[GO]).await?;
             let (mut content, layout) = read_description(&mut process.stdout, &probe, question).await?;
             let layout = layout.ok_or("no pixels")?;
@@ -98,6 +104,8 @@ impl PictureRows {
         }
     }
 
+    /// Each piece begins with its length. After the length 0 the decoder says whether the file had a fault. A text as error says
+    /// what the decoder sent that cannot be true.
     async fn read_piece(&mut self) -> Result<RowsPiece, AnswerFailure> {
         let stdout = &mut self.process.stdout;
         let len = stdout.read_u32_le().await? as usize;
@@ -108,7 +116,7 @@ impl PictureRows {
             stdout.read_exact(&mut samples).await?;
             return Ok(RowsPiece::Samples(samples));
         }
-        match read_answer::<RowsEnd>(stdout).await?? {
+        match read_answer::<RowsEnd>(stdout).await? {
             RowsEnd { is_whole: false, .. } => Ok(RowsPiece::Void),
             _ if self.samples_left > 0 => Err("fewer pixels than its header said".into()),
             RowsEnd { peak_bytes, .. } => Ok(RowsPiece::End { peak_bytes }),

@@ -1,21 +1,21 @@
 //! Checks many small pictures quickly, with decoder processes that stay for the next picture. To start a process takes several
 //! times as long as to decode a small picture.
 //!
-//! The answer of such a shared decoder counts only if it could decode the picture. After any other answer, or none, the file goes to a
-//! fresh decoder of its own, whose answer is final. So a picture that kills or hangs a decoder costs one error and does not affect the
-//! others.
+//! The answer of such a shared decoder counts only if it could decode the picture. After any other answer, or none, the file goes
+//! to a fresh decoder of its own, whose answer is final. So a picture that kills or hangs a decoder costs one error and does not
+//! affect the others.
 
 use std::sync::{Mutex, PoisonError};
 
-use super::limits::Limits;
-use super::wire::Question;
-use super::{
-    AnswerFailure, CheckedPicture, DecodeError, Decoder, DecoderProcess, Lifetime, MemoryReservation,
-    end_process,
-};
+use crate::ask::MemoryReservation;
+use crate::error::{AnswerFailure, DecodeError};
+use crate::limits::Limits;
+use crate::process::{DecoderProcess, Lifetime, end_process};
+use crate::wire::Question;
+use crate::{CheckedPicture, Decoder};
 
-/// The decoders of one import. They are not shared with other imports: a hostile picture that takes over a decoder can falsify the answers
-/// about later pictures, but only about those of the same person and album.
+/// The decoders of one import. They are not shared with other imports: a hostile picture that takes over a decoder can falsify
+/// the answers about later pictures, but only about those of the same person and album.
 pub struct Series {
     /// Starts a process for one file: for large files, and for those that a shared process could not decode.
     for_one_file: Decoder,
@@ -35,7 +35,7 @@ impl Decoder {
 }
 
 impl Series {
-    /// Does the same as [`Decoder::check`].
+    /// Decodes a file to check it, and makes a preview, as [`Decoder::check`] does.
     pub async fn check(&self, file: &[u8]) -> Result<CheckedPicture, DecodeError> {
         match self.check_in_shared_process(file).await {
             Some(picture) => Ok(picture),

@@ -1,4 +1,5 @@
-//! Sidecars: files beside a photo that say when it was taken. Photo managers write XMP; Google's export writes JSON.
+//! Runs in the decoder process: reads when a photo was taken from its *sidecar*, a file that lies beside it. Photo managers
+//! write sidecars in XMP; Google's export writes JSON.
 
 use codec::Moment;
 use serde::Deserialize;
