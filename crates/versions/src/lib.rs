@@ -1,5 +1,13 @@
-//! Makes versions: filtered pictures as albums keep them. A version has the file, a preview, and what other peers need to
-//! make it again and compare the result. [`clip`] makes those of animations.
+//! Makes *versions*: filtered pictures as albums keep them beside their originals. [`make`] does it for a still picture, and
+//! [`clip`] for an animation.
+//!
+//! 1. The *recipe*, a list of filters, is applied to the decoded original.
+//! 2. The result is encoded as a file, and gets a preview.
+//! 3. The [`Version`] records what other peers need to make it again and compare: the hash of its pixels, and the ids of the
+//!    code that made it.
+//!
+//! Those peers must get the same result. So no version is made with a filter, decoder or encoder that failed the *self-test*,
+//! which compares this machine's results with known ones.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
@@ -73,7 +81,8 @@ pub struct Version {
     pub media: Media,
     pub width: u32,
     pub height: u32,
-    /// The rules by which the original was decoded and filtered. Other peers need the same to get the same pixels.
+    /// The ids of the decoder and of the filters, as in `zune-jpeg-0.5.15/calotype-2`. Other peers need the same to get the same
+    /// pixels.
     pub pixel_engine: String,
     /// What wrote the file. The same encoder gives the same bytes.
     pub encoder: String,
