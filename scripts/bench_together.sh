@@ -56,6 +56,14 @@ spent() {
     [ ! -r "/proc/$pid/stat" ] || sed 's/.*) //' "/proc/$pid/stat"
   done | awk '{ all += $12 + $13 + $14 + $15 } END { print all }'
 }
+# Waits until the peers rest. After a run they still download and check its versions, which is no part of the next run.
+settle() {
+  local before=-2
+  until [ "$(($(spent) - before))" -le 1 ]; do
+    before="$(spent)"
+    sleep 0.7
+  done
+}
 # Milliseconds for all pictures, and the processor time; taken back afterwards, so that the next run finds nothing made.
 run() {
   local begun before
@@ -63,6 +71,7 @@ run() {
   in_home a filter --all "$recipe" "$@" >/dev/null 2>&1
   echo $(($(date +%s%3N) - begun)) $(($(spent) - before))
   in_home a undo >/dev/null 2>&1
+  settle
 }
 # Milliseconds for all pictures if this many processors each take their share by `apply`.
 apart() {
