@@ -1,4 +1,8 @@
-//! The types between this crate and its caller, the node: configuration, policy, events, errors.
+//! The types between this crate and its *caller*, the program that uses it: configuration, policy, events, errors.
+//!
+//! The caller starts a [`crate::Net`] with a [`Config`] and a [`Policy`], and then reads [`Event`]s. They tell of *links*:
+//! authenticated connections to peers, which begin with a *hello* of each side. A link carries requests, and *gossip*: messages
+//! about an album for all peers that have subscribed to it.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -12,12 +16,11 @@ pub use crate::request::{Replies, Responder};
 
 /// What a [`crate::Net`] needs to start.
 pub struct Config {
-    /// The address on which the guard, the network listener, waits for peers. With port 0 the system chooses one, see
-    /// [`crate::Net::local_addr`].
+    /// The address on which to listen for peers. With port 0 the system chooses one, see [`crate::Net::local_addr`].
     pub listen: SocketAddr,
-    /// Folder for the two ipc sockets. It is created with mode 0700 if it is missing, and refused if it belongs to another user
-    /// or if others may use it. Left-over sockets in it are removed, so only one process at a time may use it: the caller holds
-    /// the lock of the home folder.
+    /// Folder for the two Unix sockets of ZeroMQ. It is created with mode 0700 if it is missing, and refused if it belongs to
+    /// another user or if others may use it. Left-over sockets in it are removed, so only one process at a time may use it: the
+    /// caller holds the lock of the home folder.
     pub ipc_dir: PathBuf,
     /// The device's key pair: the identity of our end of every link.
     pub keys: KeyPair,
@@ -43,7 +46,7 @@ pub trait Policy: Send + Sync + 'static {
 /// that send them; heartbeats go on.
 #[derive(Debug)]
 pub enum Event {
-    /// A link is up: both sides have said hello, and our subscriptions are active in the peer's PUB. From now on, everything that
+    /// A link is up: both sides have said hello, and our subscriptions are active at the peer. From now on, everything that
     /// the peer publishes for them arrives, as long as the link lasts. Per peer, `LinkUp` and `LinkDown` alternate. No
     /// [`Event::Request`] of a link comes before its `LinkUp`.
     LinkUp {
@@ -95,7 +98,7 @@ pub enum Event {
     },
 }
 
-/// One live link, for `/net` and `status`.
+/// One live link, as [`crate::Net::links`] lists it.
 #[derive(Debug, Clone)]
 pub struct LinkInfo {
     /// The device at the other end.

@@ -1,5 +1,8 @@
-//! Makes links by dialling: connects to an address of a peer and exchanges hellos there. For each wanted peer one task does so
-//! again and again while there is no link ([`keep_link`]).
+//! Makes links (authenticated connections to peers) by dialling: connects to an address of a peer, where both sides prove their
+//! keys and introduce themselves by a *hello*.
+//!
+//! [`crate::Net::dial`] starts one task for each peer, [`keep_link`]. While there is no direct link, it tries the peer's
+//! addresses in turn ([`dial_all`]), waits, and tries again ([`Schedule`]). [`dial_address`] is a single attempt.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -15,7 +18,8 @@ use tokio_util::sync::CancellationToken;
 use crate::DialError;
 use crate::limits::Times;
 use crate::link::{self, EstablishedLink, HelloError};
-use crate::state::{DialAdvice, Shared};
+use crate::peers::DialAdvice;
+use crate::state::Shared;
 use crate::{relay, transport, ways};
 
 /// Keeps a link to a peer until `cancel` is cancelled: tries its addresses, relays and all other ways at the same time.
@@ -32,48 +36,66 @@ pub(crate) async fn keep_link(shared: Arc<Shared>, peer: PublicKey, cancel: Canc
 /// Tries the addresses of a peer whenever there is no direct link, with a growing wait between the attempts.
 async fn dial_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
     let mut changes = shared.peers.changes();
-    let mut backoff = Backoff::new(&shared.times);
-    // The revision of the addresses that were tried last. No list has revision 0.
-    let mut tried_revision = 0;
-    let mut next_attempt = Instant::now();
+    let mut schedule = Schedule::new(&shared.times);
     loop {
         changes.mark_unchanged();
         let wait_until = match shared.peers.dial_advice(&peer) {
             DialAdvice::Dial { addresses, revision } => {
                 let now = Instant::now();
-                if revision != tried_revision {
-                    // Fresh addresses are tried at once.
-                    tried_revision = revision;
-                    next_attempt = now;
-                    backoff = Backoff::new(&shared.times);
-                } else if shared.peers.take_link_came_up(&peer) {
-                    // So is a peer whose link has ended, unless the link was up for only a moment: then `next_attempt` is
-                    // still to come.
-                    backoff = Backoff::new(&shared.times);
-                    next_attempt = next_attempt.min(now + backoff.next_wait());
-                }
-                if next_attempt <= now {
+                schedule.update(shared, &peer, revision, now);
+                if schedule.next_attempt <= now {
                     shared.peers.set_trying(&peer, true);
                     dial_all(shared, peer, addresses).await;
                     shared.peers.set_trying(&peer, false);
-                    next_attempt = Instant::now() + backoff.next_wait();
+                    schedule.next_attempt = Instant::now() + schedule.backoff.next_wait();
                     continue;
                 }
-                Some(next_attempt)
+                Some(schedule.next_attempt)
             }
             DialAdvice::WaitUntil(moment) => Some(moment),
             DialAdvice::Wait => None,
         };
-        let wait = async {
-            match wait_until {
-                Some(moment) => sleep_until(moment).await,
-                None => std::future::pending().await,
-            }
-        };
         tokio::select! {
-            () = wait => {}
+            () = sleep_until_some(wait_until) => {}
             change = changes.changed() => if change.is_err() { return },
         }
+    }
+}
+
+/// When to dial a peer next.
+struct Schedule {
+    next_attempt: Instant,
+    backoff: Backoff,
+    /// The revision of the list of addresses that was tried last. Each new list has a new revision, and none has 0.
+    tried_revision: u64,
+}
+
+impl Schedule {
+    fn new(times: &Times) -> Self {
+        Self { next_attempt: Instant::now(), backoff: Backoff::new(times), tried_revision: 0 }
+    }
+
+    /// Brings the next attempt forward if there is a reason: the addresses have a new `revision`, or a link was up.
+    fn update(&mut self, shared: &Shared, peer: &PublicKey, revision: u64, now: Instant) {
+        if revision != self.tried_revision {
+            // Fresh addresses are tried at once.
+            self.tried_revision = revision;
+            self.next_attempt = now;
+            self.backoff = Backoff::new(&shared.times);
+        } else if shared.peers.take_link_came_up(peer) {
+            // A link was up and has ended. Usually `next_attempt` has long passed, and the peer is dialled at once. If the link
+            // lasted only a moment, the wait is that after a first failure at most.
+            self.backoff = Backoff::new(&shared.times);
+            self.next_attempt = self.next_attempt.min(now + self.backoff.next_wait());
+        }
+    }
+}
+
+/// Sleeps until `moment`, or for ever if there is none.
+pub(crate) async fn sleep_until_some(moment: Option<Instant>) {
+    match moment {
+        Some(moment) => sleep_until(moment).await,
+        None => std::future::pending().await,
     }
 }
 
@@ -141,7 +163,7 @@ async fn greet_until(
     greeting.map_err(|_| DialError::Stuck)?.map_err(hello_error)
 }
 
-/// Checks that our own guard can be reached at an address. This stops after the proof of the key, as no guard links with
+/// Checks that our own listener can be reached at an address. This stops after the proof of the key, as no device links with
 /// itself.
 pub(crate) async fn check_own_guard(shared: &Shared, address: SocketAddr) -> Result<(), DialError> {
     let deadline = Instant::now() + shared.times.handshake;

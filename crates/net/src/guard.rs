@@ -1,5 +1,8 @@
-//! The guard: accepts connections from the network, as the only part of the program that peers can reach. It keeps the
-//! *half-open* ones few, which have not finished their hello, and turns those into links that prove a key and send a valid hello.
+//! The guard: accepts connections from the network, as the only part of the program that peers can reach. A connection becomes a
+//! *link* when the peer has proved its key and introduced itself by a valid *hello*. Until then it is *half-open*.
+//!
+//! [`accept_connections`] runs once for each listener, and starts [`run_connection`] for each connection. Anybody can make
+//! half-open connections, so [`HalfOpenConnections`] keeps them few: at a limit, it closes the oldest.
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -41,10 +44,11 @@ pub(crate) fn handle_connection(shared: &Arc<Shared>, tcp: TcpStream, address: S
     shared.tasks.spawn(run_connection(shared.clone(), tcp, address, half_open));
 }
 
-/// Turns a connection into a link and runs it. A guest's connection (see [`guests`]) is handed over instead. It no longer counts
-/// as half-open then: guests have limits of their own.
+/// Turns a connection into a link and runs it. The connection of a guest, somebody with an invitation code, is handed to the
+/// program instead ([`guests`]). It no longer counts as half-open then: guests have limits of their own.
 async fn run_connection(shared: Arc<Shared>, tcp: TcpStream, address: SocketAddr, half_open: HalfOpen) {
     let mut proved_key = None;
+    // Gives `Ok(None)` for a guest.
     let handshake = async {
         match guests::hand_over_guest(&shared, tcp, address).await {
             Some(tcp) => link::answer_peer(&shared, tcp, address, &mut proved_key).await.map(Some),

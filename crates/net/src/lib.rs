@@ -3,10 +3,12 @@
 //! Nothing else in the program touches sockets between peers. This crate has two parts. The *bus* is one publishing and
 //! one subscribing ZeroMQ socket (PUB and SUB), which only this process can reach. The *guard* is the only network
 //! listener (TCP, TLS 1.3 with raw Ed25519 keys on both sides, and yamux, which puts many streams on one connection). It
-//! proves device keys, asks the [`Policy`], and then carries two kinds of conversation over each link:
+//! proves device keys, asks the [`Policy`], and then carries two kinds of conversation over each *link*, as such a
+//! connection to a peer is called:
 //!
 //! - **gossip**: [`Net::subscribe`] and [`Net::publish`]; arrives as [`Event::Gossip`]. Messages are lost when a link
-//!   ends. So gossip is only a hint, and anti-entropy brings what was lost; start it at [`Event::LinkUp`].
+//!   ends. So gossip is only a hint. The caller must fetch what was lost by comparing its state with the peer's
+//!   (*anti-entropy*), from [`Event::LinkUp`] on.
 //! - **requests**: [`Net::request`]; arrives as [`Event::Request`]. Bytes in, any number of frames of bytes
 //!   out, with flow control. Blobs travel this way too.
 //!
@@ -53,6 +55,7 @@ mod hello;
 pub mod limits;
 mod link;
 mod pace;
+mod peers;
 pub mod punch;
 mod rate;
 mod relay;
@@ -77,7 +80,8 @@ use tokio_util::task::TaskTracker;
 use bus::Bus;
 use guard::HalfOpenConnections;
 use limits::Times;
-use state::{Counters, Peers, Shared};
+use peers::Peers;
+use state::{Counters, Shared};
 use transport::{TlsEndpoint, WindowBudget};
 
 pub use api::{
@@ -88,8 +92,8 @@ pub use guests::{GUEST_FIRST_BYTE, Guest};
 pub use relay::{GREETING as RELAY_GREETING, Meeting, Relays};
 pub use ways::{Linker, ReachFuture, Way};
 
-/// The counters of refusals: first those of strangers and their half-open connections, then those of linked peers. The
-/// first refusals of each second are also sent as [`Event::Refused`], but for `gossip_over` and `subscription_refused`.
+/// The names of the counters of refusals ([`Net::counters`]): first for connections that did not become links, then for linked
+/// peers. The first refusals of each second are also sent as [`Event::Refused`], except `gossip_over` and `subscription_refused`.
 pub const REFUSED_KINDS: [&str; 20] = [
     "half_open", "handshake", "hello", "certificate", "unknown_key", "blocked", "banned_link", "links_full",
     "gossip_frame", "gossip_flood", "gossip_over", "forged_from", "gossip_topic", "subscription_refused",

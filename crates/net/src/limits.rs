@@ -1,4 +1,8 @@
 //! Every limit of this crate, with its unit. The tests check most of them with a value at the limit and one past it.
+//!
+//! A *link* is an authenticated connection to a peer. It begins with a *hello* of each side, and carries many streams by the
+//! multiplexer yamux. Gossip goes out through a publishing ZeroMQ socket (PUB), and its topics are albums. The *caller* is the
+//! program that uses this crate.
 
 use std::time::Duration;
 
@@ -19,7 +23,7 @@ pub const REQUESTS_AT_ONCE_MAX: usize = 8;
 pub const GOSSIP_PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
 /// Gossip messages a peer may send at once; see [`GOSSIP_MESSAGES_PER_S`].
 pub const GOSSIP_MESSAGES_BURST: u32 = 20_000;
-/// Gossip messages a peer may send per second once the burst is used. Further ones are dropped, and anti-entropy brings their
+/// Gossip messages a peer may send per second once the burst is used. Further ones are dropped, and the caller fetches their
 /// content later. An honest peer stores each message durably before it sends it, and so sends about a thousand.
 pub const GOSSIP_MESSAGES_PER_S: u32 = 5_000;
 /// Messages of a peer that may be dropped for coming too fast; one more closes the link. Each second,

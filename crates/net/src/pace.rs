@@ -1,5 +1,9 @@
 //! Keeps the publishing socket (PUB) from sending faster than the links carry: `zeromq` drops silently what it cannot hand over.
 //! Every few hundred messages the PUB publishes a *marker*, a message with a number, and waits until all links have carried it.
+//! A link (a connection to a peer) has *carried* a marker when it has written all messages before the marker to its peer.
+//!
+//! The PUB's task (`bus/publisher.rs`) calls [`Pace::next_marker`] and [`Pace::wait_for_marker`]. Each link (`gossip/serve.rs`)
+//! reports through its [`PacedLink`].
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -8,7 +12,7 @@ use std::time::Duration;
 
 use tokio::sync::Notify;
 
-/// Number of the probe topic on which the PUB publishes its markers. [`crate::gossip`] says what probes are.
+/// Number of the reserved topic on which the PUB publishes its markers ([`crate::zmtp::probe_topic`]).
 pub(crate) const PACE_PROBE: u64 = u64::MAX;
 
 /// How far each link has carried what the PUB sent.
@@ -93,6 +97,7 @@ impl PacedLink {
     /// Notes that the link carries the PUB's markers from now on, so the PUB may wait for it.
     pub(crate) fn on_markers_active(&self) {
         if !self.state.markers_active.load(Ordering::Acquire) {
+            // The link may have missed the markers so far, so they count as carried.
             let last_marker = self.pace.last_marker.load(Ordering::Relaxed);
             self.state.carried_marker.fetch_max(last_marker, Ordering::Relaxed);
             self.state.markers_active.store(true, Ordering::Release);

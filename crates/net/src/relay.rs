@@ -2,8 +2,13 @@
 //! and show the same ticket. From then on the relay passes their bytes on, and the two use the connection like any other,
 //! with TLS between them.
 //!
-//! One side *calls* the other to such a meeting; the call itself goes over the central server, by [`Relays::call`]. A wanted
-//! peer without a link is called while its addresses are tried. A direct link replaces a relayed one.
+//! One side *calls* the other to such a meeting. The call itself goes over the central server, outside this crate.
+//!
+//! - The calling side: while `dial.rs` tries a peer's addresses, [`call_while_unlinked`] asks [`Relays::call`] for a meeting,
+//!   goes there, and speaks first.
+//! - The called side: the program hears of the call, and passes it to [`Net::answer_call`].
+//!
+//! A direct link replaces a relayed one. The [`Route`] of a link says which it is.
 
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
@@ -12,9 +17,9 @@ use std::sync::Arc;
 use crdt::id::PublicKey;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
-use crate::dial::{Backoff, connect_error, hello_error};
+use crate::dial::{Backoff, connect_error, hello_error, sleep_until_some};
 use crate::state::Shared;
 use crate::{DialError, Net, link, transport};
 
@@ -108,7 +113,7 @@ async fn go_to_meeting(shared: &Shared, meeting: &Meeting) -> Option<link::Estab
 pub(crate) async fn call_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
     let (mut link_changes, mut relays) = (shared.peers.changes(), shared.relays.subscribe());
     let mut backoff = Backoff::new(&shared.times);
-    // When to call next; `None` as long as there is no reason to call.
+    // When to call next; `None` while there is a link, the peer is refused, or there are no relays.
     let mut next_call = None;
     loop {
         link_changes.mark_unchanged();
@@ -118,14 +123,8 @@ pub(crate) async fn call_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
             // First leave some time for the peer's own addresses.
             next_call = Some(Instant::now() + backoff.next_wait());
         }
-        let wait = async {
-            match next_call {
-                Some(moment) => sleep_until(moment).await,
-                None => std::future::pending().await,
-            }
-        };
         tokio::select! {
-            () = wait => {
+            () = sleep_until_some(next_call) => {
                 if let Err(error) = call_peer(shared, peer).await {
                     tracing::debug!(%peer, %error, "dial by relay");
                 }
@@ -136,6 +135,7 @@ pub(crate) async fn call_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
                 if change.is_err() {
                     return;
                 }
+                // The new relays may reach the peer, so the waits begin anew with the shortest.
                 (next_call, backoff) = (None, Backoff::new(&shared.times));
             }
         }

@@ -1,7 +1,10 @@
 //! Requests to a linked peer. Each has a stream of its own: one request frame goes there, any number of reply frames come
 //! back, and an end mark follows.
 //!
-//! If a stream ends without the mark, the request has failed: yamux does not tell a reset from an ordinary end.
+//! The side that asks calls [`send_request`] (through [`crate::Net::request`]), and reads the answer from [`Replies`]. The other
+//! side gets a [`Responder`] in [`crate::Event::Request`], and writes the answer to it.
+//!
+//! If a stream ends without the mark, the request has failed: the multiplexer yamux does not tell a reset from an ordinary end.
 
 use std::time::Duration;
 
@@ -11,7 +14,7 @@ use tokio::time::timeout;
 
 use crate::frame::{self, FrameError};
 use crate::link::STREAM_REQUEST;
-use crate::state::LinkHandle;
+use crate::peers::LinkHandle;
 use crate::transport::Stream;
 use crate::{ReplyError, RequestError, limits};
 
@@ -31,7 +34,7 @@ impl Responder {
     }
 
     /// Sends one reply frame (at most [`limits::REQUEST_FRAME_BYTES_MAX`] bytes, may be empty); waits while
-    /// the asker's window is full, at most 30 s for each piece.
+    /// the asker has too many unread bytes, at most 30 s for each piece.
     pub async fn send(&mut self, frame: &[u8]) -> Result<(), ReplyError> {
         let bytes = frame.len();
         if bytes > limits::REQUEST_FRAME_BYTES_MAX {

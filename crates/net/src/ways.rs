@@ -1,6 +1,8 @@
 //! Ways to reach a peer other than dialling its addresses, for example through two home routers. Each implements
 //! [`Way`]. All are tried at the same time as the addresses; the first connection on which the peer proves its key
-//! becomes the link.
+//! becomes the *link* to it.
+//!
+//! The program adds its ways by [`Net::add_way`]. For each peer that it wants to reach, `dial.rs` runs [`try_ways`].
 
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -11,7 +13,8 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::state::{Peers, Shared, lock};
+use crate::peers::Peers;
+use crate::state::{Shared, lock};
 use crate::{DialError, Net, dial, guard};
 
 /// The future that [`Way::reach`] returns.
@@ -41,8 +44,8 @@ impl Linker {
         dial::link_over_connection(&self.0, peer, tcp, address).await
     }
 
-    /// Turns a connection on which the other side speaks first into a link. It is treated like one that the guard has
-    /// accepted.
+    /// Turns a connection on which the other side speaks first into a link. It is treated like one that our own
+    /// listener has accepted.
     pub fn answer_peer(&self, tcp: TcpStream, address: SocketAddr) {
         guard::handle_connection(&self.0, tcp, address);
     }

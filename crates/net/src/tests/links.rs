@@ -20,7 +20,7 @@ async fn a_link_up_says_who_came() {
 }
 
 /// Both peers dial at the same moment, again and again. Each time one link is left, the same at both ends, and `LinkUp` and
-/// `LinkDown` alternate. The tests in `crate::state` check which link stays.
+/// `LinkDown` alternate. The tests in `crate::peers` check which link stays.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn of_two_dials_at_once_one_link_is_left() {
     for round in 0..10 {
@@ -200,7 +200,7 @@ async fn one_does_not_dial_oneself_and_not_without_end() {
     for n in 0..limits::DIALS_MAX {
         let key = PublicKey(std::array::from_fn(|at| (n >> (at % 2 * 8)) as u8));
         assert!(peers.add_dial(key, vec![address; 40]).is_some());
-        let crate::state::DialAdvice::Dial { addresses: kept, .. } = peers.dial_advice(&key) else {
+        let crate::peers::DialAdvice::Dial { addresses: kept, .. } = peers.dial_advice(&key) else {
             panic!("peer {n}")
         };
         assert_eq!(kept.len(), limits::ADDRESSES_MAX);
@@ -210,7 +210,7 @@ async fn one_does_not_dial_oneself_and_not_without_end() {
             (0..given).map(|n| SocketAddr::from(([192, 0, 2, 1], n as u16))).collect();
         let key = PublicKey([0; 32]);
         peers.add_dial(key, addresses.clone());
-        let crate::state::DialAdvice::Dial { addresses: kept, .. } = peers.dial_advice(&key) else {
+        let crate::peers::DialAdvice::Dial { addresses: kept, .. } = peers.dial_advice(&key) else {
             panic!("given {given}")
         };
         assert_eq!(kept, addresses[..limits::ADDRESSES_MAX], "the first ones");

@@ -3,6 +3,7 @@
 //!
 //! A [`Link`] is an authenticated connection to one device key. Either side can open streams on it, byte pipes with flow control.
 
+mod frame_check;
 mod meter;
 mod mux;
 mod tls;

@@ -1,5 +1,9 @@
 //! The multiplexer: yamux over TLS puts many streams on one connection. One task per link owns the connection ([`Driver`]).
 //! All others hold streams, and an [`Opener`] for new ones.
+//!
+//! `tls.rs` makes a [`Link`] of each connection whose peer has proved its key, and that starts the task. Streams that the peer
+//! opens come out of [`Link::incoming`]. For a stream of our own, [`Opener::open`] sends the task a request, as only the task
+//! may touch the connection. Each stream takes a share of the [`WindowBudget`], which limits the memory of all links together.
 
 use std::future::poll_fn;
 use std::io;
@@ -224,6 +228,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Driver<T> {
                     Poll::Ready(None) | Poll::Pending => break,
                 },
             };
+            // Without a window the request is dropped, and `Opener::open` returns `None`.
             let Some(window) = self.window_budget.take_window() else { continue };
             match self.connection.poll_new_outbound(cx) {
                 Poll::Ready(Ok(stream)) => {
@@ -232,7 +237,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Driver<T> {
                     let _ = request.send(stream);
                 }
                 // yamux ends the connection here, also for one stream too many, which cannot happen: the
-                // peer has at most half of the streams, and ours are counted by their makers.
+                // peer has at most half of the streams, and we open only a control stream, a gossip stream and a few requests.
                 Poll::Ready(Err(_)) => return Poll::Ready(None),
                 Poll::Pending => {
                     self.postponed_request = Some(request);

@@ -1,0 +1,140 @@
+//! The files of the two Unix sockets, `pub` and `sub`, on which this process's ZeroMQ sockets listen. Only this process connects
+//! to them, once for each link to a peer. So they are in a folder that no other user may enter.
+//!
+//! At the start, `Bus::start` calls [`prepare_folder`] and [`listen`]. Later the folder may be emptied: a logout does that to
+//! `/run/user`. Links that are up do not notice. When a new link finds a file gone, [`SocketConnector`] makes a new one, in
+//! another folder if need be, and hands its listener to the task that owns the ZeroMQ socket.
+
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{DirBuilderExt as _, FileTypeExt as _, MetadataExt as _};
+use std::os::unix::net::UnixListener;
+use std::path::{Path, PathBuf};
+
+use tokio::net::UnixStream;
+use tokio::sync::mpsc;
+
+use crate::{StartError, limits};
+
+/// Makes sure the folder is ours alone and holds no left-over sockets.
+pub(super) fn prepare_folder(folder: &Path) -> Result<(), String> {
+    // One more for the NUL byte at the end of a path.
+    let path_bytes = folder.join("pub").as_os_str().len() + 1;
+    if path_bytes > limits::IPC_PATH_BYTES_MAX {
+        return Err(format!(
+            "a socket's path would have {path_bytes} bytes, at most {}",
+            limits::IPC_PATH_BYTES_MAX
+        ));
+    }
+    ensure_private_folder(folder)?;
+    for name in ["pub", "sub"] {
+        let path = folder.join(name);
+        match std::fs::symlink_metadata(&path) {
+            Ok(found) if found.file_type().is_socket() => {
+                std::fs::remove_file(&path).map_err(|error| error.to_string())?;
+            }
+            Ok(_) => return Err(format!("{name} in it is not a socket")),
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => return Err(error.to_string()),
+        }
+    }
+    Ok(())
+}
+
+/// Creates the folder if it is missing. Fails if others may use it.
+fn ensure_private_folder(folder: &Path) -> Result<(), String> {
+    std::fs::DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)
+        .map_err(|error| error.to_string())?;
+    let found = std::fs::symlink_metadata(folder).map_err(|error| error.to_string())?;
+    if !found.is_dir() {
+        return Err("not a folder".to_owned());
+    }
+    if found.uid() != rustix::process::geteuid().as_raw() {
+        return Err(format!("it belongs to user {}", found.uid()));
+    }
+    if found.mode() & 0o077 != 0 {
+        return Err(format!("its mode is {:o}, not 700", found.mode() & 0o777));
+    }
+    Ok(())
+}
+
+/// Creates a socket's file, and listens there.
+pub(super) fn listen(path: &Path) -> Result<UnixListener, StartError> {
+    UnixListener::bind(path)
+        .map_err(|error| StartError::Folder { path: path.to_owned(), why: error.to_string() })
+}
+
+/// Connects to one of the two sockets, and replaces the socket if its file was removed.
+pub(super) struct SocketConnector {
+    name: &'static str,
+    /// The folder where the socket belongs.
+    folder: PathBuf,
+    /// The socket's path now.
+    pub(super) path: tokio::sync::Mutex<PathBuf>,
+    /// Hands a new listener to the socket's task.
+    listeners: mpsc::Sender<UnixListener>,
+}
+
+impl SocketConnector {
+    /// Also returns the channel on which the socket's task gets a new listener, for [`replace_listener`].
+    pub(super) fn new(folder: &Path, name: &'static str) -> (Self, mpsc::Receiver<UnixListener>) {
+        let (listeners, new_listeners) = mpsc::channel(1);
+        let connector = Self {
+            name,
+            folder: folder.to_owned(),
+            path: tokio::sync::Mutex::new(folder.join(name)),
+            listeners,
+        };
+        (connector, new_listeners)
+    }
+
+    /// Connects. If the socket's file is gone, makes a new one first.
+    pub(super) async fn connect(&self) -> io::Result<UnixStream> {
+        let mut path = self.path.lock().await;
+        let error = match UnixStream::connect(&*path).await {
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused) => error,
+            other => return other,
+        };
+        tracing::info!(path = %path.display(), %error, "a local socket was removed and is made anew");
+        let (new_path, listener) = self.listen_anew()?;
+        self.listeners.send(listener).await.map_err(|_| io::Error::from(ErrorKind::BrokenPipe))?;
+        *path = new_path;
+        UnixStream::connect(&*path).await
+    }
+
+    /// Listens in the usual folder, or in a new one if that fails. The file always gets a new name: when `zeromq`
+    /// closes the old listener, it removes the file with the old name.
+    fn listen_anew(&self) -> io::Result<(PathBuf, UnixListener)> {
+        let file = format!("{}-{:08x}", self.name, rand::random::<u32>());
+        // The parent of the usual folder belongs to the caller, and is not created here.
+        if self.folder.parent().is_some_and(Path::is_dir) && ensure_private_folder(&self.folder).is_ok() {
+            let path = self.folder.join(&file);
+            if let Ok(listener) = UnixListener::bind(&path) {
+                return Ok((path, listener));
+            }
+        }
+        let folder = std::env::temp_dir().join(format!("calotype-{file}"));
+        ensure_private_folder(&folder).map_err(io::Error::other)?;
+        let path = folder.join(self.name);
+        let listener = UnixListener::bind(&path)?;
+        Ok((path, listener))
+    }
+
+    /// Removes the folder that was made in place of the usual one, if any.
+    pub(super) async fn remove_spare_folder(&self) {
+        let path = self.path.lock().await;
+        if let Some(folder) = path.parent().filter(|folder| *folder != self.folder) {
+            let _ = std::fs::remove_dir(folder);
+        }
+    }
+}
+
+/// Makes a socket listen on this listener instead of its earlier one.
+pub(super) async fn replace_listener(socket: &mut impl zeromq::Socket, listener: UnixListener) {
+    socket.unbind_all().await;
+    if let Err(error) = socket.bind_listener(listener).await {
+        tracing::warn!(%error, "a local socket cannot be made anew");
+    }
+}

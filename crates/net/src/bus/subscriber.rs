@@ -1,0 +1,63 @@
+//! The task that owns the subscribing ZeroMQ socket (SUB), through which all gossip of peers comes in. `Bus::start` starts it.
+//! The links to peers have checked the messages already ([`crate::gossip`]); here each becomes an [`Event::Gossip`] for the
+//! caller of this crate.
+
+use std::os::unix::net::UnixListener;
+
+use bytes::Bytes;
+use crdt::id::{AlbumId, PublicKey};
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+use zeromq::{Socket as _, SocketRecv as _, SubSocket, ZmqMessage};
+
+use super::Topics;
+use super::socket_files::replace_listener;
+use crate::Event;
+
+/// Turns messages into events, until `stop`. `listeners` brings a new listener if the socket's file was removed.
+pub(super) async fn receive_gossip(
+    mut socket: SubSocket,
+    mut listeners: mpsc::Receiver<UnixListener>,
+    topics: Topics,
+    events: mpsc::Sender<Event>,
+    stop: CancellationToken,
+) {
+    loop {
+        // `recv` may be abandoned: what it has read so far stays with the socket (`fair_queue.rs` of `zeromq`).
+        let received = tokio::select! {
+            () = stop.cancelled() => break,
+            received = socket.recv() => received,
+            Some(listener) = listeners.recv() => {
+                replace_listener(&mut socket, listener).await;
+                continue;
+            }
+        };
+        let message = match received {
+            Ok(message) => message,
+            Err(error) => {
+                // A connection that ended inside a message; the others go on.
+                tracing::debug!(%error, "sub");
+                tokio::task::yield_now().await;
+                continue;
+            }
+        };
+        let Some((topic, event)) = gossip_event(message) else { continue };
+        // The caller may have unsubscribed while the message was on its way.
+        if !topics.borrow().contains(&topic) {
+            continue;
+        }
+        tokio::select! {
+            () = stop.cancelled() => break,
+            sent = events.send(event) => if sent.is_err() { break },
+        }
+    }
+    socket.close().await;
+}
+
+/// The album that a message is about, and its event. `None` if the message does not have the three parts of ours.
+fn gossip_event(message: ZmqMessage) -> Option<(AlbumId, Event)> {
+    let [topic, from, payload]: [Bytes; 3] = message.into_vec().try_into().ok()?;
+    let topic = AlbumId(topic[..].try_into().ok()?);
+    let from = PublicKey(from[..].try_into().ok()?);
+    Some((topic, Event::Gossip { topic, from, payload: payload.into() }))
+}

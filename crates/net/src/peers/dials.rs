@@ -1,0 +1,170 @@
+//! Remembers the *wanted* peers, to which a link (an authenticated connection) is to be kept, and their addresses.
+//!
+//! [`Net::dial`] enters a peer by [`Peers::add_dial`], and starts one task for it (`dial.rs`). Whenever the table changes, that
+//! task asks [`Peers::dial_advice`] whether to dial or to wait. It waits longer after each failure. To make it try at once, we
+//! give the addresses a new *revision* number. [`Net::forget`] removes the peer and ends the task.
+
+use std::net::{IpAddr, SocketAddr};
+
+use crdt::id::PublicKey;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::links::LinkHandle;
+use super::{Peers, Table};
+use crate::state::lock;
+use crate::{Net, limits};
+
+/// A peer that is being dialled.
+pub(super) struct DialState {
+    addresses: Vec<SocketAddr>,
+    /// Changes when the addresses change, or have to be tried again at once.
+    pub(super) revision: u64,
+    /// Whether a link came up since [`Peers::take_link_came_up`] was last called.
+    link_came_up: bool,
+    /// Whether one of the addresses is being tried right now.
+    is_trying: bool,
+    /// Ends the task that dials this peer.
+    cancel: CancellationToken,
+}
+
+/// What a dialling task should do now.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum DialAdvice {
+    /// Try these addresses. `revision` is that of the list.
+    Dial { addresses: Vec<SocketAddr>, revision: u64 },
+    /// The peer has a direct link, is blocked, or has no addresses: wait for a change.
+    Wait,
+    /// The peer is banned until this moment: wait for it, or for a change.
+    WaitUntil(Instant),
+}
+
+impl Peers {
+    /// Notes that a link to this peer is wanted, and the addresses to dial. If no task dials this peer yet, the caller has
+    /// to start one, and this returns the token that will end it. `None`: there is a task already, or nothing is to be
+    /// dialled, since the peer is this device itself or one too many.
+    pub(crate) fn add_dial(
+        &self,
+        peer: PublicKey,
+        mut addresses: Vec<SocketAddr>,
+    ) -> Option<CancellationToken> {
+        addresses.truncate(limits::ADDRESSES_MAX);
+        if peer == self.0.own_key {
+            return None;
+        }
+        let revision = self.new_number();
+        self.change_table(|table| {
+            if let Some(dial) = table.dials.get_mut(&peer) {
+                if dial.addresses != addresses {
+                    dial.addresses = addresses;
+                    dial.revision = revision;
+                }
+                return None;
+            }
+            if table.dials.len() >= limits::DIALS_MAX {
+                return None;
+            }
+            let cancel = CancellationToken::new();
+            let dial = DialState {
+                addresses,
+                revision,
+                link_came_up: false,
+                is_trying: false,
+                cancel: cancel.clone(),
+            };
+            table.dials.insert(peer, dial);
+            Some(cancel)
+        })
+    }
+
+    /// What the task that dials this peer should do now.
+    pub(crate) fn dial_advice(&self, peer: &PublicKey) -> DialAdvice {
+        self.read_table(|table| {
+            let Some(dial) = table.dials.get(peer) else { return DialAdvice::Wait };
+            // With a relayed link, we keep dialling for a direct one.
+            let is_direct = |link: &LinkHandle| !link.details.route.relayed;
+            if table.links.get(peer).is_some_and(is_direct)
+                || table.blocked.contains(peer)
+                || dial.addresses.is_empty()
+            {
+                return DialAdvice::Wait;
+            }
+            match table.banned.get(peer) {
+                Some(until) if *until > Instant::now() => DialAdvice::WaitUntil(*until),
+                _ => DialAdvice::Dial { addresses: dial.addresses.clone(), revision: dial.revision },
+            }
+        })
+    }
+
+    /// Whether a link with a peer is wanted and allowed, but there is none.
+    pub(crate) fn is_wanted_and_unlinked(&self, peer: &PublicKey) -> bool {
+        let is_banned = |table: &Table| table.banned.get(peer).is_some_and(|until| *until > Instant::now());
+        self.read_table(|table| {
+            let is_wanted = table.dials.contains_key(peer) && !table.blocked.contains(peer);
+            is_wanted && !table.links.contains_key(peer) && !is_banned(table)
+        })
+    }
+
+    /// Notes that a link to a peer came up, for [`Peers::take_link_came_up`].
+    pub(crate) fn on_link_up(&self, peer: &PublicKey) {
+        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+            dial.link_came_up = true;
+        }
+    }
+
+    /// Whether a link to a dialled peer came up since this was last called.
+    pub(crate) fn take_link_came_up(&self, peer: &PublicKey) -> bool {
+        lock(&self.0.table).dials.get_mut(peer).is_some_and(|dial| std::mem::take(&mut dial.link_came_up))
+    }
+
+    /// Notes whether a dialling task is trying addresses now.
+    pub(crate) fn set_trying(&self, peer: &PublicKey, is_trying: bool) {
+        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+            dial.is_trying = is_trying;
+        }
+    }
+
+    /// Ends the links whose own address is unknown or not one of these, and restarts all dialling tasks.
+    fn on_network_change(&self, own_addresses: &[IpAddr]) {
+        let is_dead = |link: &&LinkHandle| {
+            link.details.route.own_address.is_none_or(|address| !own_addresses.contains(&address))
+        };
+        self.change_table(|table| {
+            for link in table.links.values().filter(is_dead) {
+                link.close("this machine has another address");
+            }
+            for dial in table.dials.values_mut() {
+                dial.revision = self.new_number();
+            }
+        });
+    }
+}
+
+impl Net {
+    /// Stops dialling this peer and closes its link. The peer may dial us again.
+    pub fn forget(&self, peer: PublicKey) {
+        self.shared.peers.change_table(|table| {
+            if let Some(dial) = table.dials.remove(&peer) {
+                dial.cancel.cancel();
+            }
+            table.close_link(&peer, "no longer wanted");
+        });
+    }
+
+    /// To be called when this machine comes into another network or wakes from sleep, with the addresses that it has now.
+    /// Links from other addresses are dead, which TCP would notice much later, so they end now. All wanted peers are
+    /// dialled at once, however long they were away.
+    pub fn on_network_change(&self, own_addresses: &[IpAddr]) {
+        self.shared.peers.on_network_change(own_addresses);
+        self.shared.network_changes.send_modify(|count| *count = count.wrapping_add(1));
+    }
+
+    /// The wanted peers without a link whose addresses are being tried right now. A peer is missing here between two
+    /// attempts.
+    pub fn connecting(&self) -> Vec<PublicKey> {
+        self.shared.peers.read_table(|table| {
+            let tried = table.dials.iter().filter(|(_, dial)| dial.is_trying).map(|(peer, _)| *peer);
+            tried.filter(|peer| !table.links.contains_key(peer)).collect()
+        })
+    }
+}
