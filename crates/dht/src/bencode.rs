@@ -1,4 +1,11 @@
 //! The encoding of DHT packets (BEP 3): integers, byte strings, lists and dictionaries.
+//!
+//! ```text
+//! 42          i42e
+//! "spam"      4:spam
+//! [1, "a"]    li1e1:ae
+//! {"k": 1}    d1:ki1ee
+//! ```
 
 use std::collections::BTreeMap;
 

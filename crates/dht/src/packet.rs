@@ -1,7 +1,16 @@
 //! The packets to and from a DHT node: queries to find nodes (`find_node`, BEP 5), and to get and put signed values
 //! (`get` and `put`, BEP 44), and the answers to them.
 //!
-//! Each query has a *transaction*, four random bytes that its answer repeats.
+//! A packet is a dictionary in [`crate::bencode`]. The DHT names its keys by letters:
+//!
+//! ```text
+//! query:   y = "q", t = transaction, q = name of the query, a = its arguments
+//! answer:  y = "r", t = transaction, r = the content, ip = the address from which the query came
+//! error:   y = "e", t = transaction
+//! ```
+//!
+//! The *transaction* is four random bytes that the answer repeats. In arguments and content, a stored value is `v`, with its
+//! version `seq`, the signature `sig`, and in `put` the public key `k`.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 
@@ -60,7 +69,7 @@ pub fn target_of(key: &VerifyingKey) -> Id {
     id
 }
 
-/// The bytes that the signature of an item covers.
+/// The bytes that the signature of an item covers: the entries `seq` and `v` in bencode, such as `3:seqi1e1:v5:hello`.
 fn signed_bytes(item: &Item) -> Vec<u8> {
     let value = encode(&Value::from(&item.value[..]));
     [format!("3:seqi{}e1:v", item.seq).as_bytes(), &value].concat()

@@ -1,4 +1,10 @@
-//! Searches for the nodes nearest to a target: each answer names nodes that are nearer, until there are no nearer ones.
+//! Searches the BitTorrent DHT for the nodes whose ids are nearest to a *target*, the id under which a value (an *item*) is
+//! stored. Those nodes keep the item. [`crate::Dht::get`] and [`crate::Dht::put`] call [`find_nearest`].
+//!
+//! 1. The search starts from the nodes that answered in earlier searches. If these are too few, or none of them answers, it asks
+//!    the *entry nodes*, whose addresses the client was given at its start.
+//! 2. It asks the nearest nodes that it knows, a few at a time. Each answer names nodes that are nearer, and may have the item.
+//! 3. It ends when the nearest nodes were all asked, shortly after the first item has come, or when its time is over.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, SocketAddrV4};
@@ -11,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::packet::{self, Answer, Contact, Id, Item};
-use crate::{Inner, NO_ITEM};
+use crate::socket::{Inner, NO_ITEM};
 
 /// Number of nodes that are asked to store a value: those nearest to its target.
 const NEAREST_NODES: usize = 16;
@@ -44,6 +50,48 @@ pub struct SearchResult {
 pub struct StorageNode {
     pub contact: Contact,
     pub token: Option<Vec<u8>>,
+}
+
+/// Finds the nodes nearest to a target and, given a `key`, the newest item that it signed.
+pub async fn find_nearest(inner: &Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> SearchResult {
+    let mut search = Search::new(target);
+    let remembered_nodes: Vec<Contact> = inner.state().nodes.iter().copied().collect();
+    remembered_nodes.iter().for_each(|node| search.add_candidate(*node));
+    let mut queries = JoinSet::new();
+    let mut asked_entry_nodes = remembered_nodes.len() < REMEMBERED_NODES_MIN;
+    if asked_entry_nodes {
+        ask_entry_nodes(inner, target, &mut queries);
+    }
+    let mut newest_item: Option<Item> = None;
+    let mut deadline = Instant::now() + SEARCH_TIMEOUT;
+    loop {
+        search.start_queries(inner, key, &mut queries);
+        match timeout_at(deadline, queries.join_next()).await {
+            Ok(Some(Ok(result))) => {
+                if let Some(item) = search.on_result(inner, result)
+                    && newest_item.as_ref().is_none_or(|newest| item.seq > newest.seq)
+                {
+                    newest_item = Some(item);
+                    deadline = deadline.min(Instant::now() + NEWER_ITEM_WAIT);
+                }
+            }
+            // The task of a query panicked.
+            Ok(Some(Err(_))) => {}
+            // No query is left, and none of the remembered nodes answered.
+            Ok(None) if !asked_entry_nodes && search.nearest_nodes().is_empty() => {
+                asked_entry_nodes = true;
+                ask_entry_nodes(inner, target, &mut queries);
+            }
+            // There is nobody left to ask.
+            Ok(None) => {
+                inner.state().remember_nearest_nodes(target, search.nearest_nodes());
+                break;
+            }
+            // The time is over. Nearer nodes may have been missed, so these are not remembered.
+            Err(_) => break,
+        }
+    }
+    SearchResult { item: newest_item, nearest_nodes: search.nearest_nodes() }
 }
 
 /// A node that a search has heard of.
@@ -110,6 +158,43 @@ impl Search {
         Some((*distance, candidate.contact))
     }
 
+    /// Asks further nodes, until [`QUERIES_AT_ONCE_MAX`] queries are under way or nobody is left to ask.
+    fn start_queries(
+        &mut self,
+        inner: &Arc<Inner>,
+        key: Option<VerifyingKey>,
+        queries: &mut JoinSet<QueryResult>,
+    ) {
+        while queries.len() < QUERIES_AT_ONCE_MAX
+            && let Some((distance, node)) = self.next_to_ask()
+        {
+            let (inner, target) = (inner.clone(), self.target);
+            queries.spawn(async move {
+                let answer = ask_node(&inner, node.address, target, key).await;
+                QueryResult { asked: Some((distance, node.address)), answer }
+            });
+        }
+    }
+
+    /// Notes whether a node has answered, and makes candidates of the nodes that it names. Returns the item in its answer.
+    fn on_result(&mut self, inner: &Inner, QueryResult { asked, answer }: QueryResult) -> Option<Item> {
+        let Some(answer) = answer else {
+            if let Some((distance, address)) = asked {
+                self.candidates.remove(&distance);
+                inner.state().forget_node(address);
+            }
+            return None;
+        };
+        if let Some((distance, _)) = asked
+            && let Some(candidate) = self.candidates.get_mut(&distance)
+        {
+            candidate.progress = Progress::Answered { token: answer.token };
+            inner.state().remember_node(candidate.contact);
+        }
+        answer.nodes.into_iter().for_each(|node| self.add_candidate(node));
+        answer.item
+    }
+
     /// The nearest of the nodes that answered.
     fn nearest_nodes(&self) -> Vec<StorageNode> {
         let answered = self.candidates.values().filter_map(|candidate| match &candidate.progress {
@@ -120,70 +205,6 @@ impl Search {
         });
         answered.take(NEAREST_NODES).collect()
     }
-}
-
-/// Finds the nodes nearest to a target and, given a `key`, the newest item that it signed.
-pub async fn find_nearest(inner: &Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> SearchResult {
-    let mut search = Search::new(target);
-    let remembered_nodes: Vec<Contact> = inner.state().nodes.iter().copied().collect();
-    remembered_nodes.iter().for_each(|node| search.add_candidate(*node));
-    let mut queries = JoinSet::new();
-    let mut asked_entry_nodes = remembered_nodes.len() < REMEMBERED_NODES_MIN;
-    if asked_entry_nodes {
-        ask_entry_nodes(inner, target, &mut queries);
-    }
-    let mut newest_item: Option<Item> = None;
-    let mut deadline = Instant::now() + SEARCH_TIMEOUT;
-    loop {
-        while queries.len() < QUERIES_AT_ONCE_MAX
-            && let Some((distance, node)) = search.next_to_ask()
-        {
-            let inner = inner.clone();
-            queries.spawn(async move {
-                let answer = ask_node(&inner, node.address, target, key).await;
-                QueryResult { asked: Some((distance, node.address)), answer }
-            });
-        }
-        let QueryResult { asked, answer } = match timeout_at(deadline, queries.join_next()).await {
-            Ok(Some(Ok(result))) => result,
-            // The task of a query panicked.
-            Ok(Some(Err(_))) => continue,
-            // None of the remembered nodes answered.
-            Ok(None) if !asked_entry_nodes && search.nearest_nodes().is_empty() => {
-                asked_entry_nodes = true;
-                ask_entry_nodes(inner, target, &mut queries);
-                continue;
-            }
-            // There is nobody left to ask.
-            Ok(None) => {
-                inner.state().remember_nearest_nodes(target, search.nearest_nodes());
-                break;
-            }
-            // The time is over. Nearer nodes may have been missed, so these are not remembered.
-            Err(_) => break,
-        };
-        let Some(answer) = answer else {
-            if let Some((distance, address)) = asked {
-                search.candidates.remove(&distance);
-                inner.state().forget_node(address);
-            }
-            continue;
-        };
-        if let Some((distance, _)) = asked
-            && let Some(candidate) = search.candidates.get_mut(&distance)
-        {
-            candidate.progress = Progress::Answered { token: answer.token };
-            inner.state().remember_node(candidate.contact);
-        }
-        answer.nodes.into_iter().for_each(|node| search.add_candidate(node));
-        if let Some(item) = answer.item
-            && newest_item.as_ref().is_none_or(|newest| item.seq > newest.seq)
-        {
-            newest_item = Some(item);
-            deadline = deadline.min(Instant::now() + NEWER_ITEM_WAIT);
-        }
-    }
-    SearchResult { item: newest_item, nearest_nodes: search.nearest_nodes() }
 }
 
 /// Asks a node for the item at a target, and for nodes that are nearer to it.

@@ -1,7 +1,19 @@
 //! The client against a private DHT on loopback, and against nodes that lie.
 
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+
+use tokio::net::UdpSocket;
+use tokio::sync::oneshot;
+
 use super::*;
+use crate::bencode::Dict;
 use crate::bencode::{Value, dict, encode};
+use crate::packet::Contact;
+use crate::socket::{PACKET_BYTES_MAX, QUERIES_AT_ONCE_MAX, may_name_address};
+use crate::state::{
+    ADDRESS_REPORTS_MAX, AddressReport, PendingQuery, REMEMBERED_NODES_MAX, REMEMBERED_TARGETS_MAX, State,
+};
 
 #[allow(dead_code, reason = "it is a program too")]
 #[path = "../examples/dht_nodes.rs"]

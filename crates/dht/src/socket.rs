@@ -1,0 +1,130 @@
+//! Sends queries to nodes of the BitTorrent DHT over one UDP socket, and matches the answers to them.
+//!
+//! [`Inner::ask`] gives a query a random *transaction* of four bytes, notes it as pending, sends it, and waits. One task,
+//! [`read_packets`], reads all that comes in. If a packet repeats a pending transaction and comes from the node that was asked,
+//! the task hands it to the waiting `ask`. All other packets are dropped.
+
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ed25519_dalek::VerifyingKey;
+use tokio::net::UdpSocket;
+use tokio::sync::{Semaphore, oneshot};
+use tokio::time::timeout;
+
+use crate::packet::{self, Answer, Id};
+use crate::state::{AddressReport, PendingQuery, State};
+
+/// Largest number of queries that wait for an answer at the same time.
+pub(crate) const QUERIES_AT_ONCE_MAX: usize = 64;
+/// How long to wait for a node's answer.
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// Longest packet that is read, in bytes.
+pub(crate) const PACKET_BYTES_MAX: usize = 2_048;
+/// Pause after an error of the socket.
+const SOCKET_PAUSE: Duration = Duration::from_millis(100);
+/// For [`Inner::ask`], if no stored value is expected in the answer.
+pub(crate) const NO_ITEM: Option<&VerifyingKey> = None;
+
+/// What the client and all its tasks share.
+pub(crate) struct Inner {
+    socket: UdpSocket,
+    pub(crate) port: u16,
+    /// The id of this client, which each query must have.
+    pub(crate) own_id: Id,
+    /// The nodes to ask first, as `HOST:PORT`.
+    pub(crate) entry_nodes: Vec<String>,
+    /// Limits the number of queries that wait for an answer.
+    pub(crate) query_permits: Semaphore,
+    state: Mutex<State>,
+}
+
+impl Inner {
+    /// Opens a socket on a free port.
+    pub(crate) async fn bind(entry_nodes: Vec<String>) -> std::io::Result<Self> {
+        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).await?;
+        let port = socket.local_addr()?.port();
+        Ok(Self {
+            socket,
+            port,
+            own_id: rand::random(),
+            entry_nodes,
+            query_permits: Semaphore::new(QUERIES_AT_ONCE_MAX),
+            state: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Hands a packet to the query that waits for it. Answers from any other node than the one asked are ignored.
+    pub(crate) fn receive_packet(&self, packet: &[u8], from: SocketAddrV4) {
+        let Some((transaction, answer)) = packet::decode_answer(packet) else { return };
+        let mut state = self.state();
+        if state.pending_queries.get(&transaction).is_some_and(|query| query.node == from)
+            && let Some(query) = state.pending_queries.remove(&transaction)
+        {
+            let _ = query.answer_sender.send(answer);
+        }
+    }
+
+    /// Sends a query to one node and waits for the answer. `query` writes the packet for a transaction. A stored value in
+    /// the answer counts only if `key` signed it.
+    pub(crate) async fn ask(
+        &self,
+        node: SocketAddrV4,
+        key: Option<&VerifyingKey>,
+        query: impl FnOnce([u8; 4]) -> Vec<u8>,
+    ) -> Option<Answer> {
+        let _permit = self.query_permits.acquire().await.ok()?;
+        let transaction = rand::random();
+        let (answer_sender, answer_receiver) = oneshot::channel();
+        self.state().pending_queries.insert(transaction, PendingQuery { node, answer_sender });
+        let _remove_query = RemovePendingQuery { inner: self, transaction };
+        self.socket.send_to(&query(transaction), node).await.ok()?;
+        let packet = timeout(ANSWER_TIMEOUT, answer_receiver).await.ok()?.ok()?;
+        let mut answer = packet::read_answer(&packet, key);
+        answer.nodes.retain(|named| may_name_address(*node.ip(), *named.address.ip()));
+        if let Some(seen_address) = answer.seen_address {
+            self.state().add_address_report(AddressReport { node: *node.ip(), seen_address });
+        }
+        Some(answer)
+    }
+}
+
+/// Reads the socket, and hands each answer to the query that waits for it.
+pub(crate) async fn read_packets(inner: Arc<Inner>) {
+    let mut buffer = [0; PACKET_BYTES_MAX];
+    loop {
+        match inner.socket.recv_from(&mut buffer).await {
+            Ok((len, SocketAddr::V4(from))) => inner.receive_packet(&buffer[..len], from),
+            Ok(_) => {}
+            // For example, Linux reports here that nobody received an earlier packet.
+            Err(error) => {
+                tracing::debug!(%error, "dht");
+                tokio::time::sleep(SOCKET_PAUSE).await;
+            }
+        }
+    }
+}
+
+/// Removes a query from the pending ones when it is answered or given up.
+struct RemovePendingQuery<'a> {
+    inner: &'a Inner,
+    transaction: [u8; 4],
+}
+
+impl Drop for RemovePendingQuery<'_> {
+    fn drop(&mut self) {
+        self.inner.state().pending_queries.remove(&self.transaction);
+    }
+}
+
+/// Whether a node may name another node at this address. A node in the internet must not make us send packets into our
+/// own network.
+pub(crate) fn may_name_address(node: Ipv4Addr, named: Ipv4Addr) -> bool {
+    let is_local = |ip: Ipv4Addr| ip.is_private() || ip.is_loopback() || ip.is_link_local();
+    !is_local(named) || is_local(node)
+}
