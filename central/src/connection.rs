@@ -1,7 +1,12 @@
-//! The task of one connection: its handshake, its frames in and out, and all the ways in which it can end.
+//! The task that serves one connection to the central server. `server.rs` starts [`run_connection`] for each.
 //!
-//! A connection has a *session* while a device is logged in on it. A *guest* is a connection that has said `hello` but
-//! has no session.
+//! 1. The connection is entered in the [`Hub`], the state that all connections share. The hub can end it at any time.
+//! 2. [`do_handshake`] does TLS and answers `hello`. The connection is then a *guest*, until a device logs in on it. Or it
+//!    shows a ticket instead: then the relay joins it to the connection of another device, and nothing below applies.
+//! 3. Two loops run at the same time. [`answer_requests`] reads requests and queues their answers. [`write_frames`] writes that
+//!    queue, into which the hub also puts *pushes*, messages that no request has asked for.
+//!
+//! [`EndReason`] lists the ways in which this ends.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -163,9 +168,7 @@ async fn answer_requests(
     outgoing: mpsc::Sender<Outgoing>,
 ) -> EndReason {
     let mut run_state = hub.core.run_state.subscribe();
-    // A connection may send REQUESTS_BURST requests at once, and then one more after each REQUESTS_INTERVAL_MS. This is
-    // the time at which the whole burst will be allowed again.
-    let mut burst_allowed_at_ms = 0;
+    let mut request_rate = RequestRate::default();
     loop {
         let frame = tokio::select! {
             biased;
@@ -184,9 +187,7 @@ async fn answer_requests(
         if outgoing.send(answer).await.is_err() || written_receiver.await.is_err() {
             return EndReason::Slow;
         }
-        let now = hub.core.now_ms();
-        burst_allowed_at_ms = now.max(burst_allowed_at_ms) + cost * REQUESTS_INTERVAL_MS;
-        let pause_ms = (burst_allowed_at_ms - now).saturating_sub(REQUESTS_BURST * REQUESTS_INTERVAL_MS);
+        let pause_ms = request_rate.pause_ms_after(cost, hub.core.now_ms());
         if pause_ms > 0 {
             tokio::select! {
                 biased;
@@ -197,12 +198,31 @@ async fn answer_requests(
     }
 }
 
+/// Limits how fast a connection's requests are read: [`REQUESTS_BURST`] at once, then one after each [`REQUESTS_INTERVAL_MS`].
+///
+/// Each request adds one interval to a debt, which passing time pays off. The connection pauses while the debt is more than a
+/// burst.
+#[derive(Default)]
+struct RequestRate {
+    /// When the debt will be paid.
+    paid_at_ms: u64,
+}
+
+impl RequestRate {
+    /// Counts a request as `cost` ordinary ones. Returns how long to wait before the next is read.
+    fn pause_ms_after(&mut self, cost: u64, now_ms: u64) -> u64 {
+        self.paid_at_ms = now_ms.max(self.paid_at_ms) + cost * REQUESTS_INTERVAL_MS;
+        let debt_ms = self.paid_at_ms - now_ms;
+        debt_ms.saturating_sub(REQUESTS_BURST * REQUESTS_INTERVAL_MS)
+    }
+}
+
 /// Writes the queued frames to the connection, answers and pushes alike.
 async fn write_frames(
     stream: &mut (impl AsyncWrite + Unpin),
     mut queue: mpsc::Receiver<Outgoing>,
 ) -> EndReason {
-    // The rest of a frame is its share of the waiting bytes, which is given back at the end of each round.
+    // `..` is the frame's share of the bytes that may wait in all queues. It is given back at the end of each round.
     while let Some(Outgoing { bytes, written, .. }) = queue.recv().await {
         match timeout(WRITE_DEADLINE, frame::write(stream, &bytes)).await {
             Ok(Ok(())) => {}

@@ -1,5 +1,8 @@
 //! The embedded central: `calotype` brings its own central server, which all processes of one user share. The process
 //! that gets the lock on its folder serves it, and the others connect to that process.
+//!
+//! A *central* introduces peers to each other. Each process calls [`join`], and gets the address and the key for its client
+//! either way. [`open_to_lan`] lets other machines in, when the user invites somebody.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};

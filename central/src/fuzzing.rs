@@ -1,4 +1,7 @@
-//! An entry point for fuzzing (`proptests/fuzz/`): a whole central without sockets, and with its database in memory.
+//! An entry point for fuzzing (`proptests/fuzz/`): a whole central server without sockets, and with its database in memory.
+//!
+//! The fuzz target makes a [`Desk`], opens connections to it, and sends them frames ([`Connection::say`]). These reach the same
+//! handler as the frames of a real client.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -17,7 +20,9 @@ use crate::store::Store;
 /// A central that runs in this process. It has no accounts at first.
 pub struct Desk {
     runtime: Runtime,
+    /// The state that all connections share. `drop` takes it, since the writer thread ends only with its last clone.
     hub: Option<Hub>,
+    /// The thread that writes the database.
     writer: Option<JoinHandle<()>>,
 }
 
@@ -40,7 +45,7 @@ impl Desk {
         Desk { runtime: runtime.expect("a runtime without sockets"), hub: Some(hub), writer: Some(writer) }
     }
 
-    /// Opens a connection from `address`. Session signatures on it must cover `nonce`.
+    /// Opens a connection from `address`. A device that logs in on it must sign `nonce`.
     pub fn connect(&self, address: IpAddr, nonce: Nonce) -> Connection<'_> {
         let hub = self.hub.clone().expect("there until it is dropped");
         let (outgoing, queue) = mpsc::channel(OUTGOING_FRAMES_MAX);
@@ -70,7 +75,7 @@ impl Connection<'_> {
         answer.map(|(answer, _)| answer.encode())
     }
 
-    /// The pushes since the last call.
+    /// The pushes since the last call: what the central has sent without being asked.
     pub fn pushes(&mut self) -> Vec<Vec<u8>> {
         std::iter::from_fn(|| self.queue.try_recv().ok()).map(|outgoing| outgoing.bytes.to_vec()).collect()
     }

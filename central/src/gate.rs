@@ -1,4 +1,5 @@
-//! Limits the number of open connections that have no session yet. Pure.
+//! Limits the number of connections to the central server that have no *session*: on which no device is logged in. [`Gate`]
+//! only keeps count, and names the connection to close; its caller, `hub/state.rs`, closes it.
 //!
 //! A connection is *half open* until it has said `hello`. Then it is a *guest* until somebody logs in on it, and again
 //! after they log out.

@@ -1,7 +1,7 @@
-//! Every limit of the central, of its clients and of its relay. Most have a test at the limit and one past it.
+//! Every limit of the central server, of its clients and of its relay. Most have a test at the limit and one past it.
 //!
 //! A connection begins *half open*. Once it has said `hello` it is a *guest*, and while a device is logged in on it, it
-//! has a *session*.
+//! has a *session*. A *push* is a message that the central sends without being asked.
 
 use std::time::Duration;
 
@@ -118,7 +118,8 @@ pub const REGISTRATIONS_BURST: u64 = 20;
 /// After this many milliseconds one more new account is allowed.
 pub const REGISTRATIONS_INTERVAL_MS: u64 = 10_000;
 
-// Mailboxes, through which people who share a code find each other: `registry/mailboxes.rs` explains the words.
+// Mailboxes, through which people who share a code find each other: `registry/mailboxes.rs`. Somebody *knocks* at
+// the mailbox with a *guess* at the code's words, and then has an *exchange* of messages with a device of the inviters.
 
 /// How long a code may be valid, in milliseconds: a day.
 pub const MAILBOX_TTL_MS_MAX: u64 = 24 * 60 * 60 * 1_000;
@@ -147,7 +148,7 @@ pub const MAIL_BYTES_MAX: usize = 4_096;
 pub const MAILS_PER_EXCHANGE_MAX: u32 = 16;
 /// How long a device has to answer a knock before the next device is asked, in milliseconds.
 pub const ANSWER_WAIT_MS: u64 = 5_000;
-/// How long an exchange may take after its first answer, in milliseconds. After that its code is burnt.
+/// How long an exchange may take after its first answer, in milliseconds. After that its guess is used up.
 pub const EXCHANGE_MS: u64 = 60_000;
 
 // The relay: `relay`.
@@ -170,7 +171,7 @@ pub const RELAY_GONE_MS: u32 = 7_000;
 /// earlier programs every 10 s.
 pub const RELAY_IDLE: Duration = Duration::from_secs(60);
 
-// Guesses at codes: `registry/mailboxes.rs`.
+// Guesses at codes: `registry/mailboxes/knocks.rs`.
 
 /// Knocks at once by one device.
 pub const KNOCKS_BURST: u64 = 5;

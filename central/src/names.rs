@@ -1,8 +1,8 @@
 //! Which names new accounts may have. A name may have no invisible characters, and must not read like the name of
-//! another account (`registry/naming.rs` checks that, by [`caseless()`]). Letters of different scripts count as different, even if they are drawn alike, as the Latin and the
-//! Cyrillic a. Existing accounts keep their names.
+//! another account (`registry/naming.rs` checks that, by [`caseless()`]). Letters of different scripts count as different,
+//! even if they are drawn alike, as the Latin and the Cyrillic a. Existing accounts keep their names.
 //!
-//! Nothing that is computed here is stored. Unicode's tables grow, so the central compares all names anew at each
+//! Nothing that is computed here is stored. Unicode's tables grow, so the central server compares all names anew at each
 //! start.
 
 use std::sync::LazyLock;

@@ -1,10 +1,18 @@
-//! The messages between client and central, as serde types: requests, answers, pushes and error codes. docs/protocol.md
-//! describes them in §8, those for mailboxes in §11.
+//! The messages between a client and the central server, as serde types: requests ([`Ask`]), their answers (the types `…Ok`, or
+//! a [`Failure`]), and *pushes* ([`Push`]), which the central sends without being asked. docs/protocol.md describes them in §8,
+//! those for mailboxes in §11.
 //!
 //! A request is `{"id":n,"do":…,…}`. Its answer is `{"id":n,"ok":{…}}` or `{"id":n,"error":{…}}`. A push has no id.
 //! Binary values are unpadded base64url. Keys that this release does not know are skipped.
 //!
-//! Passwords travel as messages of OPAQUE, a protocol by which the central never learns them ([`crate::password`]).
+//! The messages are about three things:
+//!
+//! - **Accounts.** An account belongs to a user's *root* key, which signs a certificate for each of their devices. A device
+//!   signs the connection's random *nonce* to make the connection its *session*. Passwords travel as messages of OPAQUE, a
+//!   protocol by which the central never learns them ([`crate::password`]).
+//! - **Finding peers.** Devices announce their addresses, and the central keeps a signed *list* of each album's members.
+//! - **Invitations.** A *code* is the number of a *mailbox* and secret words. Whoever has it *knocks* there with a *guess* at
+//!   the words, and a device of the inviters answers. *Sealed* bytes are encrypted, so that the central cannot read them.
 
 use crdt::id::{AlbumId, PublicKey, Signature, UserId};
 use crdt::keys::{Certificate, Revocation};
@@ -105,7 +113,7 @@ pub enum Ask {
         sig: Signature,
         /// The signing device's certificate.
         cert: Certificate,
-        /// The album's genesis op without its fact. Needed if the central does not know the album yet.
+        /// Proves who owns the album. Needed if the central does not know the album yet.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         genesis: Option<Genesis>,
     },
@@ -230,7 +238,7 @@ pub enum MailboxKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum End {
-    /// The code did its work.
+    /// Whoever knocked got in.
     Used,
     /// Nobody got in: the words were wrong, the request was refused, or it took too long.
     Burnt,
@@ -264,7 +272,7 @@ pub struct SealedBox {
     pub sealed: Bytes,
 }
 
-/// A genesis op, the first signed change of an album, as the central sees it: without its fact. It says who owns the
+/// The first signed change of an album, as the central sees it: only the header, without the content. It says who owns the
 /// album, not what is in it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Genesis {

@@ -1,5 +1,9 @@
-//! Who can reach the embedded central: only this machine, until somebody is invited. From then on the local network can
-//! too. The port then stays the same, whichever process serves the central.
+//! The sockets on which a *central* listens, the server that introduces peers to each other. `server.rs` accepts connections
+//! from `Listeners`. A central with a fixed address simply listens there; the rest of this file is for the *embedded* central,
+//! which one of a user's `calotype` processes serves for all of them.
+//!
+//! Only this machine can reach the embedded central, until somebody is invited. From then on the local network can too, and the
+//! central announces itself there. The port then stays the same, whichever process serves the central.
 //!
 //! The file `lan` in the central's folder is a request to let the local network in. The process that invites somebody
 //! writes the file, and then connects to the central. The process that serves the central reads the file at each
@@ -184,6 +188,7 @@ impl Listeners {
         }
         let shows_key = read_lan_request(self.folder.path())
             .is_some_and(|request| wall_clock_ms().unwrap_or_default() < request.code_until);
+        // While a code is valid, the announcement shows the key. Otherwise it shows a mark, which must be renewed in time.
         let is_up_to_date = self.announcement.as_ref().is_some_and(|current| {
             (current.address, current.shows_key) == (address, shows_key)
                 && (shows_key || current.started_at.elapsed() < MARK_LIFETIME)

@@ -1,37 +1,37 @@
 //! The relay joins the connections of two devices that cannot reach each other (docs/protocol.md §15).
 //!
-//! A device with a session asks for a meeting with another device. Both then open a second connection to the central's
-//! port, and show the ticket of the meeting. From then on the relay copies the bytes of each to the other. The devices
-//! speak TLS with each other, and the relay does not have its keys.
+//! The relay is a part of the central server.
+//!
+//! 1. A device that is logged in there asks for a *meeting* with another device. `Relay::open` makes a *ticket*, which both get.
+//! 2. Both open a second connection to the central's port, and show the ticket (`read_ticket`, `Relay::join`).
+//! 3. From then on the relay copies the bytes of each to the other (`copy`). The devices speak TLS with each other, and the relay
+//!    does not have their keys.
+
+mod copy;
+#[cfg(target_os = "linux")]
+mod splice;
 
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use crdt::id::PublicKey;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
-use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::{Notify, oneshot};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, timeout};
 
+use self::copy::{RateLimit, relay_direction};
 use crate::limits::{
-    RELAY_BUFFER_BYTES, RELAY_BYTES_PER_S, RELAY_GONE_MS, RELAY_IDLE, RELAY_PAIRS_MAX,
-    RELAY_PAIRS_PER_DEVICE_MAX, RELAY_WAIT,
+    RELAY_BYTES_PER_S, RELAY_GONE_MS, RELAY_PAIRS_MAX, RELAY_PAIRS_PER_DEVICE_MAX, RELAY_WAIT,
 };
 use crate::proto::{Code, Failure, Ticket};
-
-#[cfg(target_os = "linux")]
-mod splice;
 
 /// The first bytes of a connection for the relay; other connections begin with TLS. The ticket follows.
 pub const GREETING: &[u8; 17] = b"calotype relay 1\n";
 /// A single pair may use at most 1/`PAIR_RATE_DIVISOR` of the rate for all pairs, so that it never fills the whole
 /// line.
 const PAIR_RATE_DIVISOR: u64 = 2;
-/// How far a transfer may run ahead of its rate. Timers are exact to a millisecond only.
-const RUN_AHEAD_MAX: Duration = Duration::from_millis(10);
 
 /// How fast a relay may copy bytes.
 #[derive(Debug, Clone, Copy)]
@@ -191,83 +191,6 @@ pub(crate) async fn read_ticket(tcp: &mut TcpStream) -> io::Result<Option<Ticket
     match greeting == *GREETING {
         true => Ok(Some(Ticket(ticket))),
         false => Err(io::ErrorKind::InvalidData.into()),
-    }
-}
-
-/// Relays one direction of two TCP connections until its end, in the way that takes the least processor time. It fails
-/// if nothing comes for [`RELAY_IDLE`]; the heartbeats of the devices come far more often.
-async fn relay_direction(from: ReadHalf<'_>, to: WriteHalf<'_>, limits: [&RateLimit; 2]) -> io::Result<()> {
-    #[cfg(target_os = "linux")]
-    // Without a pipe, for example because there are too many open files, the bytes are copied as on other systems.
-    if let Ok(pipe) = splice::Pipe::new() {
-        return splice_direction(&pipe, from, to, limits).await;
-    }
-    copy_direction(from, to, limits).await
-}
-
-/// Like [`copy_direction`], but the bytes go through a pipe instead of this process's memory.
-#[cfg(target_os = "linux")]
-async fn splice_direction(
-    pipe: &splice::Pipe,
-    from: ReadHalf<'_>,
-    mut to: WriteHalf<'_>,
-    limits: [&RateLimit; 2],
-) -> io::Result<()> {
-    loop {
-        let length = timeout(RELAY_IDLE, pipe.fill(from.as_ref(), RELAY_BUFFER_BYTES)).await??;
-        if length == 0 {
-            return to.shutdown().await;
-        }
-        for limit in limits {
-            limit.wait_for_turn(length).await;
-        }
-        timeout(RELAY_IDLE, pipe.drain(to.as_ref(), length)).await??;
-    }
-}
-
-/// Copies one direction until its end, and then closes that direction on the other side too. Each buffer is sent before
-/// more is read. So a slow reader slows down the sender, and memory does not grow.
-async fn copy_direction(
-    mut from: impl AsyncRead + Unpin,
-    mut to: impl AsyncWrite + Unpin,
-    limits: [&RateLimit; 2],
-) -> io::Result<()> {
-    let mut buffer = vec![0; RELAY_BUFFER_BYTES];
-    loop {
-        let length = timeout(RELAY_IDLE, from.read(&mut buffer)).await??;
-        if length == 0 {
-            return to.shutdown().await;
-        }
-        for limit in limits {
-            limit.wait_for_turn(length).await;
-        }
-        timeout(RELAY_IDLE, to.write_all(&buffer[..length])).await??;
-    }
-}
-
-/// Limits the rate to `bytes_per_s`. Those who wait are served in the order in which they asked, with one buffer each
-/// time. So several busy pairs get equal shares.
-struct RateLimit {
-    bytes_per_s: u64,
-    /// The time at which all bytes that were let through so far are sent, if they go at exactly this rate.
-    all_sent_at: tokio::sync::Mutex<Instant>,
-}
-
-impl RateLimit {
-    fn new(bytes_per_s: u64) -> Self {
-        Self { bytes_per_s: bytes_per_s.max(1), all_sent_at: tokio::sync::Mutex::new(Instant::now()) }
-    }
-
-    /// Waits until this many bytes may be sent.
-    async fn wait_for_turn(&self, bytes: usize) {
-        // The lock is held during the sleep, so that others wait in line.
-        let mut all_sent_at = self.all_sent_at.lock().await;
-        let now = Instant::now();
-        let sending_time = Duration::from_nanos(bytes as u64 * 1_000_000_000 / self.bytes_per_s);
-        *all_sent_at = now.max(*all_sent_at) + sending_time;
-        if *all_sent_at > now + RUN_AHEAD_MAX {
-            sleep_until(*all_sent_at - RUN_AHEAD_MAX).await;
-        }
     }
 }
 

@@ -1,4 +1,10 @@
-//! Runs a central: opens its data folder, listens, and starts a task for each connection.
+//! Runs a *central*, the server that introduces peers to each other. All ways to do so lead to [`start`]:
+//!
+//! 1. It locks the data folder, and loads the central's key and database. From these it makes the *hub*, the state that all
+//!    connections share, with its thread that writes the database.
+//! 2. It listens, and writes the address into the folder.
+//! 3. A task accepts connections and starts a task for each, until the [`Server`] is shut down or dropped, or the disk fails.
+//! 4. Then the connections get a moment to end, the database is closed, and the folder is released.
 
 use std::io;
 use std::net::SocketAddr;
@@ -103,7 +109,8 @@ pub async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, S
     start(data_dir, Listen::Embedded(reach), relay_rate).await
 }
 
-/// Like [`serve`], with any way to listen. With a `relay_rate` the central is a relay too.
+/// Like [`serve`], with any way to listen. With a `relay_rate` the central also relays: it joins the connections of
+/// devices that cannot reach each other.
 pub async fn start(
     data_dir: PathBuf,
     listen: Listen,
@@ -169,7 +176,7 @@ fn open_folder(data_dir: PathBuf) -> Result<OpenedFolder, ServeError> {
     let identity = Identity::load_or_create(&folder)?;
     let (store, password_secret, rows) = Store::open(&folder.file(DATABASE))?;
     let (mut registry, left_out) = Registry::load(rows);
-    // Codes expire by this clock. A time before 1970 counts as 1970: then the codes in the database stay valid.
+    // Invitation codes expire by this clock. A time before 1970 counts as 1970: then the codes in the database stay valid.
     registry.set_clock(wall_clock_ms().unwrap_or_default());
     if left_out > 0 {
         tracing::warn!(left_out, "rows of the database make no sense and are ignored");
@@ -216,6 +223,7 @@ impl Drop for Server {
     }
 }
 
+/// Accepts connections until the central stops, and then waits for their tasks.
 async fn accept_connections(mut listeners: Listeners, acceptor: TlsAcceptor, hub: Hub) {
     let mut run_state = hub.core.run_state.subscribe();
     // The tasks of all connections, and those that work in the background.
@@ -234,13 +242,14 @@ async fn accept_connections(mut listeners: Listeners, acceptor: TlsAcceptor, hub
             _ = sweep.tick() => {
                 let hub = hub.clone();
                 tasks.spawn(async move { hub.remove_expired().await });
-                // In the local network, which may have appeared since the last time.
+                // Announces the central in the local network, which may have appeared since the last time.
                 listeners.announce();
             }
             accepted = listeners.accept() => match accepted {
                 Ok((tcp, from)) => {
                     // An IPv6 socket shows IPv4 addresses in another form. Both forms must count as the same address.
                     let address = from.ip().to_canonical();
+                    // A process of this machine asks for the local network by writing a file and then connecting.
                     if address.is_loopback() {
                         listeners.open_to_lan_if_requested().await;
                     }

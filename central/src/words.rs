@@ -1,5 +1,8 @@
 //! Spells keys as words that people can read aloud. Each word stands for eleven bits, and comes from the English list
 //! of BIP-39. In that list the first four letters are different for each word.
+//!
+//! The central server prints the words of its key ([`fingerprint`]), so that people can check that they have reached the right
+//! one. [`read`] takes such words as a person types them.
 
 use bip39::Language;
 
@@ -30,6 +33,8 @@ pub enum WordsError {
 /// If `bytes` has fewer bits than `count` words stand for.
 pub fn spell(bytes: &[u8], count: usize) -> String {
     let list = Language::English.word_list();
+    // Bits are counted from the highest bit of the first byte. Word 0 has the bits 0 to 10 as its index in the list, word 1 the
+    // bits 11 to 21, and so on.
     let bit = |at: usize| usize::from(bytes[at / 8] >> (7 - at % 8) & 1);
     let word = |n: usize| {
         let bits = (n * BITS)..((n + 1) * BITS);

@@ -2,12 +2,18 @@
 
 use std::time::Duration;
 
-use crdt::id::{PublicKey, UserId};
+use crdt::id::{AlbumId, PublicKey, Signature, UserId};
+use crdt::keys::{Certificate, KeyPair};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
 use tokio::time::Instant;
 
 use super::*;
-use crate::limits::FRAME_BYTES_MAX;
+use crate::frame;
+use crate::limits::{
+    CLIENT_ANSWER_DEADLINE, CLIENT_KEEPALIVE, CLIENT_PAGES_MAX, CLIENT_PUSHES_MAX, CLIENT_REQUESTS_MAX,
+    FRAME_BYTES_MAX,
+};
+use crate::proto::{AlbumEntry, AlbumPeersOk, AlbumsOk, LookupOk, Nonce, PeerEntry, Request};
 
 /// The other end of a client's connection.
 struct Central(DuplexStream);

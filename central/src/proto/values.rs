@@ -1,4 +1,5 @@
-//! Binary values of the protocol. In JSON they are unpadded base64url.
+//! The binary values in the messages between a client and the central server (`proto.rs`). In JSON they are unpadded base64url.
+//! Those of a fixed length borrow the serde code of a type from `crdt` that has the same length.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -7,20 +8,21 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::limits::{MAIL_BYTES_MAX, OPAQUE_BYTES_MAX};
 
-/// 32 random bytes that the central chooses for each connection. Session signatures cover them, and so are worthless on
-/// another connection.
+/// 32 random bytes that the central chooses for each connection. A device signs them to log in, so its signature
+/// is worthless on another connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Nonce(pub [u8; 32]);
 
-/// Names one exchange through a mailbox: 16 random bytes, chosen by the central.
+/// Names one *exchange*, the conversation between somebody with an invitation code and the device that answers:
+/// 16 random bytes, chosen by the central.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ExchangeId(pub [u8; 16]);
 
-/// The ticket that both connections of a relayed pair must show: 32 random bytes, chosen by the central.
+/// The ticket that two devices show to the central, so that it joins their connections: 32 random bytes, chosen by the central.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Ticket(pub [u8; 32]);
 
-/// Bytes of any length up to [`OPAQUE_BYTES_MAX`], such as OPAQUE messages and boxes. The messages of an exchange may
+/// Bytes of any length up to [`OPAQUE_BYTES_MAX`], such as the messages that prove a password. The messages of an exchange may
 /// have up to [`MAIL_BYTES_MAX`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bytes(pub Vec<u8>);
@@ -59,7 +61,7 @@ impl<'de> Deserialize<'de> for Ticket {
 
 impl Serialize for ExchangeId {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // In JSON an exchange's id looks like an incarnation, which has 16 bytes too.
+        // In JSON an exchange's id looks like an `Incarnation`, which has 16 bytes too.
         Incarnation(self.0).serialize(serializer)
     }
 }

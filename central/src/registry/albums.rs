@@ -1,20 +1,26 @@
-//! Album lists, which name the members of an album ([`crate::lists`]): who may replace a list, who may read it, and who
-//! is told about changes.
+//! The central server keeps no album, only a signed *list* of each album's members ([`crate::lists`]). This file decides who
+//! may replace a list, and who is told of that; `pages.rs` hands the lists out. A new list takes three steps:
+//!
+//! 1. [`VerifiedList::check`] checks its signatures. The first list of an album needs the album's *genesis* too: its first
+//!    signed change, which proves who owns it.
+//! 2. [`Registry::plan_list`] checks that the signer is the owner, or a curator in the stored list, and that the list is newer.
+//! 3. After the caller has written it to the database, `apply_list` enters it, and returns the *pushes*: messages to the
+//!    *sessions* (logged-in connections) of the users concerned.
+
+mod pages;
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
-use crdt::keys::{Certificate, user_id};
+use crdt::keys::Certificate;
 
 use super::{Change, Delivery, Registry, Result, SessionId, remove_from};
 use crate::limits::{ALBUMS_PER_OWNER_MAX, LISTS_BYTES_MAX, PAGE_BYTES_MAX, PUSHES_PER_REQUEST_MAX};
-use crate::proto::{
-    AlbumEntry, AlbumList, AlbumPeersOk, AlbumsOk, Code, Failure, Genesis, NO_HINT, PeerEntry, Push, Role,
-};
+use crate::proto::{AlbumEntry, AlbumList, Code, Failure, Genesis, NO_HINT, Push, Role};
 
-/// A list whose text, signature and certificate were checked, with the genesis that came along.
+/// A list whose text, signature and certificate were checked, with the genesis that came along, if any.
 #[derive(Debug)]
 pub struct VerifiedList {
     list: AlbumList,
@@ -43,10 +49,11 @@ pub(super) struct Album {
     rank: Rank,
     /// Length of `entry` in an answer, in bytes.
     wire_bytes: usize,
+    /// The list as it was signed.
     entry: Arc<AlbumEntry>,
 }
 
-/// Orders the lists of an album: by lamport, then by the BLAKE3 hash of the text. The highest wins.
+/// Orders the lists of an album: by `lamport`, the album's logical time, then by the BLAKE3 hash of the text. The highest wins.
 type Rank = (u64, [u8; 32]);
 
 fn rank(list: &AlbumList, text: &str) -> Rank {
@@ -54,7 +61,7 @@ fn rank(list: &AlbumList, text: &str) -> Rank {
 }
 
 impl VerifiedList {
-    /// Does the costly part of `album-put`. It needs nothing from the registry, and so does not hold its lock.
+    /// Checks the form and the signatures, which is costly. It needs nothing from the registry, and so does not hold its lock.
     pub fn check(
         text: String,
         sig: crdt::id::Signature,
@@ -135,6 +142,8 @@ impl Registry {
         Ok(())
     }
 
+    /// Enters a list in place of the album's earlier one, and updates the counts and the albums of each user. `list` is the
+    /// parsed text of `entry`.
     pub(super) fn insert_album(&mut self, entry: AlbumEntry, list: &AlbumList) {
         let album = Album {
             members: list.members.iter().map(|member| (member.user, member.role)).collect(),
@@ -190,92 +199,30 @@ impl Registry {
             }
         }
         for user in &added_users {
-            // All devices of this user, from the lowest possible key to the highest.
-            let (lowest_key, highest_key) = (PublicKey([0; 32]), PublicKey([255; 32]));
-            let devices = self.presence.range((*user, lowest_key)..=(*user, highest_key));
-            for (key, presence) in devices.filter(|(_, presence)| presence.is_live(now_ms)) {
-                if let Some(session) = self.sessions.get(&presence.session) {
-                    deliveries.extend(self.peer_push(&album, key, &session.cert, by, &mut pushes_left));
-                }
-            }
+            deliveries.extend(self.pushes_about_devices(user, &album, by, now_ms, &mut pushes_left));
         }
         deliveries
     }
 
-    /// A page of the lists that name the session's user.
-    pub fn albums(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsOk> {
-        let user = self.session_user(session)?;
-        let mut page = AlbumsOk { albums: Vec::new(), more: false };
-        let mut bytes = 0;
-        let listed = self.albums_of_user.get(&user).into_iter().flatten();
-        for id in listed.filter(|id| after.is_none_or(|after| **id > after)) {
-            let album = &self.albums[id];
-            // One byte more for the comma between entries. The last entry has none, hence the `+ 1` below.
-            bytes += album.wire_bytes + 1;
-            if bytes > PAGE_BYTES_MAX + 1 {
-                page.more = true;
-                break;
-            }
-            page.albums.push(AlbumEntry::clone(&album.entry));
-        }
-        Ok(page)
-    }
-
-    /// A page of the devices of an album's members, and the number of all these devices, by which the request's cost is
-    /// counted.
-    pub fn album_peers(
+    /// The pushes that tell the members of an album where the devices of a new member can be reached.
+    fn pushes_about_devices(
         &self,
-        session: SessionId,
+        user: &UserId,
         album: &AlbumId,
-        after: Option<PublicKey>,
+        except: SessionId,
         now_ms: u64,
-    ) -> Result<(AlbumPeersOk, usize)> {
-        let user = self.session_user(session)?;
-        let listed = self.albums.get(album).filter(|album| album.members.contains_key(&user));
-        let Some(listed) = listed else {
-            // The answer is the same for an album that is not known here. But strangers who have the album's id can tell
-            // the two apart by the answers to `album-put` and `mailbox-open`.
-            return Err(Failure::new(
-                Code::NotFound,
-                "no album of this id names you here",
-                "ask its owner to add you",
-            ));
-        };
-        let mut devices: Vec<(PublicKey, UserId)> = Vec::new();
-        for member in listed.members.keys() {
-            let in_use = self.account_of(member).into_iter().flat_map(|account| account.devices_in_use());
-            devices.extend(in_use.map(|key| (*key, *member)));
-        }
-        let device_count = devices.len();
-        devices.retain(|(device, _)| after.is_none_or(|after| *device > after));
-        devices.sort_unstable();
-        let mut page = AlbumPeersOk { peers: Vec::new(), more: false };
-        let mut bytes = 0;
-        for (device, user) in devices {
-            let Some(peer) = self.peer_entry(user, device, now_ms) else { continue };
-            // As in `albums`, with a comma after each entry but the last.
-            bytes += serde_json::to_vec(&peer).map_or(0, |json| json.len()) + 1;
-            if bytes > PAGE_BYTES_MAX + 1 {
-                page.more = true;
-                break;
+        pushes_left: &mut usize,
+    ) -> Vec<Delivery> {
+        let mut deliveries = Vec::new();
+        // All devices of this user, from the lowest possible key to the highest.
+        let (lowest_key, highest_key) = (PublicKey([0; 32]), PublicKey([255; 32]));
+        let devices = self.presence.range((*user, lowest_key)..=(*user, highest_key));
+        for (key, presence) in devices.filter(|(_, presence)| presence.is_live(now_ms)) {
+            if let Some(session) = self.sessions.get(&presence.session) {
+                deliveries.extend(self.peer_push(album, key, &session.cert, except, pushes_left));
             }
-            page.peers.push(peer);
         }
-        Ok((page, device_count))
-    }
-
-    fn peer_entry(&self, user: UserId, device: PublicKey, now_ms: u64) -> Option<PeerEntry> {
-        let name = self.names.get(&user)?.clone();
-        let account = self.accounts.get(&name)?;
-        let cert = Certificate { root: account.root, device, sig: account.devices.get(&device)?.sig };
-        let presence = self.presence.get(&(user, device)).filter(|presence| presence.is_live(now_ms));
-        Some(PeerEntry {
-            name,
-            user: user_id(&account.root),
-            cert,
-            addresses: presence.map(|presence| presence.addresses.clone()).unwrap_or_default(),
-            seen_ms: presence.map(|presence| now_ms.saturating_sub(presence.at_ms)),
-        })
+        deliveries
     }
 }
 

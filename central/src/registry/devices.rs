@@ -1,5 +1,10 @@
-//! The devices of an account: their names, and which are revoked. Also what needs the root key or concerns it: setting
-//! a password, and escrow, by which the central keeps the root key, sealed under the password.
+//! The rules of the central server by which users look after their accounts: they list, name and revoke devices, set a new
+//! password, and leave their root key in escrow. The handlers in `requests/` call these methods.
+//!
+//! The *root key* is the user's own. It signs the certificates and revocations of their devices, and 24 recovery words restore
+//! it. In *escrow* the central keeps it for a machine that has only the password, *sealed* (encrypted) under that password. A
+//! `plan_…` method changes nothing: it refuses, or returns the [`Change`] that the caller writes to the database. A *session*
+//! is a connection on which a device is logged in.
 
 use crdt::id::PublicKey;
 use crdt::keys::{Certificate, Revocation};
@@ -58,6 +63,7 @@ impl Registry {
 
     /// Plans a new name for the session's device. `None` if it has that name already.
     pub fn plan_label(&self, session: SessionId, label: &str) -> Result<Option<Change>> {
+        // The names of devices follow the same rule as those of albums.
         let normal = crdt::name::album_name(label).ok();
         if normal.as_deref() != Some(label) {
             return Err(Failure::new(

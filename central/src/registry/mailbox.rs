@@ -1,4 +1,14 @@
-//! One mailbox: who may answer, how many people may guess at its code, who did, and the state that follows from this.
+//! The stored data of one invitation code at the central server, and the state that follows from it. `mailboxes.rs` keeps these
+//! rows.
+//!
+//! A code is the number of a *mailbox* and secret words. Whoever has it *knocks* at the mailbox with a *guess* at the words,
+//! and a device of the inviters answers. Their conversation, an *exchange*, ends as *used* if the guesser got in, else as
+//! *burnt*.
+//!
+//! ```text
+//! Open --all guesses made--> Taken --all exchanges ended--> Used (somebody got in) or Burnt (nobody did)
+//! Open or Taken --> Closed (by its opener) or Expired
+//! ```
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 
@@ -17,7 +27,7 @@ pub struct MailboxRow {
     pub kind: MailboxKind,
     /// The album, if it is for one.
     pub album: Option<AlbumId>,
-    /// The devices that may answer, each with its box.
+    /// The devices that may answer, each with its *box*: what it needs for that, encrypted for it alone.
     pub boxes: Vec<SealedBox>,
     /// When it expires, in milliseconds since 1970.
     pub until_ms: u64,

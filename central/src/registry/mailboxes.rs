@@ -1,96 +1,49 @@
-//! Mailboxes: two people who share a code find each other through them (docs/protocol.md §11).
+//! The mailboxes of the central server, through which two people who share an invitation code find each other (docs/protocol.md
+//! §11).
 //!
-//! Somebody *knocks* at the mailbox with the code's number, and one of the devices that have a box there *answers*. The
-//! first message is a *guess* at the code's words: by the answer, whoever knocked learns whether they were right. The
-//! messages between the two are an *exchange*. Mailboxes and guesses are durable, exchanges are not: after a restart of
-//! the central, people knock again.
+//! A code is the number of a *mailbox* and secret words, which the central never learns. The mailbox has a *box* for each
+//! device that may answer, with what that device needs for this, encrypted for it alone. Whoever has the code *knocks* with a
+//! *guess* at the words (`knocks.rs`), and then talks with one of these devices in an *exchange* (`exchanges.rs`).
 //!
-//! The central sees only numbers, devices and sealed bytes. A code allows one guess for each person that it is for. The
-//! devices that answer enforce this, and the central does so too.
+//! This file has what is durable: a mailbox is opened, its guesses are noted, it ends or is closed, and later it is forgotten.
+//! For each step a `plan_…` method checks and returns a [`Change`]. The caller writes that to the database, and then
+//! [`Registry::apply`] applies it.
 //!
 //! The times of mailboxes are in milliseconds since 1970, because mailboxes outlive a run of the central. All other
-//! times here are the registry's own; [`Registry::set_clock`] relates the two.
+//! times here are the registry's own, which begin at its start; [`Registry::set_clock`] relates the two.
+
+mod exchanges;
+mod knocks;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 
-use super::mailbox::{Guess, GuessId, MailboxRow, Taken};
-use super::{Change, Delivery, NOBODY, Registry, Result, SessionId, busy};
+use self::exchanges::Exchange;
+use super::{Change, Delivery, Guess, GuessId, MailboxRow, Registry, Result, SessionId, Taken, busy};
 use crate::bucket::{Buckets, Rate};
 use crate::limits::{
-    ANSWER_WAIT_MS, ATTEMPTS_KEYS_MAX, BOX_BYTES_MAX, BOXES_BYTES_MAX, BOXES_MAX, EXCHANGE_MS, EXCHANGES_MAX,
-    KNOCKS_BURST, KNOCKS_INTERVAL_MS, KNOCKS_PER_ADDRESS_BURST, KNOCKS_PER_ADDRESS_INTERVAL_MS,
-    MAIL_BYTES_MAX, MAILBOX_REST_MS, MAILBOX_TTL_MS_MAX, MAILBOXES_MAX, MAILBOXES_PER_ALBUM_MAX,
-    MAILBOXES_PER_USER_MAX, MAILS_PER_EXCHANGE_MAX, OPAQUE_BYTES_MAX,
+    ATTEMPTS_KEYS_MAX, BOX_BYTES_MAX, BOXES_BYTES_MAX, BOXES_MAX, KNOCKS_BURST, KNOCKS_INTERVAL_MS,
+    KNOCKS_PER_ADDRESS_BURST, KNOCKS_PER_ADDRESS_INTERVAL_MS, MAILBOX_REST_MS, MAILBOX_TTL_MS_MAX,
+    MAILBOXES_MAX, MAILBOXES_PER_ALBUM_MAX, MAILBOXES_PER_USER_MAX,
 };
 use crate::proto::{
-    Bytes, Code, End, ExchangeId, Failure, KnockOk, MailboxEntry, MailboxKind, MailboxState, MailboxesOk,
-    NO_HINT, Push, Role, SealedBox,
+    Bytes, Code, End, ExchangeId, Failure, MailboxEntry, MailboxKind, MailboxState, MailboxesOk, NO_HINT,
+    Push, Role, SealedBox,
 };
+
+pub use self::exchanges::Letter;
 
 /// If there are too many mailboxes, after how many milliseconds a client should try again.
 const MAILBOX_RETRY_MS: u64 = 60_000;
-/// If there are too many exchanges, after how many milliseconds a client should try again.
-const EXCHANGE_RETRY_MS: u64 = 5_000;
 
-/// What to do with a message of an exchange.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Letter {
-    /// Deliver it.
-    Pass(Vec<Delivery>),
-    /// It is the first answer to a guess. Store that the guess was answered, then deliver the message.
-    Answer {
-        /// The guess.
-        guess_id: GuessId,
-        /// The message and who gets it.
-        deliveries: Vec<Delivery>,
-    },
-    /// It is the last message. Store how the exchange ended, then deliver the message.
-    Last {
-        /// The guess that the exchange is about.
-        guess_id: GuessId,
-        /// How the exchange ended.
-        end: End,
-        /// The message and who gets it.
-        deliveries: Vec<Delivery>,
-    },
-}
-
-/// The address and the device that a knock is counted for.
-#[derive(Debug, Clone, Copy)]
-struct Knocker {
-    address: IpAddr,
-    device: Option<PublicKey>,
-}
-
-/// The messages between somebody who knocked (the joiner) and the device that answers (the responder).
-#[derive(Debug)]
-struct Exchange {
-    /// The guess that it is about.
-    guess_id: GuessId,
-    /// The joiner's connection. `None` once it is closed.
-    joiner: Option<SessionId>,
-    knocker: Knocker,
-    /// The joiner's first message.
-    body: Bytes,
-    /// Devices that were asked, and so may answer.
-    asked_devices: BTreeSet<PublicKey>,
-    /// Indexes of the boxes whose devices had their turn. If the responder leaves, all have another one.
-    asked_boxes: BTreeSet<usize>,
-    /// The connection that answered first. No other one may answer.
-    responder: Option<SessionId>,
-    /// When something is due, in the registry's time. If there is a responder, the guess is then burnt, else the next
-    /// device is asked.
-    due_ms: Option<u64>,
-    /// Number of messages after the first.
-    mails: u32,
-}
-
+/// The registry's data about invitation codes.
 #[derive(Debug)]
 pub(super) struct Mailboxes {
+    /// The mailboxes, by number.
     rows: BTreeMap<u32, MailboxRow>,
+    /// Length of the boxes of all mailboxes together.
     boxes_bytes: usize,
     exchanges: BTreeMap<ExchangeId, Exchange>,
     /// Limits the knocks of each device.
@@ -99,72 +52,6 @@ pub(super) struct Mailboxes {
     address_knocks: Buckets<IpAddr>,
     /// Milliseconds since 1970 at the registry's time 0.
     epoch_ms: u64,
-}
-
-impl ExchangeId {
-    /// An id for an exchange that the central restores after a restart. Nobody is told this id.
-    fn of_restored(guess_id: GuessId) -> Self {
-        let mut id = [0; 16];
-        id[..4].copy_from_slice(&guess_id.number.to_be_bytes());
-        id[4..12].copy_from_slice(&(guess_id.nth as u64).to_be_bytes());
-        Self(id)
-    }
-}
-
-impl Exchange {
-    fn new(guess_id: GuessId, knocker: Knocker, body: Bytes) -> Self {
-        Self {
-            guess_id,
-            joiner: None,
-            knocker,
-            body,
-            asked_devices: BTreeSet::new(),
-            asked_boxes: BTreeSet::new(),
-            responder: None,
-            due_ms: None,
-            mails: 0,
-        }
-    }
-
-    /// An exchange that was answered before the central was restarted. Both sides are gone, but it still has its time
-    /// to be taken up again by the same knock. It has a responder, so that after that time the guess is burnt and no
-    /// further device is asked.
-    fn restored(guess_id: GuessId) -> Self {
-        let nobody = Knocker { address: Ipv4Addr::UNSPECIFIED.into(), device: None };
-        let exchange = Self::new(guess_id, nobody, Bytes(Vec::new()));
-        Self { responder: Some(NOBODY), due_ms: Some(EXCHANGE_MS), ..exchange }
-    }
-
-    /// Checks a message of the joiner, and returns the session that gets it.
-    fn check_joiner_message(&self, end: Option<End>) -> Result<SessionId> {
-        if end.is_some() {
-            return Err(Failure::new(Code::Usage, "who answers says how an exchange ends", NO_HINT));
-        }
-        self.responder.ok_or_else(exchange_over)
-    }
-
-    /// Checks a message of a device that answers, and returns the joiner's session, if the joiner is still there. The
-    /// first device to answer becomes the responder.
-    fn check_answer(
-        &mut self,
-        session: SessionId,
-        device: Option<PublicKey>,
-        end: Option<End>,
-        now_ms: u64,
-    ) -> Result<Option<SessionId>> {
-        let was_asked = device.is_some_and(|device| self.asked_devices.contains(&device));
-        let has_other_responder = self.responder.is_some_and(|responder| responder != session);
-        // Once the joiner is gone, all that is left to say is how the exchange ended.
-        let has_no_reader = self.joiner.is_none() && end.is_none();
-        if !was_asked || has_other_responder || has_no_reader {
-            return Err(exchange_over());
-        }
-        if self.responder.is_none() {
-            self.responder = Some(session);
-            self.due_ms = Some(now_ms + EXCHANGE_MS);
-        }
-        Ok(self.joiner)
-    }
 }
 
 impl Mailboxes {
@@ -182,15 +69,7 @@ impl Mailboxes {
             epoch_ms: 0,
         };
         for row in rows {
-            // Guesses that were answered but not ended were under way when the central stopped.
-            for (nth, guess) in row.guesses.iter().enumerate().filter(|_| !row.closed) {
-                if guess.answered && guess.end.is_none() {
-                    let guess_id = GuessId { number: row.number, nth };
-                    mailboxes
-                        .exchanges
-                        .insert(ExchangeId::of_restored(guess_id), Exchange::restored(guess_id));
-                }
-            }
+            mailboxes.restore_exchanges(&row);
             mailboxes.insert(row);
         }
         mailboxes
@@ -214,21 +93,14 @@ impl Mailboxes {
         self.epoch_ms.saturating_add(now_ms)
     }
 
-    fn exchange_about(&self, guess_id: GuessId) -> Option<ExchangeId> {
-        self.exchanges.iter().find(|(_, exchange)| exchange.guess_id == guess_id).map(|(id, _)| *id)
+    /// With the numbers 1, 2 and 5 in use, this is 3.
+    fn lowest_free_number(&self) -> u32 {
+        let without_gap = (1..).zip(self.rows.keys()).take_while(|(number, used)| number == *used);
+        1 + without_gap.count() as u32
     }
 
     fn guess_mut(&mut self, guess_id: GuessId) -> Option<&mut Guess> {
         self.rows.get_mut(&guess_id.number)?.guesses.get_mut(guess_id.nth)
-    }
-
-    /// Takes back a counted knock, because the words were right and somebody was let in. Does nothing for addresses
-    /// whose knocks are not counted.
-    fn uncount_knock(&mut self, knocker: Knocker, now_ms: u64) {
-        self.address_knocks.give_back(&knocker.address, now_ms);
-        if let Some(device) = knocker.device {
-            self.device_knocks.give_back(&device, now_ms);
-        }
     }
 }
 
@@ -249,41 +121,18 @@ impl Registry {
         now_ms: u64,
     ) -> Result<Change> {
         let opener = self.session_user(session)?;
-        let usage = |message: String| Err(Failure::new(Code::Usage, message, NO_HINT));
         if ttl_ms == 0 || ttl_ms > MAILBOX_TTL_MS_MAX {
-            return usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms"));
+            return Err(usage(format!("a code is good for 1 to {MAILBOX_TTL_MS_MAX} ms")));
         }
-        if boxes.is_empty() || boxes.len() > BOXES_MAX {
-            return usage(format!("{} boxes, not 1 to {BOXES_MAX}", boxes.len()));
-        }
-        if boxes.iter().any(|sealed| sealed.sealed.0.len() > BOX_BYTES_MAX) {
-            return usage(format!("a box is longer than {BOX_BYTES_MAX} bytes"));
-        }
-        let devices: BTreeSet<PublicKey> = boxes.iter().map(|sealed| sealed.device).collect();
-        if devices.len() != boxes.len() {
-            return usage("two boxes are for one device".to_owned());
-        }
+        let devices = check_boxes(&boxes)?;
         match (kind, album) {
-            (MailboxKind::Album, Some(album)) => {
-                // If this central has no list of the album, anybody may open a mailbox for it. Whoever answers judges
-                // by the album itself.
-                let stored_role = self.albums.get(&album).map(|album| album.members.get(&opener));
-                if stored_role.is_some_and(|role| role.is_none_or(|role| *role < Role::Curator)) {
-                    return Err(Failure::new(
-                        Code::Denied,
-                        "only an album's owner and curators may invite into it",
-                        "ask one of them",
-                    ));
-                }
-            }
+            (MailboxKind::Album, Some(album)) => self.check_may_invite(opener, &album)?,
             // Only the device that asks may approve a machine, so it must have the only box.
             (MailboxKind::Device, None) if self.device_of(session).iter().eq(&devices) => {}
-            _ => return usage("these boxes do not fit this kind of code".to_owned()),
+            _ => return Err(usage("these boxes do not fit this kind of code".to_owned())),
         }
         self.check_mailbox_limits(opener, album, &boxes, now_ms)?;
-        // The lowest free number: the numbers in use are sorted, and begin without a gap with 1, 2, …
-        let without_gap = (1..).zip(self.mailboxes.rows.keys()).take_while(|(number, used)| number == *used);
-        let number = 1 + without_gap.count() as u32;
+        let number = self.mailboxes.lowest_free_number();
         Ok(Change::MailboxOpen(Box::new(MailboxRow {
             number,
             opener,
@@ -295,6 +144,20 @@ impl Registry {
             guesses: Vec::new(),
             closed: false,
         })))
+    }
+
+    fn check_may_invite(&self, user: UserId, album: &AlbumId) -> Result<()> {
+        // If this central has no list of the album's members, anybody may open a mailbox for it. Whoever answers judges by the
+        // album itself.
+        let Some(album) = self.albums.get(album) else { return Ok(()) };
+        if album.members.get(&user).is_none_or(|role| *role < Role::Curator) {
+            return Err(Failure::new(
+                Code::Denied,
+                "only an album's owner and curators may invite into it",
+                "ask one of them",
+            ));
+        }
+        Ok(())
     }
 
     /// The number that a client wishes for, if no mailbox has it. For a code that is to work across the internet, the
@@ -374,248 +237,7 @@ impl Registry {
         Ok(MailboxesOk { mailboxes: entries.collect() })
     }
 
-    /// What an open code is for. This counts as a knock from the address, so that nobody can try out all numbers.
-    pub fn look(&mut self, address: IpAddr, number: u32, now_ms: u64) -> Result<MailboxKind> {
-        self.count_address(address, now_ms)?;
-        let unix_ms = self.mailboxes.unix_ms(now_ms);
-        let live_row = self.mailboxes.rows.get(&number).filter(|row| row.is_live(unix_ms));
-        live_row.map(|row| row.kind).ok_or_else(|| no_code(number))
-    }
-
-    fn count_address(&mut self, address: IpAddr, now_ms: u64) -> Result<()> {
-        // All users of this machine have the same address, so it says nothing about them.
-        if address.is_loopback() {
-            return Ok(());
-        }
-        self.mailboxes.address_knocks.take(address, now_ms).map_err(too_many_knocks)
-    }
-
-    /// Counts a knock against the limits, unless it repeats an earlier knock at the same mailbox.
-    pub fn count_knock(
-        &mut self,
-        session: SessionId,
-        address: IpAddr,
-        (number, body): (u32, &Bytes),
-        now_ms: u64,
-    ) -> Result<()> {
-        let guesser = self.identify_guesser(session, body);
-        let row = self.mailboxes.rows.get(&number);
-        if row.is_some_and(|row| row.guesses.iter().any(|guess| guess.by == guesser)) {
-            return Ok(());
-        }
-        self.count_address(address, now_ms)?;
-        match guesser.device {
-            Some(device) => self.mailboxes.device_knocks.take(device, now_ms).map_err(too_many_knocks),
-            None => Ok(()),
-        }
-    }
-
-    fn identify_guesser(&self, session: SessionId, body: &Bytes) -> Taken {
-        Taken { device: self.device_of(session), body: *blake3::hash(&body.0).as_bytes() }
-    }
-
-    /// Checks whether a knock is let in. Returns a change if it is a new guess, `None` if it repeats an earlier knock.
-    pub fn plan_knock(
-        &self,
-        session: SessionId,
-        number: u32,
-        body: &Bytes,
-        now_ms: u64,
-    ) -> Result<Option<Change>> {
-        check_mail(body, OPAQUE_BYTES_MAX)?;
-        let unix_ms = self.mailboxes.unix_ms(now_ms);
-        let live_row = self.mailboxes.rows.get(&number).filter(|row| row.is_live(unix_ms));
-        let Some(row) = live_row else { return Err(no_code(number)) };
-        if row.kind == MailboxKind::Album {
-            self.session_user(session)?;
-        }
-        let guesser = self.identify_guesser(session, body);
-        match row.guesses.iter().find(|guess| guess.by == guesser) {
-            Some(Guess { end: None, .. }) => Ok(None),
-            None if row.has_guesses_left() => Ok(Some(Change::MailboxTake { number, taken: guesser })),
-            // The answer is the same as for a number that never existed.
-            _ => Err(no_code(number)),
-        }
-    }
-
-    /// Begins the exchange for a knock whose guess is stored, and asks the first device that may answer. An earlier
-    /// exchange about the same guess ends.
-    pub fn knock(
-        &mut self,
-        session: SessionId,
-        address: IpAddr,
-        (number, body): (u32, Bytes),
-        exchange: ExchangeId,
-        now_ms: u64,
-    ) -> Result<(KnockOk, Vec<Delivery>)> {
-        let is_stored = self.plan_knock(session, number, &body, now_ms)?.is_none();
-        if !is_stored {
-            return Err(no_code(number));
-        }
-        let guesser = self.identify_guesser(session, &body);
-        let row = &self.mailboxes.rows[&number];
-        let nth = row.guesses.iter().position(|guess| guess.by == guesser);
-        let guess_id = GuessId { number, nth: nth.ok_or_else(|| no_code(number))? };
-        if let Some(earlier_exchange) = self.mailboxes.exchange_about(guess_id) {
-            self.mailboxes.exchanges.remove(&earlier_exchange);
-        }
-        if self.mailboxes.exchanges.len() >= EXCHANGES_MAX {
-            return Err(busy("too many codes are being used at once", EXCHANGE_RETRY_MS));
-        }
-        let row = &self.mailboxes.rows[&number];
-        let online = row.boxes.iter().filter(|sealed| self.is_online(&sealed.device)).count();
-        let answer = KnockOk { exchange, kind: row.kind, online: online as u32 };
-        let knocker = Knocker { address, device: self.device_of(session) };
-        let new_exchange = Exchange { joiner: Some(session), ..Exchange::new(guess_id, knocker, body) };
-        self.mailboxes.exchanges.insert(exchange, new_exchange);
-        Ok((answer, self.ask_next_device(exchange, now_ms)))
-    }
-
-    /// Whether a device is online.
-    fn is_online(&self, device: &PublicKey) -> bool {
-        self.sessions_of_device.contains_key(device)
-    }
-
-    /// Asks the next device that is online and had no turn yet. If there is none, [`Registry::came_online`] asks those
-    /// that come later.
-    fn ask_next_device(&mut self, id: ExchangeId, now_ms: u64) -> Vec<Delivery> {
-        let Some(exchange) = self.mailboxes.exchanges.get(&id) else { return Vec::new() };
-        let row = self.mailboxes.rows.get(&exchange.guess_id.number);
-        let boxes = row.map_or(&[][..], |row| &row.boxes);
-        let is_next =
-            |index: &usize| !exchange.asked_boxes.contains(index) && self.is_online(&boxes[*index].device);
-        let next_box = (0..boxes.len()).find(is_next);
-        if let Some(index) = next_box {
-            return self.ask_device(id, index, now_ms);
-        }
-        if let Some(exchange) = self.mailboxes.exchanges.get_mut(&id) {
-            exchange.due_ms = None;
-        }
-        Vec::new()
-    }
-
-    /// Asks the device of a box to answer.
-    fn ask_device(&mut self, id: ExchangeId, box_index: usize, now_ms: u64) -> Vec<Delivery> {
-        let Some(exchange) = self.mailboxes.exchanges.get_mut(&id) else { return Vec::new() };
-        let row = self.mailboxes.rows.get(&exchange.guess_id.number);
-        let Some((row, sealed)) = row.and_then(|row| Some((row, row.boxes.get(box_index)?))) else {
-            return Vec::new();
-        };
-        exchange.asked_devices.insert(sealed.device);
-        exchange.asked_boxes.insert(box_index);
-        exchange.due_ms = Some(now_ms + ANSWER_WAIT_MS);
-        let push = Push::Knock {
-            exchange: id,
-            number: row.number,
-            kind: row.kind,
-            album: row.album,
-            sealed: sealed.sealed.clone(),
-            body: exchange.body.clone(),
-        };
-        let to: Vec<SessionId> = self.newest_session(&sealed.device).into_iter().collect();
-        vec![Delivery { to, push }]
-    }
-
-    /// Called when a device came online. Asks it to answer the knocks that it may answer and nobody has answered yet.
-    pub fn came_online(&mut self, session: SessionId, now_ms: u64) -> Vec<Delivery> {
-        let Some(device) = self.device_of(session) else { return Vec::new() };
-        let unanswered = self.mailboxes.exchanges.iter().filter(|(_, exchange)| exchange.responder.is_none());
-        let with_box = unanswered.filter_map(|(id, exchange)| {
-            let boxes = &self.mailboxes.rows.get(&exchange.guess_id.number)?.boxes;
-            let box_index = boxes.iter().position(|sealed| sealed.device == device)?;
-            Some((*id, box_index))
-        });
-        let to_ask: Vec<(ExchangeId, usize)> = with_box.collect();
-        to_ask.into_iter().flat_map(|(id, box_index)| self.ask_device(id, box_index, now_ms)).collect()
-    }
-
-    /// Called when a connection ends, or becomes the session of another device.
-    ///
-    /// If it was the responder of an exchange, other devices are asked. If it was the joiner and there is no responder,
-    /// the exchange is over. Its guess stays counted: until the code expires, the same knock may come again, but no
-    /// other one in its place. If there is a responder, its answer has told the joiner whether the words were right. Then
-    /// the exchange stays until its end is reported, its time is over, or the same knock comes again.
-    pub(super) fn leave_exchanges(&mut self, session: SessionId) {
-        let exchanges = &mut self.mailboxes.exchanges;
-        exchanges.retain(|_, exchange| {
-            if exchange.joiner == Some(session) {
-                exchange.joiner = None;
-            }
-            exchange.joiner.is_some() || exchange.responder.is_some()
-        });
-        for exchange in exchanges.values_mut() {
-            if exchange.responder == Some(session) && exchange.joiner.is_some() {
-                exchange.responder = None;
-                // Due at once: the devices are asked anew, from the first box on.
-                exchange.asked_boxes.clear();
-                exchange.due_ms = Some(0);
-            }
-        }
-    }
-
-    /// Handles a message of an exchange, from its joiner or from a device that answers.
-    pub fn mail(
-        &mut self,
-        session: SessionId,
-        id: ExchangeId,
-        body: Bytes,
-        end: Option<End>,
-        now_ms: u64,
-    ) -> Result<Letter> {
-        let device = self.device_of(session);
-        let exchange = self.mailboxes.exchanges.get_mut(&id).ok_or_else(exchange_over)?;
-        if exchange.mails >= MAILS_PER_EXCHANGE_MAX {
-            return Err(Failure::new(Code::Denied, "too many messages in one exchange", NO_HINT));
-        }
-        let is_from_joiner = exchange.joiner == Some(session);
-        check_mail(&body, if is_from_joiner { OPAQUE_BYTES_MAX } else { MAIL_BYTES_MAX })?;
-        let receiver = match is_from_joiner {
-            true => Some(exchange.check_joiner_message(end)?),
-            false => exchange.check_answer(session, device, end, now_ms)?,
-        };
-        exchange.mails += 1;
-        let push = Push::Mail { exchange: id, body, end };
-        let deliveries = receiver.map(|to| Delivery { to: vec![to], push }).into_iter().collect();
-        let (guess_id, knocker) = (exchange.guess_id, exchange.knocker);
-        let is_answered = self.guess(guess_id).is_some_and(|guess| guess.answered);
-        let is_first_answer = !is_from_joiner && !is_answered;
-        Ok(match end {
-            None if is_first_answer => Letter::Answer { guess_id, deliveries },
-            None => Letter::Pass(deliveries),
-            Some(end) => {
-                if end == End::Used {
-                    self.mailboxes.uncount_knock(knocker, now_ms);
-                }
-                Letter::Last { guess_id, end, deliveries }
-            }
-        })
-    }
-
-    /// When the next thing in an exchange is due, in the registry's time.
-    pub fn next_timer(&self) -> Option<u64> {
-        self.mailboxes.exchanges.values().filter_map(|exchange| exchange.due_ms).min()
-    }
-
-    /// Does what is due: asks the next device if one did not answer in time. Returns the pushes, and the guesses whose
-    /// time is over and that must be burnt.
-    pub fn tick(&mut self, now_ms: u64) -> (Vec<Delivery>, Vec<GuessId>) {
-        let is_due = |exchange: &Exchange| exchange.due_ms.is_some_and(|due| due <= now_ms);
-        let due_exchanges = self.mailboxes.exchanges.iter().filter(|(_, exchange)| is_due(exchange));
-        let due_ids: Vec<ExchangeId> = due_exchanges.map(|(id, _)| *id).collect();
-        let (mut deliveries, mut expired_guesses) = (Vec::new(), Vec::new());
-        for id in due_ids {
-            match self.mailboxes.exchanges.get_mut(&id) {
-                Some(exchange) if exchange.responder.is_some() => {
-                    // If this cannot be written to the database, it is tried again at that time.
-                    exchange.due_ms = Some(now_ms + EXCHANGE_MS);
-                    expired_guesses.push(exchange.guess_id);
-                }
-                _ => deliveries.extend(self.ask_next_device(id, now_ms)),
-            }
-        }
-        (deliveries, expired_guesses)
-    }
-
+    /// Notes a new guess. Returns the message that tells the opener the mailbox's state, as `apply_end` and `apply_close` do.
     pub(super) fn apply_take(&mut self, number: u32, taken: Taken) -> Vec<Delivery> {
         let Some(row) = self.mailboxes.rows.get_mut(&number) else { return Vec::new() };
         row.guesses.push(Guess::new(taken));
@@ -666,12 +288,23 @@ impl Registry {
     }
 }
 
-fn too_many_knocks(retry_after_ms: u64) -> Failure {
-    busy("too many codes were tried from here", retry_after_ms)
+/// Checks the number and the lengths of a new mailbox's boxes. Returns their devices.
+fn check_boxes(boxes: &[SealedBox]) -> Result<BTreeSet<PublicKey>> {
+    if boxes.is_empty() || boxes.len() > BOXES_MAX {
+        return Err(usage(format!("{} boxes, not 1 to {BOXES_MAX}", boxes.len())));
+    }
+    if boxes.iter().any(|sealed| sealed.sealed.0.len() > BOX_BYTES_MAX) {
+        return Err(usage(format!("a box is longer than {BOX_BYTES_MAX} bytes")));
+    }
+    let devices: BTreeSet<PublicKey> = boxes.iter().map(|sealed| sealed.device).collect();
+    if devices.len() != boxes.len() {
+        return Err(usage("two boxes are for one device".to_owned()));
+    }
+    Ok(devices)
 }
 
-fn exchange_over() -> Failure {
-    Failure::new(Code::NotFound, "this exchange is over, or another device has it", NO_HINT)
+fn usage(message: String) -> Failure {
+    Failure::new(Code::Usage, message, NO_HINT)
 }
 
 /// The same answer for a code that never existed, is used, burnt, closed, expired, or somebody else's. So a guesser
@@ -684,8 +317,8 @@ fn no_code(number: u32) -> Failure {
     )
 }
 
-/// Checks the length of a message of an exchange. Only the answering device may send up to [`MAIL_BYTES_MAX`]. Anybody can
-/// knock, and older clients end their connection to the central when a message has more than [`OPAQUE_BYTES_MAX`].
+/// Checks the length of a message of an exchange. Only the answering device may send up to `MAIL_BYTES_MAX`. Anybody can
+/// knock, and older clients end their connection to the central when a message has more than `OPAQUE_BYTES_MAX`.
 fn check_mail(body: &Bytes, bytes_max: usize) -> Result<()> {
     match body.0.len() <= bytes_max {
         true => Ok(()),

@@ -1,12 +1,17 @@
-//! Checks whether an account may have a name: by the rule for new names, and by the names that are taken.
+//! Checks whether an account may have a name: by the rule for new names, and by the names that are taken. The central server
+//! asks this before it registers an account (`accounts.rs`). [`crate::names`] says when two names read alike.
 
 use super::{Registry, Result, SessionId};
 use crate::names;
 use crate::proto::{Code, Failure};
 
 impl Registry {
-    /// Checks whether `name` can be registered. Either no account has it, and it is a valid new name. Or its account
-    /// has no password, because it was reclaimed ([`Registry::plan_reclaim`]), and `by` is a session of that account.
+    /// Checks whether `name` can be registered. That is so in two cases:
+    ///
+    /// - No account has it or a name like it, and it is a valid new name.
+    /// - Its account has no password, because it was made anew after the central lost its database
+    ///   ([`Registry::plan_reclaim`]), and a device of that account is logged in on the connection `by`. Registering then sets
+    ///   the password.
     pub fn check_name(&self, name: &str, by: Option<SessionId>) -> Result<()> {
         match (self.accounts.get(name), by.and_then(|by| self.sessions.get(&by))) {
             (None, _) => {
@@ -26,7 +31,7 @@ impl Registry {
 
     /// Fails if an account has this name, or one that reads like it.
     pub(super) fn check_free(&self, name: &str) -> Result<()> {
-        // The key of every account is in `similar_names`, since accounts are never removed.
+        // The caseless form of every account's name is in `similar_names`, since accounts are never removed.
         let Some(similar_name) = self.similar_names.get(&names::caseless(name)) else { return Ok(()) };
         if self.accounts.contains_key(name) {
             return Err(Failure::new(

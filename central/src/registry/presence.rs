@@ -1,4 +1,8 @@
-//! Presence: where a device can be reached. It expires unless the device repeats its announcement.
+//! *Presence* is what the central server knows of where a device can be reached.
+//!
+//! A device announces its addresses on its *session*, the connection on which it is logged in ([`Registry::announce`]). If they
+//! are new, the members of its user's albums get a *push*, a message that they have not asked for. Presence is in memory only.
+//! It ends with the session, or after [`PRESENCE_MS`] unless the device announces again.
 
 use std::net::SocketAddr;
 
@@ -13,8 +17,9 @@ use crate::proto::{Code, Failure, Push};
 #[derive(Debug)]
 pub(super) struct Presence {
     pub(super) addresses: Vec<String>,
+    /// The session on which it was announced.
     pub(super) session: SessionId,
-    /// When the device announced this, in the registry's time.
+    /// When the device announced this, in milliseconds since the central was started.
     pub(super) at_ms: u64,
 }
 
@@ -70,8 +75,9 @@ impl Registry {
         Ok(deliveries)
     }
 
-    /// A push that tells the online members of `album` where a device can be reached. The session `except` does not get
-    /// it. `pushes_left` is the number of pushes that this request may still cause.
+    /// A push that tells the online members of `album` where a device can be reached. `key` is the device's user and its key.
+    /// Neither the announcing session nor the session `except` gets it. `pushes_left` is the number of pushes that this
+    /// request may still cause.
     pub(super) fn peer_push(
         &self,
         album: &AlbumId,
@@ -93,6 +99,7 @@ impl Registry {
         (!to.is_empty()).then_some(Delivery { to, push })
     }
 
+    /// Called when a session ends. What the device has announced on another session stays.
     pub(super) fn forget_presence(&mut self, session: SessionId, key: (UserId, PublicKey)) {
         if self.presence.get(&key).is_some_and(|presence| presence.session == session) {
             self.presence.remove(&key);

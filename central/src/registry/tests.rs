@@ -1,11 +1,13 @@
 //! Tests of the registry, in virtual time.
 
+use crdt::id::Signature;
 use crdt::keys::{Domain, KeyPair};
 
 use super::*;
 use crate::limits::{
-    ADDRESS_BYTES_MAX, ADDRESSES_MAX, ALBUMS_PER_OWNER_MAX, LIST_BYTES_MAX, LISTS_BYTES_MAX, PAGE_BYTES_MAX,
-    PRESENCE_MS, PUSHES_PER_REQUEST_MAX,
+    ACCOUNTS_MAX, ADDRESS_BYTES_MAX, ADDRESSES_MAX, ALBUMS_PER_OWNER_MAX, DEVICES_PER_ACCOUNT_MAX,
+    LIST_BYTES_MAX, LISTS_BYTES_MAX, PAGE_BYTES_MAX, PRESENCE_MS, PUSHES_PER_REQUEST_MAX, SESSIONS_MAX,
+    SESSIONS_PER_DEVICE_MAX,
 };
 use crate::proto::{AlbumList, Member, Role};
 

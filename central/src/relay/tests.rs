@@ -1,9 +1,13 @@
 //! Tests of the relay: its tickets, its limits and its fairness. Time is virtual in tests without real sockets.
 
-use tokio::io::{DuplexStream, duplex};
+use std::time::Duration;
+
+use tokio::io::{AsyncWriteExt as _, DuplexStream, duplex};
 use tokio::net::TcpListener;
 
 use super::*;
+use crate::limits::{RELAY_BUFFER_BYTES, RELAY_IDLE};
+use crate::relay::copy::copy_direction;
 
 fn key(n: usize) -> PublicKey {
     PublicKey(*blake3::hash(&n.to_le_bytes()).as_bytes())

@@ -1,8 +1,12 @@
 //! Tests of mailboxes and exchanges, in virtual time.
 
 use super::*;
-use crate::limits::MAILBOX_USES_MAX;
-use crate::proto::Places;
+use crate::limits::{
+    ANSWER_WAIT_MS, EXCHANGE_MS, EXCHANGES_MAX, MAIL_BYTES_MAX, MAILBOX_USES_MAX, MAILS_PER_EXCHANGE_MAX,
+    OPAQUE_BYTES_MAX,
+};
+use crate::proto::{KnockOk, Places};
+use crate::registry::mailboxes::knocks::Knocker;
 use crate::registry::tests::{
     Home, LOOPBACK, error_code, home, list, registry, remote_address, second_device, signed_list, store_list,
 };

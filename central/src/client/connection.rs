@@ -1,0 +1,245 @@
+//! The inside of a [`super::Client`]: one connection to the central server, on which many requests can be under way at once.
+//!
+//! [`Inner::send_request`] gives a request an id, notes a channel for its answer under that id, and queues it. Three tasks do
+//! the rest:
+//!
+//! - [`write_requests`] writes the queue to the connection.
+//! - [`read_messages`] hands each answer to the request with its id. *Pushes*, which the central sends without being asked, go
+//!   to a channel of their own.
+//! - [`keep_alive`] notices a dead connection.
+//!
+//! When one of them fails, [`Shared::close`] notes the reason, and all waiting requests fail with it.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use serde::de::DeserializeOwned;
+use tokio::io::{AsyncRead, AsyncWrite, ReadHalf, WriteHalf};
+use tokio::sync::{RwLock, Semaphore, mpsc, oneshot, watch};
+use tokio::time::timeout;
+
+use super::ClientError;
+use crate::frame;
+use crate::limits::{
+    CLIENT_ANSWER_DEADLINE, CLIENT_KEEPALIVE, CLIENT_PUSHES_MAX, CLIENT_REQUESTS_MAX, FRAME_BYTES_MAX,
+};
+use crate::proto::{
+    Answer, Ask, Code, Failure, FromCentral, HelloOk, NO_HINT, Nonce, Push, Request, VERSION,
+};
+
+/// For each request without an answer yet, by its id: where to send the answer.
+type AnswerSenders = BTreeMap<u64, oneshot::Sender<Answer>>;
+
+/// What the clones of a client share. Dropping it closes the connection.
+pub(super) struct Inner {
+    pub(super) address: String,
+    /// The central's program and version. This and the next three fields come from its answer to `hello`.
+    pub(super) server: String,
+    /// Whether the central can join the connections of two devices.
+    pub(super) relays: bool,
+    /// A device signs it to log in. The central answers each hello on this connection with the same one.
+    pub(super) nonce: Nonce,
+    /// How far the central's clock is ahead of ours.
+    pub(super) clock_ahead_ms: Option<i64>,
+    /// Limits the number of requests under way.
+    request_permits: Semaphore,
+    /// Taken for writing by a request of two parts, such as a login, and for reading by all others. The central accepts
+    /// the second part only right after the first.
+    pub(super) turn: RwLock<()>,
+    next_request_id: AtomicU64,
+    pub(super) shared: Arc<Shared>,
+    /// Encoded requests on their way to the task that writes them.
+    outgoing: mpsc::Sender<Vec<u8>>,
+    /// The receiver of pushes, until the caller takes it.
+    pub(super) pushes: Mutex<Option<mpsc::Receiver<Push>>>,
+    tasks: Vec<tokio::task::AbortHandle>,
+}
+
+/// State that is shared by the connection's tasks and the callers.
+pub(super) struct Shared {
+    answer_senders: Mutex<AnswerSenders>,
+    /// Number of pushes that were dropped because their channel was full.
+    pub(super) pushes_missed: AtomicU64,
+    /// Why the connection was lost. `None` while it is open.
+    pub(super) close_reason: watch::Sender<Option<String>>,
+}
+
+impl Drop for Inner {
+    fn drop(&mut self) {
+        for task in &self.tasks {
+            task.abort();
+        }
+    }
+}
+
+impl Inner {
+    /// Starts the tasks that read and write `stream`. The fields that the answer to `hello` brings are still empty.
+    pub(super) fn start(address: &str, stream: impl AsyncRead + AsyncWrite + Send + 'static) -> Self {
+        let (read, write) = tokio::io::split(stream);
+        let (outgoing, encoded_requests) = mpsc::channel(CLIENT_REQUESTS_MAX);
+        let (push_sender, pushes) = mpsc::channel(CLIENT_PUSHES_MAX);
+        let shared = Arc::new(Shared {
+            answer_senders: Mutex::default(),
+            pushes_missed: AtomicU64::new(0),
+            close_reason: watch::Sender::new(None),
+        });
+        let tasks = vec![
+            tokio::spawn(read_messages(read, shared.clone(), push_sender)).abort_handle(),
+            tokio::spawn(write_requests(write, shared.clone(), encoded_requests)).abort_handle(),
+        ];
+        Self {
+            address: address.to_owned(),
+            server: String::new(),
+            relays: false,
+            nonce: Nonce([0; 32]),
+            clock_ahead_ms: None,
+            request_permits: Semaphore::new(CLIENT_REQUESTS_MAX),
+            turn: RwLock::new(()),
+            next_request_id: AtomicU64::new(1),
+            shared,
+            outgoing,
+            pushes: Mutex::new(Some(pushes)),
+            tasks,
+        }
+    }
+
+    /// Sends a request and waits for its answer. Waits first until no request of two parts is under way.
+    pub(super) async fn send_request<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, ClientError> {
+        let _shared_turn = self.turn.read().await;
+        self.send_request_in_turn(ask).await
+    }
+
+    /// Sends a request whose answer has no content.
+    pub(super) async fn send_request_without_result(&self, ask: Ask) -> Result<(), ClientError> {
+        self.send_request::<serde_json::Value>(ask).await.map(drop)
+    }
+
+    /// Like [`Inner::send_request`], for a caller that holds `turn`.
+    pub(super) async fn send_request_in_turn<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, ClientError> {
+        let answer = timeout(CLIENT_ANSWER_DEADLINE, self.send_and_wait(ask))
+            .await
+            .map_err(|_| ClientError::Timeout { address: self.address.clone() })??;
+        // The outer error is an unreadable answer, the inner one a refusal.
+        answer
+            .into_result()
+            .map_err(|error| self.protocol_error(error.to_string()))?
+            .map_err(ClientError::Refused)
+    }
+
+    async fn send_and_wait(&self, ask: Ask) -> Result<Answer, ClientError> {
+        let _permit = self.request_permits.acquire().await.map_err(|_| self.connection_lost())?;
+        let id = self.next_request_id.fetch_add(1, Ordering::Relaxed);
+        let bytes = Request { id, ask }.encode();
+        if bytes.len() > FRAME_BYTES_MAX {
+            let message = format!("a request of {} bytes is too long for the central", bytes.len());
+            return Err(Failure::new(Code::Usage, message, NO_HINT).into());
+        }
+        let (sender, receiver) = oneshot::channel();
+        lock(&self.shared.answer_senders).insert(id, sender);
+        // Removes the entry however this ends: by an answer, a lost connection, the deadline, or because the caller
+        // dropped the future.
+        let _remove_sender = RemoveAnswerSender { shared: &self.shared, id };
+        // Checked after the insert: if the connection is lost later, `Shared::close` finds the sender and drops it.
+        if self.shared.close_reason.borrow().is_some() {
+            return Err(self.connection_lost());
+        }
+        self.outgoing.send(bytes).await.map_err(|_| self.connection_lost())?;
+        receiver.await.map_err(|_| self.connection_lost())
+    }
+
+    fn connection_lost(&self) -> ClientError {
+        let reason = self.shared.close_reason.borrow().clone();
+        let reason = reason.unwrap_or_else(|| "the connection was lost".to_owned());
+        ClientError::Unreachable { address: self.address.clone(), reason }
+    }
+
+    pub(super) fn protocol_error(&self, reason: String) -> ClientError {
+        ClientError::Protocol { address: self.address.clone(), reason }
+    }
+}
+
+/// Forgets a request when dropped.
+struct RemoveAnswerSender<'a> {
+    shared: &'a Shared,
+    id: u64,
+}
+
+impl Drop for RemoveAnswerSender<'_> {
+    fn drop(&mut self) {
+        lock(&self.shared.answer_senders).remove(&self.id);
+    }
+}
+
+impl Shared {
+    /// Notes that the connection is lost, and ends all waiting requests. Only the first reason is kept.
+    fn close(&self, reason: String) {
+        self.close_reason.send_if_modified(|current| {
+            let was_open = current.is_none();
+            if was_open {
+                *current = Some(reason);
+            }
+            was_open
+        });
+        lock(&self.answer_senders).clear();
+    }
+}
+
+async fn read_messages(
+    mut stream: ReadHalf<impl AsyncRead>,
+    shared: Arc<Shared>,
+    pushes: mpsc::Sender<Push>,
+) {
+    loop {
+        let message = match frame::read(&mut stream).await {
+            Ok(bytes) => FromCentral::decode(&bytes),
+            Err(error) => return shared.close(format!("the connection was lost: {error}")),
+        };
+        match message {
+            Ok(FromCentral::Answer(answer)) => {
+                // If there is no sender, the answer came after its deadline.
+                if let Some(answer_sender) = lock(&shared.answer_senders).remove(&answer.id) {
+                    let _ = answer_sender.send(answer);
+                }
+            }
+            Ok(FromCentral::Push(Some(push))) => {
+                if pushes.try_send(push).is_err() {
+                    shared.pushes_missed.fetch_add(1, Ordering::Relaxed);
+                }
+            }
+            // A kind of push that only later releases know.
+            Ok(FromCentral::Push(None)) => {}
+            Err(error) => return shared.close(error.to_string()),
+        }
+    }
+}
+
+async fn write_requests(
+    mut stream: WriteHalf<impl AsyncWrite>,
+    shared: Arc<Shared>,
+    mut encoded_requests: mpsc::Receiver<Vec<u8>>,
+) {
+    while let Some(bytes) = encoded_requests.recv().await {
+        if let Err(error) = frame::write(&mut stream, &bytes).await {
+            return shared.close(format!("the connection was lost: {error}"));
+        }
+    }
+}
+
+/// Says hello from time to time. If the central does not answer, the connection counts as lost.
+pub(super) async fn keep_alive(inner: std::sync::Weak<Inner>) {
+    loop {
+        tokio::time::sleep(CLIENT_KEEPALIVE).await;
+        let Some(inner) = inner.upgrade() else { return };
+        if let Err(error) = inner.send_request::<HelloOk>(Ask::Hello { v: VERSION }).await {
+            inner.shared.close(error.to_string());
+        }
+        if inner.shared.close_reason.borrow().is_some() {
+            return;
+        }
+    }
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

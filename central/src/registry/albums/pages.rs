@@ -1,0 +1,103 @@
+//! Answers two questions of a user to the central server: which albums am I in, and where are the devices of an album's
+//! members? Both are answered from the signed *list* of each album's members, and only to users whom the list names. `session`
+//! is the connection on which the user's device is logged in.
+//!
+//! An answer must fit into one frame, so it comes in pages. The entries are sorted, and for the next page the client passes the
+//! last one that it got as `after`.
+
+use crdt::id::{AlbumId, PublicKey, UserId};
+use crdt::keys::{Certificate, user_id};
+
+use crate::limits::PAGE_BYTES_MAX;
+use crate::proto::{AlbumEntry, AlbumPeersOk, AlbumsOk, Code, Failure, PeerEntry};
+use crate::registry::{Registry, Result, SessionId};
+
+impl Registry {
+    /// A page of the lists that name the session's user.
+    pub fn albums(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsOk> {
+        let user = self.session_user(session)?;
+        let mut page = AlbumsOk { albums: Vec::new(), more: false };
+        let mut page_size = PageSize::default();
+        let listed = self.albums_of_user.get(&user).into_iter().flatten();
+        for id in listed.filter(|id| after.is_none_or(|after| **id > after)) {
+            let album = &self.albums[id];
+            if !page_size.fits_after_adding(album.wire_bytes) {
+                page.more = true;
+                break;
+            }
+            page.albums.push(AlbumEntry::clone(&album.entry));
+        }
+        Ok(page)
+    }
+
+    /// A page of the devices of an album's members, and the number of all these devices, by which the caller judges
+    /// how costly the request was.
+    pub fn album_peers(
+        &self,
+        session: SessionId,
+        album: &AlbumId,
+        after: Option<PublicKey>,
+        now_ms: u64,
+    ) -> Result<(AlbumPeersOk, usize)> {
+        let user = self.session_user(session)?;
+        let listed = self.albums.get(album).filter(|album| album.members.contains_key(&user));
+        let Some(listed) = listed else {
+            // The answer is the same for an album that is not known here. But strangers who have the album's id can tell
+            // the two apart by the answers to `album-put` and `mailbox-open`.
+            return Err(Failure::new(
+                Code::NotFound,
+                "no album of this id names you here",
+                "ask its owner to add you",
+            ));
+        };
+        let mut devices: Vec<(PublicKey, UserId)> = Vec::new();
+        for member in listed.members.keys() {
+            let in_use = self.account_of(member).into_iter().flat_map(|account| account.devices_in_use());
+            devices.extend(in_use.map(|key| (*key, *member)));
+        }
+        let device_count = devices.len();
+        devices.retain(|(device, _)| after.is_none_or(|after| *device > after));
+        devices.sort_unstable();
+        let mut page = AlbumPeersOk { peers: Vec::new(), more: false };
+        let mut page_size = PageSize::default();
+        for (device, user) in devices {
+            let Some(peer) = self.peer_entry(user, device, now_ms) else { continue };
+            let entry_bytes = serde_json::to_vec(&peer).map_or(0, |json| json.len());
+            if !page_size.fits_after_adding(entry_bytes) {
+                page.more = true;
+                break;
+            }
+            page.peers.push(peer);
+        }
+        Ok((page, device_count))
+    }
+
+    /// A device with its certificate, and with its addresses if it has announced them lately.
+    fn peer_entry(&self, user: UserId, device: PublicKey, now_ms: u64) -> Option<PeerEntry> {
+        let name = self.names.get(&user)?.clone();
+        let account = self.accounts.get(&name)?;
+        let cert = Certificate { root: account.root, device, sig: account.devices.get(&device)?.sig };
+        let presence = self.presence.get(&(user, device)).filter(|presence| presence.is_live(now_ms));
+        Some(PeerEntry {
+            name,
+            user: user_id(&account.root),
+            cert,
+            addresses: presence.map(|presence| presence.addresses.clone()).unwrap_or_default(),
+            seen_ms: presence.map(|presence| now_ms.saturating_sub(presence.at_ms)),
+        })
+    }
+}
+
+/// The length of a page's entries in JSON, with a comma after each.
+#[derive(Default)]
+struct PageSize {
+    bytes: usize,
+}
+
+impl PageSize {
+    fn fits_after_adding(&mut self, entry_bytes: usize) -> bool {
+        self.bytes += entry_bytes + 1;
+        // The last entry needs no comma.
+        self.bytes - 1 <= PAGE_BYTES_MAX
+    }
+}
