@@ -1,5 +1,11 @@
-//! Checks an op against its past before it is received (docs/protocol.md §2, Receipt). The *parents* of an op are its
-//! `prev` and its `deps`. All of them are here when these checks run, so every replica decides alike.
+//! The checks that an *op*, a member's signed edit, must pass against what its author had received (docs/protocol.md
+//! §2, Receipt). The album calls [`missing_parents`] first, and [`check_op`] once none is missing. An op that fails is
+//! refused for ever.
+//!
+//! The *parents* of an op are `prev`, the op that the same *actor* (one device of a user) wrote before, and `deps`, the
+//! newest ops of others that the actor had. They, their parents and so on are its *past*. The checks look only at the
+//! past, never at what else is here, so every device decides alike. Whether the author had the right role is not
+//! decided here, but later by `rights`.
 
 use std::collections::BTreeSet;
 
@@ -29,13 +35,32 @@ pub(crate) fn missing_parents(graph: &Graph, op: &Op) -> Vec<OpRef> {
     prev.into_iter().chain(deps).collect()
 }
 
-/// Checks an op whose parents are all here. `grants_of` tells which ops hold a grant that names a user.
+/// Checks an op whose parents are all here. `grants_of` tells which ops have a *grant* for a user: a fact that gives
+/// them a role.
 pub(crate) fn check_op<'a>(
     graph: &Graph,
     op: &Op,
     owner: Option<UserId>,
     grants_of: impl Fn(&UserId) -> &'a [OpNumber],
 ) -> Result<CheckedOp, Refusal> {
+    let parents = check_parents(graph, op)?;
+    let (user, is_root_actor) = author(graph, op, parents.prev);
+    check_root_actor(op, is_root_actor)?;
+    // Only an actor's first op needs a grant in its past. The later ones have it there through the first.
+    let is_named = parents.prev.is_some()
+        || op.is_genesis()
+        || owner == Some(user)
+        || grants_of(&user).iter().any(|grant| parents.past.has(graph.node(*grant)));
+    fail_if(!is_named, Refusal::Stranger)?;
+    check_accepts(graph, op, &parents)?;
+    let (removed_facts, role_to_remove) = check_removes(graph, op, &parents, &user)?;
+    let role_to_write = op.facts.iter().map(|text| text.fact.need()).max().unwrap_or(Role::Viewer);
+    Ok(CheckedOp { parents, required_role: role_to_write.max(role_to_remove), removed_facts })
+}
+
+/// Finds an op's parents, and checks that its numbers follow from theirs: its facts are numbered on from those of
+/// `prev`, and its Lamport clock is 1 + the highest of its parents.
+fn check_parents(graph: &Graph, op: &Op) -> Result<Parents, Refusal> {
     let header = &op.header;
     let prev = header.prev.and_then(|prev| graph.find(&prev));
     let deps: Deps = header.deps.iter().filter_map(|dep| graph.resolve(dep)).collect();
@@ -46,19 +71,7 @@ pub(crate) fn check_op<'a>(
     let (found, expected) = (header.lamport, 1 + parent_lamports.max().unwrap_or(0));
     fail_if(found != expected, Refusal::Lamport { found, expected })?;
     let past = graph.past(prev, &deps);
-    let parents = Parents { prev, deps, past };
-    let (user, is_root_actor) = author(graph, op, prev);
-    check_root_actor(op, is_root_actor)?;
-    // Only an actor's first op needs a grant in its past. The later ones have it there through the first.
-    let is_named = prev.is_some()
-        || op.is_genesis()
-        || owner == Some(user)
-        || grants_of(&user).iter().any(|grant| parents.past.has(graph.node(*grant)));
-    fail_if(!is_named, Refusal::Stranger)?;
-    check_accepts(graph, op, &parents)?;
-    let (removed_facts, role_to_remove) = check_removes(graph, op, &parents, &user)?;
-    let role_to_write = op.facts.iter().map(|text| text.fact.need()).max().unwrap_or(Role::Viewer);
-    Ok(CheckedOp { parents, required_role: role_to_write.max(role_to_remove), removed_facts })
+    Ok(Parents { prev, deps, past })
 }
 
 /// The user who wrote an op, and whether its actor is a root actor: one that signs with the user's root key.
@@ -71,14 +84,15 @@ fn author(graph: &Graph, op: &Op, prev: Option<OpNumber>) -> (UserId, bool) {
     (intro.user(), intro.is_root())
 }
 
-/// A root actor writes revokes and empty ops and nothing else, and only it writes revokes.
+/// The root key signs revocations of devices and empty ops and nothing else, and only it signs revocations.
 fn check_root_actor(op: &Op, is_root_actor: bool) -> Result<(), Refusal> {
     let has_revoke = op.facts.iter().any(|text| matches!(text.fact, Fact::Revoke { .. }));
     let is_allowed = if is_root_actor { op.header.is_empty() || has_revoke } else { !has_revoke };
     if is_allowed { Ok(()) } else { Err(Refusal::RootActor) }
 }
 
-/// An accept may name only ops in the past of its own op.
+/// An *accept* lets ops count that had no effect. It names runs of ops, each by its newest op and a count. All must be
+/// in its past.
 fn check_accepts(graph: &Graph, op: &Op, parents: &Parents) -> Result<(), Refusal> {
     for text in &op.facts {
         let Fact::Accept { ops: runs, .. } = &text.fact else { continue };
@@ -94,7 +108,8 @@ fn check_accepts(graph: &Graph, op: &Op, parents: &Parents) -> Result<(), Refusa
     Ok(())
 }
 
-/// The facts that the op removes, and the role needed to remove them. Each removed dot must name a fact in the past.
+/// The facts that the op removes, and the role needed to remove them. The op names facts by *dots*: their actor, and
+/// their number among that actor's facts (`seq`). Each dot must name a fact in the past that may be removed.
 fn check_removes(
     graph: &Graph,
     op: &Op,
@@ -111,8 +126,9 @@ fn check_removes(
             let facts = graph.facts_with_dot(&actor, seq);
             for fact in facts.filter(|fact| parents.past.has(graph.node(fact.op))) {
                 let packed = graph.packed(fact);
-                // A member fact is passed over, not refused. Else a forked actor could shield an image for ever by
-                // giving its dot to a member fact as well.
+                // A *member fact* decides who may do what, and is never removed. But it must not spoil the op: an actor
+                // that cheats can give one dot to two facts, and could then shield an image for ever behind a member
+                // fact.
                 if packed.is_member() {
                     found_member_fact = true;
                     continue;

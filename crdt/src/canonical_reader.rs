@@ -1,15 +1,18 @@
-//! Reads ops in the canonical spelling, which is the one that this program writes: keys in the order of
-//! docs/protocol.md §2, no white space, no escapes.
+//! The fast reader for *ops*, the signed edits of an album. An op is JSON: a header, a signature, and *facts* such as
+//! images and ratings.
 //!
-//! Most ops are spelt so, and are read here in one pass, without building JSON. A value has only one canonical
-//! spelling. So writing the value gives the same text again, and an album keeps headers, images and ratings without
-//! their text; other facts are kept as text (`packed.rs`). If a text departs from this spelling in one byte, this reader
-//! returns `None`, and the strict JSON reader decides (`op::Op::decode`).
+//! It reads only the *canonical* spelling, the one that this program writes: keys in the order of docs/protocol.md §2,
+//! no white space, no escapes. That needs no JSON parser. Each method expects the very bytes that must come next, such
+//! as `,"first":`, and then reads a value.
+//!
+//! If a text departs from this spelling in one byte, or breaks a rule, the reader returns `None`, and `Op::decode`
+//! hands the text to serde. The tests below show that both readers read the same.
 
+use crate::base64url::from_digits;
 use crate::fact::{self, Fact, Image, Preview, Shape, Version};
 use crate::header::{DotRun, Header, Intro, OpRef};
 use crate::id::{
-    self, ActorId, AlbumId, BlobHash, Digest, HeaderHash, HeaderRef, Incarnation, PublicKey, Signature,
+    ActorId, AlbumId, BlobHash, Digest, HeaderHash, HeaderRef, Incarnation, PublicKey, Signature,
 };
 use crate::limits::{CHAT_BYTES_MAX, DEPS_EMPTY_MAX, INTEGER_MAX, REMOVE_RUNS_MAX, STARS_MAX};
 
@@ -50,7 +53,8 @@ impl<'a> Reader<'a> {
         read_value(self)
     }
 
-    /// Reads a key and its value where both may be left out.
+    /// Reads a key and its value where both may be left out. `Some(None)` says that they are; `None` that the value is
+    /// bad.
     fn optional<T>(
         &mut self,
         key: &str,
@@ -87,7 +91,7 @@ impl<'a> Reader<'a> {
     fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
         self.expect("\"")?;
         let digits = (N * 8).div_ceil(6);
-        let out = id::from_digits(self.rest().get(..digits)?)?;
+        let out = from_digits(self.rest().get(..digits)?)?;
         self.offset += digits;
         self.expect("\"")?;
         Some(out)
@@ -132,6 +136,7 @@ impl<'a> Reader<'a> {
         header.check().ok().map(|()| header)
     }
 
+    /// Reads `[actor, seq, short hash]`, which names an op on which this one builds.
     fn dep(&mut self) -> Option<OpRef> {
         let actor = self.key("[", Self::bytes).map(ActorId)?;
         let seq = self.key(",", Self::integer)?;
@@ -139,6 +144,7 @@ impl<'a> Reader<'a> {
         self.expect("]").map(|()| OpRef { actor, seq, header })
     }
 
+    /// Reads `[actor, first seq, count]`, which names consecutive facts that the op removes.
     fn dot_run(&mut self) -> Option<DotRun> {
         let actor = self.key("[", Self::bytes).map(ActorId)?;
         let first = self.key(",", Self::integer)?;
@@ -146,6 +152,7 @@ impl<'a> Reader<'a> {
         self.expect("]").map(|()| DotRun { actor, first, count })
     }
 
+    /// Reads the keys by which an author's first op says who the author is.
     fn intro(&mut self) -> Option<Intro> {
         let device = self.key(r#"{"device":"#, Self::bytes).map(PublicKey)?;
         let incarnation = self.key(r#","incarnation":"#, Self::bytes).map(Incarnation)?;

@@ -1,5 +1,9 @@
-//! What an album tells its caller after it has received an op: which facts, ops, roles and names have changed. From
-//! this come the news that people read.
+//! What an album tells its caller after it has received an *op*, a member's signed edit. From this come the news that
+//! people read.
+//!
+//! An op adds and removes *facts* (an image, a rating …). It is *valid* if its author had the right to write it, and
+//! otherwise *held*: kept, but without effect. That can change when an op about roles arrives late. A fact is *live* if
+//! its op is valid and no valid op removes it.
 
 use crate::album::FactId;
 use crate::fact::Role;

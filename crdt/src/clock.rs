@@ -1,11 +1,17 @@
-//! A version vector, which tells what an op's author had seen when writing it: for each branch of the causal graph (a
-//! run of ops of one actor) how many of its ops.
+//! A version vector: a map from small numbers to counts, 0 where nothing is set. The graph of an album's edits keeps
+//! one for each edit. It says for each *branch*, a chain of edits by one device, how many of them the author had
+//! received.
 //!
-//! The vectors of two ops mostly differ in few entries, so they share memory. A clock is a tree (a radix trie after
+//! The vectors of two edits mostly differ in few entries, so they share memory. A clock is a tree (a radix trie after
 //! Bagwell, "Ideal Hash Trees", 2001): *leaves* hold 8 entries each, *forks* above them 16 parts each, where a *part*
-//! is a leaf or a fork. A clock that differs from another in one entry shares all but one path with it, and a merge
-//! stops wherever both sides are the same part. So ten thousand past actors cost an op one path, not ten thousand
-//! entries.
+//! is a leaf or a fork. The bits of a branch's number are the path to its entry. With two levels of forks:
+//!
+//! ```text
+//! branch 300 = 0010 0101 100      part 2 of the root, part 5 of that fork, entry 4 of that leaf
+//! ```
+//!
+//! Changing an entry copies one path and shares the rest, and a merge stops wherever both sides are the same part. So
+//! ten thousand past devices cost an edit one path, not ten thousand entries.
 
 use std::sync::Arc;
 

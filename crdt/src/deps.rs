@@ -1,5 +1,6 @@
-//! The `deps` of an op: the newest ops of others that its author had received. They are numbers of ops in the causal
-//! graph (`graph`), in a list that takes little memory.
+//! A list of op numbers that needs no allocation while it is short. An *op* is a signed edit of an album, and its
+//! `deps` are the newest ops of others that its author had received. The graph of ops (`graph`) keeps one such list for
+//! each op.
 
 use crate::graph::OpNumber;
 

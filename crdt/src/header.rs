@@ -1,8 +1,9 @@
-//! The header of an op, which is the part that its author signs (docs/protocol.md §2): who wrote it, which ops came
-//! before, how many facts it has, and which facts of earlier ops it removes.
+//! The header of an *op*, a member's edit of an album (docs/protocol.md §2). It is the part that the author signs: who
+//! wrote the op, on which ops it builds, the hash of the *facts* (images, ratings …) that it adds, and which earlier
+//! facts it removes. This file reads and writes its JSON, and makes the checks that need nothing but the header.
 //!
-//! An *actor* is an author of ops: one device of a user. Its ops take sequence numbers (*seq*): one for each fact, or
-//! one where there is none. Actor and seq together, a *dot*, name a fact.
+//! An *actor* is an author of ops: one device of a user. Its ops take sequence numbers (*seq*) from 1: one for each
+//! fact, or one where there is none. Actor and seq together, a *dot*, name a fact.
 
 use serde::{Deserialize, Serialize};
 
@@ -44,7 +45,7 @@ pub struct DotRun {
 pub struct Intro {
     /// The device's key, which signs.
     pub device: PublicKey,
-    /// The incarnation of the device's database.
+    /// A random number that tells this life of the device's database from others, such as a restored copy.
     pub incarnation: Incarnation,
     /// The user's root key.
     pub root: PublicKey,
@@ -77,7 +78,7 @@ impl Intro {
 /// The values of a header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Header {
-    /// The album. `None` in a genesis, whose own header hash is the album's id.
+    /// The album. `None` in the op that begins it, whose own header hash is the album's id.
     pub album: Option<AlbumId>,
     /// The author.
     pub actor: ActorId,
@@ -85,17 +86,18 @@ pub struct Header {
     pub first: u64,
     /// Number of its facts.
     pub count: u64,
-    /// 1 + the largest of `prev` and `deps` (Lamport 1978).
+    /// Its logical clock: 1 + the largest clock of `prev` and `deps` (Lamport 1978).
     pub lamport: u64,
     /// The author's previous op.
     pub prev: Option<HeaderHash>,
-    /// The newest ops that the author had received, without `prev`. All others are in their past.
+    /// The newest ops that the author had received, without `prev`. They build on all the others.
     pub deps: Vec<OpRef>,
     /// BLAKE3 over the fact hashes.
     pub root: Option<Digest>,
-    /// Dots whose facts it kills.
+    /// The facts that it removes.
     pub removes: Vec<DotRun>,
-    /// The first op of the same command. In that first op: what the command takes back.
+    /// If a command takes several ops, the later ones name the first here. In the first op of an undo or a restore it
+    /// marks what is taken back.
     pub batch: Option<HeaderRef>,
     /// Who the actor is. Every first op of an actor has it, and no other op.
     pub intro: Option<Intro>,
@@ -212,7 +214,8 @@ impl Header {
         fail_if(dots > REMOVE_DOTS_MAX, Refusal::TooLarge { what: "dots removed", limit: REMOVE_DOTS_MAX })
     }
 
-    /// A root actor writes empty ops and revokes, which [`crate::op::Op::decode`] checks against the facts.
+    /// An op that the root key signs is empty or has one revocation. [`crate::op::Op::decode`] checks the kind of the
+    /// fact.
     fn check_root_actor(&self) -> Result<(), Refusal> {
         fail_if(self.count > 1 || !self.removes.is_empty(), Refusal::RootActor)
     }

@@ -1,14 +1,18 @@
-//! Held commands, as people see them: who gave them, why they have no effect, and what would accept them. A command is
-//! *held* if its author lacked the right to give it, for instance because a removal of that member was not known there
-//! yet. It may be accepted afterwards.
+//! Held commands, as people see them: who gave them, why they have no effect, and what would accept them.
 //!
-//! Nothing here decides anything: an accept is judged like every op (docs/protocol.md §3).
+//! A *command* is what a person did at once. It consists of *ops*, signed edits that add and remove *facts* (an image,
+//! a rating …). An op is *held*, kept but without effect, if its author lacked the right to write it. Mostly the author
+//! had been removed, or given a lower role (a *limit*), and did not know yet. A curator or the owner may then write an
+//! *accept*, a fact that lets these ops count after all.
+//!
+//! [`Album::held`] lists the held commands, and [`Album::accepts`] makes the facts that accept some. Nothing here
+//! decides anything: an accept is judged like every op (docs/protocol.md §3).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::album::Album;
 use crate::fact::{AcceptRun, Fact, Role};
-use crate::graph::{FactPosition, OpNumber};
+use crate::graph::{FactPosition, OpNumber, UserNumber};
 use crate::header::OpRef;
 use crate::history::{FirstOps, HeldReason, author_clock, first_op_of};
 use crate::id::{HeaderHash, PublicKey, UserId};
@@ -77,7 +81,7 @@ impl HeldSums {
 }
 
 impl Album {
-    /// The held commands, the newest in the total order first. Empty ops, which only join others, are left out.
+    /// The held commands, the newest first. Ops that neither add nor remove anything are left out.
     pub fn held(&self) -> Vec<HeldCommand> {
         if self.held_count() == 0 {
             return Vec::new();
@@ -130,19 +134,7 @@ impl Album {
         let actor = &self.graph.actors[self.graph.node(first_op).actor as usize];
         let (user, device) = (self.graph.users[actor.user as usize], actor.intro.device);
         let reason = self.held_reason(*ops.first()?);
-        let required_role = ops.iter().map(|op| self.graph.node(*op).required_role).max();
-        let is_owner = self.rights.owner == Some(actor.user);
-        let accept = match reason {
-            HeldReason::Revoked if is_owner => None,
-            HeldReason::Revoked => Some(Role::Owner),
-            HeldReason::Role { limit: None, .. } => None,
-            // A curator may accept only what a contributor may do. For what takes a curator, the owner has to.
-            HeldReason::Role { .. } => match required_role {
-                Some(Role::Owner) => None,
-                Some(Role::Curator) => Some(Role::Owner),
-                _ => Some(Role::Curator),
-            },
-        };
+        let accept = self.role_to_accept(actor.user, &ops, reason);
         Some(HeldCommand {
             id: self.graph.node(first_op).hash,
             user,
@@ -156,32 +148,41 @@ impl Album {
         })
     }
 
+    /// The role that it takes to accept these ops of `author`; `None` if no accept helps.
+    fn role_to_accept(&self, author: UserNumber, ops: &[OpNumber], reason: HeldReason) -> Option<Role> {
+        match reason {
+            HeldReason::Revoked if self.rights.owner == Some(author) => None,
+            HeldReason::Revoked => Some(Role::Owner),
+            // An accept only lifts limits. It gives no role that the author never had.
+            HeldReason::Role { limit: None, .. } => None,
+            // A curator may accept only what a contributor may do. For what takes a curator, the owner has to.
+            HeldReason::Role { .. } => match ops.iter().map(|op| self.graph.node(*op).required_role).max() {
+                Some(Role::Owner) => None,
+                Some(Role::Curator) => Some(Role::Owner),
+                _ => Some(Role::Curator),
+            },
+        }
+    }
+
     /// The author's clock in a fact. `None` in an undo or a restore, whose facts are written again as they were.
     fn clock_of(&self, fact: FactPosition) -> Option<u64> {
         author_clock(&self.graph.read_fact(fact)).filter(|_| !self.is_undo_or_restore(fact.op))
     }
 
-    /// The facts that accept these commands. They name the ops as runs along each author's `prev`, with as few runs
-    /// as possible.
+    /// The facts that accept these commands. An accept names ops in *runs*: an op, and a number of those that the same
+    /// device wrote just before it. The runs are made as long as possible.
     pub fn accepts<'a>(&self, commands: impl IntoIterator<Item = &'a HeldCommand>, at_ms: u64) -> Vec<Fact> {
         let commands = commands.into_iter();
         let ops: BTreeSet<OpNumber> = commands.flat_map(|command| command.ops.iter().copied()).collect();
+        // The op that the same device wrote before, if it is to be accepted too.
         let prev_of = |op: OpNumber| self.graph.node(op).prev.filter(|prev| ops.contains(prev));
-        // A run begins with an op that is nobody's `prev` here, and goes back from there.
-        let ops_behind: BTreeSet<OpNumber> = ops.iter().filter_map(|op| prev_of(*op)).collect();
+        let followed_ops: BTreeSet<OpNumber> = ops.iter().filter_map(|op| prev_of(*op)).collect();
         let mut runs = Vec::new();
-        for newest in ops.difference(&ops_behind) {
-            let (mut newest, mut count) = (*newest, 1);
-            let mut next = prev_of(newest);
-            while let Some(op) = next {
-                if count == ACCEPT_RUN_MAX {
-                    runs.push(self.accept_run(newest, count));
-                    (newest, count) = (op, 0);
-                }
-                count += 1;
-                next = prev_of(op);
+        for newest in ops.difference(&followed_ops) {
+            let chain: Vec<OpNumber> = std::iter::successors(Some(*newest), |op| prev_of(*op)).collect();
+            for run in chain.chunks(ACCEPT_RUN_MAX as usize) {
+                runs.push(self.accept_run(run[0], run.len() as u64));
             }
-            runs.push(self.accept_run(newest, count));
         }
         let facts =
             runs.chunks(ACCEPT_ENTRIES_MAX).map(|runs| Fact::Accept { ops: runs.to_vec(), at: at_ms });
@@ -209,8 +210,8 @@ impl Album {
         commands.into_iter().filter(is_valid).map(|command| command.id).collect()
     }
 
-    /// Who lowered a user's role last, to what, and when by that person's clock (ms since 1970). Limits that a grant
-    /// in force had already seen do not count.
+    /// Who lowered a user's role last, to what, and when by that person's clock (ms since 1970). A limit after
+    /// which the user was given a role again does not count.
     pub fn lowered(&self, user: &UserId) -> Option<(UserId, Role, u64)> {
         let number = self.graph.user(user)?;
         let limit = self.rights.last_limit(&self.graph, number)?;

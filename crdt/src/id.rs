@@ -1,5 +1,7 @@
-//! The ids and hashes of albums, users, ops and files. Each kind is a type of its own around bytes of a fixed length.
-//! They are written in unpadded base64url in JSON, and in hex for people.
+//! The ids and hashes of albums, users, files, and of *ops*, the signed edits of an album. Each kind is a type of its
+//! own around bytes of a fixed length, so that one cannot be passed for another. The macro `ids!` gives all of them the
+//! same methods; the list of the types stands behind it. They are written in unpadded base64url in JSON, and in hex for
+//! people.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,6 +9,8 @@ use std::str::FromStr;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::base64url::from_digits;
 
 /// Why a text is not an id of the wanted kind.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -18,49 +22,6 @@ pub struct IdError {
 
 /// Base64url digits of the longest id, a signature.
 const DIGITS_MAX: usize = 86;
-
-/// The value of each base64url digit by its ASCII code, and 64 for any byte that is no digit.
-const DIGIT_VALUES: [u8; 256] = {
-    let digits = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    let (mut values, mut value) = ([64; 256], 0);
-    while value < 64 {
-        values[digits[value] as usize] = value as u8;
-        value += 1;
-    }
-    values
-};
-
-/// Decodes exactly `N` bytes of unpadded base64url (RFC 4648 §5). Each value has one spelling: the unused bits of the
-/// last digit must be 0. An op has about ten ids, which is why they have a decoder of their own.
-pub(crate) fn from_digits<const N: usize>(digits: &[u8]) -> Option<[u8; N]> {
-    if digits.len() != (N * 8).div_ceil(6) {
-        return None;
-    }
-    let mut out = [0; N];
-    // All digit values joined by OR: 64 or more if one byte was no digit.
-    let mut joined_values = 0;
-    let mut bits_of = |group: &[u8]| {
-        group.iter().fold(0u32, |bits, digit| {
-            let value = DIGIT_VALUES[usize::from(*digit)];
-            joined_values |= value;
-            bits << 6 | u32::from(value & 63)
-        })
-    };
-    // Four digits of 6 bits give three bytes.
-    let (groups, last_digits) = digits.as_chunks::<4>();
-    let (triples, last_bytes) = out.as_chunks_mut::<3>();
-    for (triple, group) in triples.iter_mut().zip(groups) {
-        let [_, bytes @ ..] = bits_of(group).to_be_bytes();
-        *triple = bytes;
-    }
-    let last_bits = bits_of(last_digits);
-    let unused_bits = last_digits.len() * 6 - last_bytes.len() * 8;
-    let bytes = (last_bits >> unused_bits).to_be_bytes();
-    last_bytes.copy_from_slice(&bytes[4 - last_bytes.len()..]);
-    let has_only_digits = joined_values < 64;
-    let is_unused_zero = last_bits & ((1 << unused_bits) - 1) == 0;
-    (has_only_digits && is_unused_zero).then_some(out)
-}
 
 macro_rules! ids {
     ($($(#[$doc:meta])* $name:ident: $len:literal,)*) => {$(
@@ -155,7 +116,7 @@ macro_rules! ids {
 ids! {
     /// A user: the hash of an Ed25519 root public key, see [`crate::keys::user_id`].
     UserId: 32,
-    /// An album: the header hash of its genesis op.
+    /// An album: the header hash of its first op, the *genesis*.
     AlbumId: 32,
     /// One writer: a device of a user in one incarnation, see [`crate::keys::actor_id`].
     ActorId: 16,
@@ -163,17 +124,17 @@ ids! {
     Incarnation: 16,
     /// Random number in a genesis, so that equal names make different albums.
     AlbumSeed: 16,
-    /// Random number of an invite. Grants that answer the invite carry it.
+    /// Random number of an invite. The op that lets the invited user in carries it.
     InviteId: 16,
     /// BLAKE3 of an op's signed header text.
     HeaderHash: 32,
-    /// First 16 bytes of a [`HeaderHash`]. An op's `deps` name other ops by it.
+    /// First 16 bytes of a [`HeaderHash`]. By it an op names those on which it builds (its `deps`).
     HeaderRef: 16,
-    /// BLAKE3 of a fact's text.
+    /// BLAKE3 of the text of a *fact*, one of the statements in an op.
     FactHash: 32,
     /// BLAKE3 of a file's bytes.
     BlobHash: 32,
-    /// Root of a digest tree or the digest of a whole album.
+    /// Any other BLAKE3 hash: of a node of a hash tree, of a whole album, of an image's pixels.
     Digest: 32,
     /// Ed25519 public key: a root's or a device's.
     PublicKey: 32,

@@ -1,8 +1,16 @@
-//! A sorted list of facts by which an album finds an image quickly, by its name or its file's hash (`live`).
+//! A sorted list of an album's images that takes little memory, about 22 bytes for each. `live` has three: by name, by
+//! file and by preview.
 //!
-//! The key by which it is sorted stands in the facts themselves. An entry (*slot*) has only the fact's position and the
-//! first eight bytes of its key, the *prefix*, so most comparisons need not look at the fact. Slots lie in blocks. An
-//! edit moves the slots of one block at most; n entries take about 22 n bytes.
+//! An entry (*slot*) does not hold its key, such as the name. It holds the position of the image's *fact*, the
+//! statement in which the key stands, and the key's first eight bytes as a number, the *prefix*. Most comparisons need
+//! only the prefix. Where prefixes are equal, the index calls a function of the caller, which looks at the fact.
+//!
+//! The slots lie in blocks, so that an insertion moves the slots of one block at most:
+//!
+//! ```text
+//! blocks:   first: "alps"              first: "cat"                  a search halves the blocks by `first`,
+//!           ["alps", "beach", …]       ["cat", "cat", "dog", …]      then searches the slots of one block
+//! ```
 
 use std::cmp::Ordering;
 
@@ -81,6 +89,7 @@ impl Index {
         slots.map(|slot| (slot.prefix, slot.fact))
     }
 
+    /// Adds a fact, unless `order` finds an entry that equals it.
     pub(crate) fn insert(
         &mut self,
         prefix: u64,
@@ -98,6 +107,7 @@ impl Index {
             Some(block) if is_last_block && position.slot == block.slots.len() => {
                 self.blocks.push(Block::new(vec![new]));
             }
+            // The block is full, and is split in two.
             Some(block) => {
                 let mut upper_half = Block::new(block.slots.split_off(BLOCK_SLOTS / 2));
                 match position.slot.checked_sub(block.slots.len()) {
@@ -158,6 +168,7 @@ impl Index {
             Ordering::Equal => block.slots.first().is_some_and(|slot| compare(slot).is_le()),
             ordering => ordering.is_lt(),
         };
+        // The last block that does not begin behind the wanted key.
         let block = self.blocks.partition_point(begins_before).saturating_sub(1);
         let slots = self.blocks.get(block).map_or(&[][..], |block| &block.slots);
         let range = search_range(slots, prefix);
@@ -168,9 +179,11 @@ impl Index {
     }
 }
 
-/// The range of slots among which a binary search has to look for a prefix. The position is guessed as if prefixes were
-/// spread evenly, which those of hashes are; if the guess is wrong, the range is all slots. So a search mostly reads
-/// one stretch of memory. Halving all slots would read from many.
+/// Narrows the slots among which a binary search has to look for a prefix, which saves it most of its cache misses.
+///
+/// The prefixes of hashes are spread evenly. So a prefix that lies a quarter of the way from the block's first to its
+/// last stands about a quarter into the block. The range is a few slots around that guess. On a side where the guess
+/// proves wrong, as it may for names, the range goes on to the end of the block.
 fn search_range(slots: &[Slot], prefix: u64) -> std::ops::Range<usize> {
     // Slots to look at on each side of the guess.
     const MARGIN: usize = 8;

@@ -1,5 +1,9 @@
-//! An album for those who want to see how the CRDT works (the command `get-or-set`): its ops, its live facts in one
-//! order, and what was removed by which ops.
+//! An album's inner state, for those who want to see how the CRDT works (the command `get-or-set`).
+//!
+//! An album is a set of *facts* (an image, a rating …). *Ops*, the members' signed edits, add and remove them; the
+//! facts that are in the set now are *live*. An *actor* is one device of a user, and gives its facts rising sequence
+//! numbers (*seq*). Lists of facts are in the *total order*, which is the same on all devices. The order of receipt is
+//! this device's own.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,10 +28,9 @@ pub struct OpView {
     pub lamport: u64,
     /// Number of its facts.
     pub facts: u16,
-    /// Whether it is valid; otherwise it is held.
+    /// Whether its author had the right to write it. Otherwise it is kept without effect.
     pub valid: bool,
-    /// Whether it is valid or in the past of a valid op. Digests cover these ops, and the strategy `state` sends
-    /// them.
+    /// Whether it is valid or a valid op builds on it. Devices compare these ops, and the strategy `state` sends them.
     pub needed: bool,
 }
 

@@ -12,11 +12,11 @@ use crate::id::{ActorId, Incarnation, PublicKey, Signature, UserId};
 /// purpose is worth nothing for another. Each text ends in a newline and names its version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Domain {
-    /// An op's header.
+    /// The header of an *op*, a member's edit of an album.
     Op,
     /// A device certificate, signed by the user's root.
     Certificate,
-    /// Answer to a central's challenge, signed by a device.
+    /// A device's answer to the challenge of a *central*, the server for accounts and invites.
     Session,
     /// A list of an album's members for the central, signed by a device.
     AlbumList,
@@ -24,9 +24,10 @@ pub enum Domain {
     Revocation,
     /// An invite's text, signed by the device that invites.
     Invite,
-    /// The transcript of an exchange over a code, signed by each side's device.
+    /// The transcript of the exchange by which two devices meet over a short code, signed by each of them.
     Code,
-    /// What a member does on an album's stage, signed by the device.
+    /// What a member does on an album's *stage*, where the connected members vote on a style for an image, signed by
+    /// the device.
     Stage,
 }
 
@@ -110,7 +111,9 @@ pub fn user_id(root: &PublicKey) -> UserId {
     UserId(blake3::derive_key("calotype 1 user id", &root.0))
 }
 
-/// Actor id = first 16 bytes of BLAKE3(user id ‖ device key ‖ incarnation), keyed for this purpose.
+/// The id under which a device writes to albums: the first 16 bytes of BLAKE3(user id ‖ device key ‖ incarnation),
+/// keyed for this purpose. The *incarnation* is a random number that changes when a copy of the device's database shows
+/// up.
 pub fn actor_id(user: &UserId, device: &PublicKey, incarnation: &Incarnation) -> ActorId {
     let bytes = [&user.0[..], &device.0, &incarnation.0].concat();
     let hash = blake3::derive_key("calotype 1 actor id", &bytes);
@@ -149,7 +152,8 @@ impl Certificate {
 }
 
 /// The root key's statement that a device no longer belongs to its user: a signature over `root ‖ device` (64 bytes).
-/// The central and the guards obey it. Which of the device's ops count is decided by `revoke` facts.
+/// The central and the peers refuse such a device. Which of its past edits still count is decided in each album, by
+/// `revoke` facts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Revocation {

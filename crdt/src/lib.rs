@@ -1,26 +1,36 @@
 //! The data of one shared album. Each member's device has a copy, and copies that received the same edits are equal, in
-//! whatever order the edits came (a CRDT). Here are the signed ops in their causal graph, who may do what, an add-wins
-//! observed-remove set of facts, and its digest. Pure: no clock, socket, file, thread or random source.
+//! whatever order the edits came (a CRDT: an add-wins observed-remove set). The crate is pure: it has no clock, socket,
+//! file, thread or random source.
 //!
 //! The words of this crate:
 //! * A *fact* is one statement, such as "this image is in the album" or "this user is a viewer".
-//! * An *op* carries facts that one author wrote together, and names facts that it removes. Its *header* is signed.
+//! * An *op* is one edit. It carries facts that one author wrote together, and names facts that it removes. Its
+//!   *header* is signed.
 //! * An *actor* is an author of ops: one device of a user. Its ops take sequence numbers (`seq`): one for each
 //!   fact, or one where there is none.
 //! * A *dot*, (actor, seq), names a fact.
-//! * The *past* of an op is all that its author had received: its parents, their parents, and so on.
+//! * The *past* of an op is all that its author had received: the ops that it names as its *parents*, their parents,
+//!   and so on.
 //! * An op is *valid* if its author had the right to write it. Otherwise it is *held*: kept, but without effect.
 //! * A fact is *live* if its op is valid and no valid op removes it.
 //! * Within this crate ops, actors and users have numbers, which take less room than their ids (`graph::OpNumber`). A
 //!   variable `op` is such a number where it is not an [`op::Op`]; a variable `fact` is mostly a `graph::FactPosition`.
 //!
-//! [`Album`] is the way in: one device's copy of an album, which receives ops and writes new ones. Three modules tell
-//! people what happened: [`history`] command by command, [`story`] for one image and the trash, `since` after a given
-//! moment.
+//! [`Album`], one device's copy of an album, is the way in. Its methods are spread over the modules by topic:
+//!
+//! | topic | modules |
+//! |---|---|
+//! | what travels | [`op`], [`header`], [`fact`], [`id`], [`keys`] |
+//! | writing ops | `author`, [`undo`] |
+//! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
+//! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
+//! | what people see | `view`, [`history`], [`story`], `held`, `since`, `inspect` |
+//! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
 mod album;
 mod author;
+mod base64url;
 mod canonical_reader;
 mod change;
 mod check;

@@ -1,6 +1,6 @@
 //! The limits of ops, with their units (docs/protocol.md §9). An *op* is one signed change to an album. It has a
-//! header, which is signed, and facts (see `lib.rs`). Most limits are tested at their value and one past it in
-//! `tests/suite/limits.rs`.
+//! header, which is signed, and *facts*, single statements such as one image. Its *envelope* is the JSON object around
+//! both. Most limits are tested at their value and one past it in `tests/suite/limits.rs`.
 //!
 //! All members' programs must have the same limits, or they would disagree about what an album contains. Each program
 //! may choose only these for itself: `DEPS_INTRO_MAX`, `WAITING_OPS_MAX`, `WAITING_BYTES_MAX`, `CHECKPOINT_BYTES_MAX`,
@@ -30,8 +30,9 @@ pub const ENVELOPE_BYTES_MAX: usize = 4 * 1024;
 /// Largest op as it travels, in bytes. It fits into one request frame of 256 KiB.
 pub const OP_BYTES_MAX: usize = HEADER_BYTES_MAX + OP_FACTS_BYTES_MAX + ENVELOPE_BYTES_MAX;
 
-// `deps` are the ops that a header names as its past. An *empty* op has neither facts nor removes; it joins ops that
-// were written apart.
+// `deps` are the ops of others on which an op builds, and `removes` the facts that it removes. An *empty* op has
+// neither facts nor removes; it only joins ops that were written apart. An *actor* is an author of ops: one device of a
+// user.
 
 /// Most `deps` of an op that has facts or removes.
 pub const DEPS_MAX: usize = 4;
@@ -44,7 +45,7 @@ pub const DEPS_EMPTY_MAX: usize = 32;
 pub const REMOVE_RUNS_MAX: usize = 256;
 /// Most facts that one op names in `removes`.
 pub const REMOVE_DOTS_MAX: u64 = 4_096;
-/// Most entries of one accept, the fact that lets held ops count.
+/// Most entries of one accept, the fact that lets ops count whose author had lost the right to write them.
 pub const ACCEPT_ENTRIES_MAX: usize = 32;
 /// Most ops that one entry of an accept names.
 pub const ACCEPT_RUN_MAX: u64 = 65_536;
@@ -54,7 +55,7 @@ pub const WAITING_OPS_MAX: usize = 4_096;
 /// Most bytes per album of ops that wait for their past.
 pub const WAITING_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Largest checkpoint of one album, in bytes. Offsets into its data are `u32`.
+/// Largest *checkpoint*, the saved copy of one album's memory, in bytes. Offsets into its data are `u32`.
 pub const CHECKPOINT_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
 /// Longest chat line, in bytes.

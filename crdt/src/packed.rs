@@ -1,29 +1,39 @@
-//! The compact form in which an album keeps its facts in memory, so that 10,000 images need little of it. An image or a
-//! rating in the canonical spelling (that of `canonical_reader`) is kept as its values alone, since writing them gives
-//! the text again. Any other fact is kept as its text.
+//! The compact form in which an album keeps its *facts* (an image, a rating, a line of chat …) in memory. [`write()`]
+//! makes it, and [`Packed`] reads it, single values without the others.
+//!
+//! Facts travel as signed JSON, so the album must be able to give each back byte for byte. An image or a rating whose
+//! JSON is in the *canonical* spelling, the one that this program writes, is kept as its values alone: writing them
+//! gives the same text. Any other fact keeps its text.
 //!
 //! ```text
-//! image                class ‖ flags ‖ file hash ‖ preview's hash ‖ name ‖ the other values, or the text
+//! image, canonical     class ‖ keys ‖ size ‖ at ‖ shape? ‖ taken? ‖ preview's size? ‖ version?
+//! image, otherwise     class ‖ keys ‖ text
 //! rating, canonical    class ‖ file hash ‖ stars ‖ at
 //! anything else        class ‖ text
-//! ```
-//! The class is a byte: a [`Class`], and the bit [`HAS_TEXT`].
 //!
-//! Checkpoints hold these bytes, so a change of the layout needs a new version there (`checkpoint::MAGIC`).
+//! keys                 flags ‖ file hash ‖ preview's hash? ‖ name
+//! ```
+//! The class is a byte: a [`Class`], and the bit [`HAS_TEXT`]. The flags say which of the parts with `?` are there.
+//! `at` is the author's clock. Numbers take as few bytes as they need, and a string has its length in front.
+//!
+//! Checkpoints, the saved copies of an album's memory, hold these bytes. So a change of the layout needs a new version
+//! in `checkpoint::MAGIC`.
 
 use std::borrow::Cow;
 
 use crate::fact::{Fact, Image, Preview, Role, Shape, Version};
 use crate::id::{BlobHash, Digest};
 
-/// The groups of kinds that indices and rights tell apart. Their numbers stand in checkpoints.
+/// The kind of a fact, as far as lookup tables and rights tell kinds apart. The numbers stand in checkpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Class {
     Other = 0,
     Image = 1,
     Rating = 2,
     Chat = 3,
+    /// Sets the album's name.
     Album = 4,
+    /// Decides who may do what.
     Member = 5,
 }
 

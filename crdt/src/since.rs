@@ -1,5 +1,10 @@
-//! What happened in an album since a given moment, for people who were away meanwhile (the prompt tells them). The
-//! moment is told by the number of ops that the album had received. Also: who let a member in.
+//! What happened in an album since a given moment, for people who were away meanwhile (the prompt tells them). Also:
+//! who let a member in.
+//!
+//! An album numbers its *ops*, the members' signed edits, from 0 in the order in which this device received them. So a
+//! moment is just a count of ops: the caller remembers [`Album::received`], and asks later what the ops from that
+//! number on did. An op is *valid* if its author had the right to write it. It adds and removes *facts* (an image, a
+//! rating …); those that are in the album now are *live*.
 
 use crate::album::{Album, FactId};
 use crate::fact::Fact;
@@ -9,7 +14,7 @@ use crate::packed::Class;
 use crate::view::Element;
 
 impl Album {
-    /// Number of ops received, valid or held. It only grows. Reading stored ops in their order of receipt gives the
+    /// Number of ops received, valid or not. It only grows. Reading stored ops in their order of receipt gives the
     /// same number again.
     pub fn received(&self) -> u64 {
         self.graph.len() as u64
@@ -40,9 +45,9 @@ impl Album {
         })
     }
 
-    /// Who let a member in, and when by that person's clock (ms since 1970). This is the oldest grant in force. The
-    /// owner was let in by the owner, when the album began. `None` if there is no grant: a change of role alone makes a
-    /// member too, but does not count here.
+    /// Who let a member in, and when by that person's clock (ms since 1970), from the oldest valid *grant*, the fact
+    /// that lets a user in. The owner was let in by the owner, when the album began. `None` if there is no grant: a
+    /// change of role alone makes a member too, but does not count here.
     pub fn admission(&self, user: &UserId) -> Option<(UserId, u64)> {
         let number = self.graph.user(user)?;
         if self.rights.owner == Some(number) {

@@ -3,7 +3,7 @@
 //! pass, without building the values. After it, texts are read with serde.
 //!
 //! JSON itself (RFC 8259) leaves duplicate keys and large numbers to the reader. Two programs that read them
-//! differently would see two different ops under one signature.
+//! differently would see two different edits under one signature.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

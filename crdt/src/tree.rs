@@ -1,13 +1,17 @@
-//! The digest tree, by which two devices find out in which few entries their copies of an album differ. They compare
-//! the hash of the root, then those of its 64 nodes, then those of the 64 buckets (*leaves*) of a node that differs.
+//! A hash tree over a set, by which two devices find out in which few entries their copies of an album differ (a Merkle
+//! tree as in Dynamo, DeCandia et al. 2007, §4.7; docs/protocol.md §4). They compare the roots, then the nodes, then
+//! the leaves of each node that differs.
 //!
-//! An entry is a run of bytes. It falls into one of the 64 × 64 buckets by the first 12 bits of BLAKE3(its key)
-//! (docs/protocol.md §4). These are Merkle's trees as Dynamo and Riak use them for anti-entropy (DeCandia et al. 2007,
-//! §4.7).
+//! ```text
+//! root                     the hash of its 64 nodes' hashes
+//!  └ 64 nodes              each the hash of its 64 leaves' hashes
+//!     └ 64 leaves each     a leaf, or *bucket*, is the hash of its sorted entries; bucket b is leaf b % 64 of node b / 64
+//! ```
 //!
-//! The tree does not keep the entries but their *handles*, small values from which the caller can write the entry. It
-//! asks for the entries only when a bucket is hashed. Hashes are computed when they are asked for, and kept until
-//! something below them changes. So an edit costs the hashes of one bucket, one node and the root.
+//! An entry is a run of bytes, and falls into the [`bucket`] of its key. To save memory the tree keeps only *handles*,
+//! small values such as the number of an edit. The caller passes a function that writes the entry of a handle whenever
+//! it asks for a hash. Hashes are computed only then, and kept until something below them changes. So a change costs
+//! the hashes of one bucket, one node and the root.
 
 use std::sync::OnceLock;
 
@@ -20,7 +24,7 @@ pub const BUCKETS: usize = WIDTH * WIDTH;
 /// The hash of an empty bucket.
 const EMPTY_BUCKET: Digest = Digest([0; 32]);
 
-/// The bucket that a key falls into.
+/// The bucket that a key falls into: the first 12 bits of its BLAKE3 hash.
 pub fn bucket(key: &[u8]) -> u16 {
     let hash = blake3::hash(key);
     let bytes = hash.as_bytes();
@@ -30,7 +34,9 @@ pub fn bucket(key: &[u8]) -> u16 {
 /// A tree of entries of `N` bytes, each known by a handle of type `H`.
 #[derive(Debug, Clone)]
 pub(crate) struct Tree<H, const N: usize> {
+    /// `None` for a node without entries.
     nodes: Vec<Option<Box<TreeNode<H>>>>,
+    /// Like all hashes here it is empty until it is asked for.
     root: OnceLock<Digest>,
     len: usize,
 }
@@ -80,13 +86,13 @@ impl<H: Copy + Ord, const N: usize> Tree<H, N> {
         }
     }
 
-    /// Sets the handles of a bucket that had none. They must ascend.
+    /// Fills an empty bucket at once, when a saved album is read. The handles must ascend.
     pub(crate) fn set_handles(&mut self, bucket: u16, handles: Vec<H>) {
         self.len += handles.len();
         *self.handles_mut(bucket) = handles;
     }
 
-    /// Sets the hash of a bucket where it is known already.
+    /// Sets the hash of a bucket that was saved with it, so that it need not be computed.
     pub(crate) fn set_hash(&mut self, bucket: u16, hash: Digest) {
         if let Some(Some(node)) = self.nodes.get(usize::from(bucket) / WIDTH) {
             let _ = node.leaves[usize::from(bucket) % WIDTH].hash.set(hash);

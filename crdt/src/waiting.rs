@@ -1,6 +1,9 @@
-//! Ops that arrived before the ops they build on, in a bounded buffer (docs/protocol.md §2). An album receives them
-//! once the missing ones are here. When the buffer is full, the op with the highest lamport clock is dropped first,
-//! since anti-entropy brings ops again in the order of their clocks.
+//! A bounded buffer for ops (signed edits) that arrived before the ops on which they build, their *parents*
+//! (docs/protocol.md §2). The album puts such an op in here. After each op that it receives, it takes out those that
+//! waited for that one, and tries them again.
+//!
+//! When the buffer is full, the newest op is dropped, the one with the highest Lamport clock. It is not lost: devices
+//! compare their albums from time to time and send what is missing, the oldest first.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,7 +13,7 @@ use crate::id::{ActorId, HeaderHash, HeaderRef};
 use crate::limits::{WAITING_BYTES_MAX, WAITING_OPS_MAX};
 use crate::op::Op;
 
-/// An op's position in the total order: (lamport, actor, header hash).
+/// What ops are sorted by, the oldest first: (Lamport clock, author, hash).
 type Order = (u64, ActorId, HeaderHash);
 
 #[derive(Debug, Clone)]
@@ -18,9 +21,16 @@ struct WaitingOp {
     op: Arc<Op>,
     /// Whether the signature is verified.
     is_verified: bool,
-    /// The missing parent that it waits for; `None` for the album's genesis. An op that lacks several waits for one
-    /// after the other.
+    /// The missing parent that it waits for; `None` for the album's first op, its *genesis*. An op that lacks several
+    /// waits for one after the other.
     missing: Option<HeaderRef>,
+}
+
+/// An op that is taken out of the buffer.
+pub(crate) struct FreedOp {
+    pub(crate) op: Arc<Op>,
+    /// Whether its signature is verified.
+    pub(crate) is_verified: bool,
 }
 
 /// The buffer of one album.
@@ -30,7 +40,7 @@ pub(crate) struct Waiting {
     hashes: BTreeSet<HeaderHash>,
     /// The waiting ops by [`WaitingOp::missing`].
     by_missing: BTreeMap<Option<HeaderRef>, BTreeSet<Order>>,
-    /// Length of all waiting ops.
+    /// Length of all waiting ops, in bytes.
     bytes: usize,
 }
 
@@ -66,20 +76,20 @@ impl Waiting {
         }
     }
 
-    /// Removes the ops that waited for `received`, and returns each with whether its signature is verified. Of those
-    /// with the same [`WaitingOp::missing`] the lowest in the total order comes last, as the album pops them from the end.
-    pub(crate) fn take_waiting_for(&mut self, received: &Op) -> Vec<(Arc<Op>, bool)> {
-        let mut freed_ops = Vec::new();
-        // `None` stands for the genesis in `by_missing`.
-        let as_genesis = received.is_genesis().then_some(None);
-        for missing in as_genesis.into_iter().chain([Some(received.hash.short())]) {
-            let orders = self.by_missing.get(&missing).cloned().unwrap_or_default();
-            freed_ops.extend(orders.iter().rev().filter_map(|order| self.remove(order)));
-        }
+    /// Takes out the ops that waited for `received`.
+    pub(crate) fn take_waiting_for(&mut self, received: &Op) -> Vec<FreedOp> {
+        let mut freed_ops = if received.is_genesis() { self.take_by_missing(None) } else { Vec::new() };
+        freed_ops.extend(self.take_by_missing(Some(received.hash.short())));
         freed_ops
     }
 
-    fn remove(&mut self, order: &Order) -> Option<(Arc<Op>, bool)> {
+    /// Takes out the ops with this [`WaitingOp::missing`]. The oldest comes last, as the album pops them from the end.
+    fn take_by_missing(&mut self, missing: Option<HeaderRef>) -> Vec<FreedOp> {
+        let orders = self.by_missing.get(&missing).cloned().unwrap_or_default();
+        orders.iter().rev().filter_map(|order| self.remove(order)).collect()
+    }
+
+    fn remove(&mut self, order: &Order) -> Option<FreedOp> {
         let WaitingOp { op, is_verified, missing } = self.ops.remove(order)?;
         self.bytes -= op.bytes().len();
         self.hashes.remove(&op.hash);
@@ -89,6 +99,6 @@ impl Waiting {
                 self.by_missing.remove(&missing);
             }
         }
-        Some((op, is_verified))
+        Some(FreedOp { op, is_verified })
     }
 }

@@ -1,0 +1,56 @@
+//! The part of an album's self-check that concerns its lookup tables (`live`): images by name, by file and by preview,
+//! ratings, chat lines and settings.
+//!
+//! The album keeps each table sorted while *facts*, its single statements, come and go. Here each table is built from
+//! scratch: collect the facts of its kind, then sort them.
+
+use std::collections::BTreeSet;
+
+use super::check_equal;
+use crate::album::Album;
+use crate::fact::Fact;
+use crate::graph::{FactPosition, Graph};
+
+impl Album {
+    /// `live_facts` are the facts that the album consists of now. Each table must hold those of its kind, in its order.
+    pub(super) fn check_indices(&self, live_facts: &BTreeSet<FactPosition>) -> Result<(), String> {
+        let graph = &self.graph;
+        // Each list gets pairs of a sort key and a fact. Chat lines and settings have no key.
+        let (mut by_name, mut by_file, mut by_preview) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut ratings, mut chat, mut settings) = (Vec::new(), Vec::new(), Vec::new());
+        for &fact in live_facts {
+            match graph.read_fact(fact) {
+                Fact::Image(image) => {
+                    by_name.push((image.name, fact));
+                    by_file.push((image.hash, fact));
+                    if let Some(preview) = image.preview {
+                        by_preview.push((preview.hash, fact));
+                    }
+                }
+                Fact::Rating { image, .. } => ratings.push(((image, graph.user_of(fact.op)), fact)),
+                Fact::Chat { .. } => chat.push(((), fact)),
+                Fact::Album { .. } => settings.push(((), fact)),
+                _ => {}
+            }
+        }
+        let kept = &self.live;
+        check_equal("index of names", &kept.images.by_name.iter().collect(), &sorted(graph, by_name))?;
+        check_equal("index of files", &kept.images.by_file.iter().collect(), &sorted(graph, by_file))?;
+        check_equal(
+            "index of previews",
+            &kept.images.by_preview.iter().collect(),
+            &sorted(graph, by_preview),
+        )?;
+        check_equal("ratings", &kept.all_ratings().collect(), &sorted(graph, ratings))?;
+        check_equal("chat", &kept.chat, &sorted(graph, chat))?;
+        check_equal("settings", &kept.settings, &sorted(graph, settings))
+    }
+}
+
+/// Sorts facts by their keys. Those with equal keys follow the order on which all members agree (`Graph::order`).
+fn sorted<K: Ord>(graph: &Graph, mut entries: Vec<(K, FactPosition)>) -> Vec<FactPosition> {
+    entries.sort_unstable_by(|(key, fact), (other_key, other)| {
+        key.cmp(other_key).then_with(|| graph.order(*fact).cmp(&graph.order(*other)))
+    });
+    entries.into_iter().map(|(_, fact)| fact).collect()
+}

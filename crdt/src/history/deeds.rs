@@ -1,0 +1,266 @@
+//! Says in people's terms what one command in an album's history did: "added 3 images", "rated a file", "let Ben in".
+//! Each such thing is a [`Deed`].
+//!
+//! A command consists of *ops* (signed edits), and an op only adds and removes *facts*, single statements. One deed may
+//! take several facts: a changed rating removes the old one and adds the new one, and 500 added images are one deed. So
+//! [`Album::deeds`] first tallies all facts of the command, and then turns the tally into deeds.
+
+use std::collections::BTreeMap;
+
+use super::Command;
+use crate::album::{Album, FactId};
+use crate::fact::{Fact, Role};
+use crate::graph::{FactPosition, OpNumber};
+use crate::id::{BlobHash, PublicKey, UserId};
+use crate::limits::HISTORY_NAMES_MAX;
+use crate::packed::Class;
+
+/// One thing that a command did. Lists have at most [`HISTORY_NAMES_MAX`] entries; `count` is the number of all.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Deed {
+    /// Began the album.
+    Created {
+        /// Its first name.
+        name: String,
+    },
+    /// Added images.
+    Added {
+        /// The first ones.
+        images: Vec<Entry>,
+        /// How many in all.
+        count: usize,
+    },
+    /// Brought images back.
+    Restored {
+        /// The first ones.
+        images: Vec<Entry>,
+        /// How many in all.
+        count: usize,
+    },
+    /// Removed images.
+    Removed {
+        /// The first ones.
+        images: Vec<Entry>,
+        /// How many in all.
+        count: usize,
+    },
+    /// Rated a file, or withdrew a rating.
+    Rated {
+        /// The file.
+        image: BlobHash,
+        /// The new rating; `None` where it was withdrawn.
+        stars: Option<u8>,
+        /// The user's rating before the command.
+        before: Option<u8>,
+    },
+    /// Named the album, or took a name back.
+    Renamed {
+        /// The new name; `None` where one was taken back.
+        name: Option<String>,
+    },
+    /// Let a user in.
+    Granted {
+        /// The new member.
+        user: UserId,
+        /// The role given.
+        role: Role,
+        /// The member's name, a label.
+        name: String,
+    },
+    /// Changed a user's role, or ended a membership.
+    Limited {
+        /// The member.
+        user: UserId,
+        /// The new role.
+        role: Role,
+    },
+    /// Let ops count that were *held*: without effect, as their author lacked the right.
+    Accepted {
+        /// Most ops that it can have freed.
+        ops: u64,
+    },
+    /// Ended a device.
+    Revoked {
+        /// The device.
+        device: PublicKey,
+    },
+    /// Said or removed something that this program does not read.
+    Other {
+        /// How many facts.
+        count: usize,
+    },
+}
+
+/// An image of the album, as a command names it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Entry {
+    /// Its identity.
+    pub id: FactId,
+    /// The name it was added under.
+    pub name: String,
+    /// Its file.
+    pub hash: BlobHash,
+    /// If it is an edited version of another image: that image's file, and the recipe.
+    pub version: Option<(BlobHash, String)>,
+}
+
+impl Album {
+    /// What a command did.
+    pub fn deeds(&self, command: &Command) -> Vec<Deed> {
+        let mut tally = Tally::default();
+        for op in &command.ops {
+            // The op lists them in the order of receipt. Sorted, they read the same on all devices.
+            let mut removed_facts = self.graph.node(*op).removed_facts().to_vec();
+            removed_facts.sort_unstable_by_key(|fact| self.graph.order(*fact));
+            for fact in removed_facts {
+                tally.note_removed(self, fact);
+            }
+            for fact in self.graph.facts_of(*op) {
+                tally.note_added(self, fact);
+            }
+        }
+        tally.into_deeds(command)
+    }
+
+    /// Whether a command added, removed or rated one of these files.
+    pub fn concerns(&self, command: &Command, files: &[BlobHash]) -> bool {
+        let concerns_file = |fact: FactPosition| self.file_of(fact).is_some_and(|file| files.contains(&file));
+        command.ops.iter().any(|op| {
+            let mut removed_facts = self.graph.node(*op).removed_facts().iter();
+            removed_facts.any(|fact| concerns_file(*fact)) || self.graph.facts_of(*op).any(concerns_file)
+        })
+    }
+
+    /// The file that an image or a rating speaks of.
+    pub(crate) fn file_of(&self, fact: FactPosition) -> Option<BlobHash> {
+        let packed = self.graph.packed(fact);
+        match packed.class() {
+            Class::Image => packed.image_keys().map(|keys| keys.hash),
+            Class::Rating => packed.rated(),
+            _ => None,
+        }
+    }
+
+    /// `None` if the fact is no image.
+    pub(crate) fn entry(&self, fact: FactPosition) -> Option<Entry> {
+        let Fact::Image(image) = self.graph.read_fact(fact) else { return None };
+        Some(Entry {
+            id: self.fact_id(fact),
+            name: image.name,
+            hash: image.hash,
+            version: image.version.map(|version| (version.source, version.recipe)),
+        })
+    }
+
+    /// Whether a user was a member already when `op` was written.
+    fn was_member_before(&self, user: &UserId, op: OpNumber) -> bool {
+        let user = self.graph.user(user);
+        user.is_some_and(|user| self.rights.was_member(&self.graph, user, op))
+    }
+}
+
+/// What the facts of one command amount to.
+#[derive(Default)]
+struct Tally {
+    /// The deeds that take one fact each.
+    deeds: Vec<Deed>,
+    added: ImageList,
+    removed: ImageList,
+    ratings: BTreeMap<BlobHash, RatingChange>,
+    /// The name that the command gave to the album.
+    new_name: Option<String>,
+    /// Whether it removed a name of the album.
+    has_removed_name: bool,
+    /// Number of facts that this program cannot read.
+    other_facts: usize,
+}
+
+impl Tally {
+    fn note_removed(&mut self, album: &Album, fact: FactPosition) {
+        match album.graph.packed(fact).class() {
+            Class::Image => self.removed.add(album, fact),
+            Class::Rating => match album.graph.read_fact(fact) {
+                Fact::Rating { image, stars, .. } => {
+                    self.ratings.entry(image).or_default().before = Some(stars)
+                }
+                _ => self.other_facts += 1,
+            },
+            Class::Album => self.has_removed_name = true,
+            Class::Chat => {}
+            Class::Member | Class::Other => self.other_facts += 1,
+        }
+    }
+
+    fn note_added(&mut self, album: &Album, fact: FactPosition) {
+        // Most images are only counted, so they are not read in full.
+        if album.graph.packed(fact).class() == Class::Image {
+            return self.added.add(album, fact);
+        }
+        match album.graph.read_fact(fact) {
+            Fact::Rating { image, stars, .. } => self.ratings.entry(image).or_default().after = Some(stars),
+            Fact::Album { name, .. } => self.new_name = Some(name),
+            Fact::Genesis { name, .. } => self.deeds.push(Deed::Created { name }),
+            // To people, a grant for somebody who is a member already is a change of role.
+            Fact::Grant { user, role, .. } if album.was_member_before(&user, fact.op) => {
+                self.deeds.push(Deed::Limited { user, role });
+            }
+            Fact::Grant { user, role, name, .. } => self.deeds.push(Deed::Granted { user, role, name }),
+            Fact::Role { user, role, .. } => self.deeds.push(Deed::Limited { user, role }),
+            Fact::Revoke { device, .. } => self.deeds.push(Deed::Revoked { device }),
+            Fact::Accept { ops, .. } => {
+                self.deeds.push(Deed::Accepted { ops: ops.iter().map(|run| run.count).sum() })
+            }
+            Fact::Chat { .. } => {}
+            Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
+        }
+    }
+
+    fn into_deeds(self, command: &Command) -> Vec<Deed> {
+        let mut deeds = self.deeds;
+        let ImageList { images, count } = self.added;
+        match count {
+            0 => {}
+            _ if command.takes_something_back => deeds.push(Deed::Restored { images, count }),
+            _ => deeds.push(Deed::Added { images, count }),
+        }
+        let ImageList { images, count } = self.removed;
+        if count > 0 {
+            deeds.push(Deed::Removed { images, count });
+        }
+        if self.new_name.is_some() || self.has_removed_name {
+            deeds.push(Deed::Renamed { name: self.new_name });
+        }
+        for (image, RatingChange { before, after }) in self.ratings {
+            deeds.push(Deed::Rated { image, stars: after, before });
+        }
+        if self.other_facts > 0 {
+            deeds.push(Deed::Other { count: self.other_facts });
+        }
+        deeds
+    }
+}
+
+/// Images of a [`Deed`].
+#[derive(Default)]
+struct ImageList {
+    /// The first ones.
+    images: Vec<Entry>,
+    /// How many in all.
+    count: usize,
+}
+
+impl ImageList {
+    fn add(&mut self, album: &Album, image: FactPosition) {
+        self.count += 1;
+        if self.images.len() < HISTORY_NAMES_MAX {
+            self.images.extend(album.entry(image));
+        }
+    }
+}
+
+/// A user's stars for a file, before a command and after it.
+#[derive(Default)]
+struct RatingChange {
+    before: Option<u8>,
+    after: Option<u8>,
+}

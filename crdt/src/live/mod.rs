@@ -1,0 +1,140 @@
+//! Lookup tables over what an album contains now, so that a command finds an image, its ratings or the chat without
+//! reading all edits.
+//!
+//! An album consists of *facts*: single statements such as one image, one rating or one line of chat. A fact is *live* if
+//! its author had the right to write it and nobody has removed it. The album calls [`Live::insert`] and [`Live::remove`]
+//! whenever that changes, and `view` reads the tables.
+//!
+//! The tables hold no facts, only their positions in the [`Graph`], which keeps all edits. That is why most methods
+//! take it. Every list is sorted by [`Graph::order`], in which all members agree, whatever the order in which the edits
+//! reached them.
+
+mod digest;
+mod images;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::fact::Fact;
+use crate::graph::{FactPosition, Graph, UserNumber};
+use crate::id::{BlobHash, FactHash};
+use crate::packed::Class;
+use crate::tree::Tree;
+use digest::digest_bucket;
+pub(crate) use digest::{FACT_ENTRY, digest_entry};
+pub(crate) use images::{ImageIndices, image_keys};
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Live {
+    /// All live facts, in the hash tree by which two devices compare their copies of the album.
+    pub(crate) tree: Tree<FactPosition, FACT_ENTRY>,
+    pub(crate) images: ImageIndices,
+    /// Ratings by the rated file and the user. A user has several if two of their devices rated without knowing of each
+    /// other.
+    pub(crate) ratings: BTreeMap<BlobHash, BTreeMap<UserNumber, Vec<FactPosition>>>,
+    pub(crate) chat: Vec<FactPosition>,
+    /// Facts that set the album's name.
+    pub(crate) settings: Vec<FactPosition>,
+}
+
+impl Live {
+    /// Adds a fact that has become live.
+    pub(crate) fn insert(&mut self, graph: &Graph, fact: FactPosition) {
+        self.tree.insert(digest_bucket(graph, fact), fact);
+        match graph.packed(fact).class() {
+            Class::Image => self.images.insert(graph, fact),
+            Class::Rating | Class::Chat | Class::Album => self.insert_listed(graph, fact),
+            Class::Member | Class::Other => {}
+        }
+    }
+
+    /// Removes a fact that is no longer live.
+    pub(crate) fn remove(&mut self, graph: &Graph, fact: FactPosition) {
+        self.tree.remove(digest_bucket(graph, fact), fact);
+        match graph.packed(fact).class() {
+            Class::Image => self.images.remove(graph, fact),
+            Class::Rating | Class::Chat | Class::Album => self.remove_listed(graph, fact),
+            Class::Member | Class::Other => {}
+        }
+    }
+
+    /// Adds a rating, a line of chat or a setting to its list. One with malformed values goes into no list.
+    pub(crate) fn insert_listed(&mut self, graph: &Graph, fact: FactPosition) {
+        let list = match graph.read_fact(fact) {
+            Fact::Rating { image, .. } => {
+                self.ratings.entry(image).or_default().entry(graph.user_of(fact.op)).or_default()
+            }
+            Fact::Chat { .. } => &mut self.chat,
+            Fact::Album { .. } => &mut self.settings,
+            _ => return,
+        };
+        if let Err(index) = search_list(graph, list, fact) {
+            list.insert(index, fact);
+        }
+    }
+
+    fn remove_listed(&mut self, graph: &Graph, fact: FactPosition) {
+        match graph.read_fact(fact) {
+            Fact::Rating { image, .. } => self.remove_rating(graph, image, fact),
+            Fact::Chat { .. } => remove_from_list(graph, &mut self.chat, fact),
+            Fact::Album { .. } => remove_from_list(graph, &mut self.settings, fact),
+            _ => {}
+        }
+    }
+
+    /// Removes a rating of `file`, and leaves no empty list or map behind.
+    fn remove_rating(&mut self, graph: &Graph, file: BlobHash, rating: FactPosition) {
+        let user = graph.user_of(rating.op);
+        let Some(ratings_by_user) = self.ratings.get_mut(&file) else { return };
+        if let Some(ratings) = ratings_by_user.get_mut(&user) {
+            remove_from_list(graph, ratings, rating);
+            if ratings.is_empty() {
+                ratings_by_user.remove(&user);
+            }
+        }
+        if ratings_by_user.is_empty() {
+            self.ratings.remove(&file);
+        }
+    }
+
+    /// All live facts, in the order in which this device received them.
+    pub(crate) fn all(&self) -> BTreeSet<FactPosition> {
+        self.tree.all().collect()
+    }
+
+    /// All ratings, by file and then by user.
+    pub(crate) fn all_ratings(&self) -> impl Iterator<Item = FactPosition> + '_ {
+        self.ratings.values().flat_map(BTreeMap::values).flatten().copied()
+    }
+
+    /// Ratings, chat and settings, in the order in which this device received them. A checkpoint saves these, and fills
+    /// the lists again with [`Live::insert_listed`].
+    pub(crate) fn listed(&self) -> Vec<FactPosition> {
+        let mut facts: Vec<FactPosition> = self.all_ratings().collect();
+        facts.extend(&self.chat);
+        facts.extend(&self.settings);
+        facts.sort_unstable();
+        facts
+    }
+
+    /// Bytes on the heap, those of the live facts included.
+    pub(crate) fn heap_bytes(&self, graph: &Graph) -> usize {
+        const POSITION: usize = size_of::<FactPosition>();
+        let facts = self.tree.all().map(|fact| FactHash::LEN + graph.packed(fact).0.len());
+        let rating_lists = self.ratings.values().flat_map(BTreeMap::values);
+        let ratings = rating_lists.map(|list| size_of::<(BlobHash, u32)>() + list.capacity() * POSITION);
+        let lists = (self.chat.capacity() + self.settings.capacity()) * POSITION;
+        let indices: usize = self.images.each().iter().map(|index| index.heap_bytes()).sum();
+        facts.chain(ratings).sum::<usize>() + lists + indices + self.tree.heap_bytes()
+    }
+}
+
+/// Where a fact stands in a sorted list, or as an error where it belongs.
+fn search_list(graph: &Graph, list: &[FactPosition], fact: FactPosition) -> Result<usize, usize> {
+    list.binary_search_by_key(&graph.order(fact), |other| graph.order(*other))
+}
+
+fn remove_from_list(graph: &Graph, list: &mut Vec<FactPosition>, fact: FactPosition) {
+    if let Ok(index) = search_list(graph, list, fact) {
+        list.remove(index);
+    }
+}

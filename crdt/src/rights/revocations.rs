@@ -1,0 +1,72 @@
+//! Decides which ops (signed edits) of a revoked device still count (docs/protocol.md §3, rules 1 and 2).
+//!
+//! A user revokes a lost device with their *root key*, the key that certifies their devices. The revocation is an op
+//! itself. It *sees* the ops that its author had received, and these stay valid. All other ops of that device are
+//! *held*: kept, but without effect.
+//!
+//! A user could abuse this to wipe out their old ops, by a revocation that pretends not to have seen them. So the
+//! album's owner can protect the ops of other members in two ways: by an *accept* that names the op, or by a *limit* (a
+//! change of that member's role, or their removal) that saw it.
+
+use std::collections::BTreeSet;
+
+use super::Rights;
+use crate::graph::{Graph, OpNumber, UserNumber};
+use crate::id::PublicKey;
+
+impl Rights {
+    pub(crate) fn add_revoke(&mut self, user: UserNumber, device: PublicKey, op: OpNumber) {
+        self.member(user).revokes.push((device, op));
+    }
+
+    /// Whether a revocation of its device holds an op of `user`.
+    pub(crate) fn is_held_by_revoke(&self, graph: &Graph, user: UserNumber, op: OpNumber) -> bool {
+        let intro = &graph.actors[graph.node(op).actor as usize].intro;
+        // Ops that the root key itself signed cannot be revoked.
+        if intro.is_root() || !self.is_revoked(user, &intro.device) {
+            return false;
+        }
+        let unseen = |revoke: OpNumber| !graph.sees(revoke, op);
+        // Nothing protects the owner's own ops.
+        if self.owner == Some(user) {
+            return self.revokes(user, &intro.device).any(unseen);
+        }
+        if self.accepts_of(graph, op).any(|accept| accept.by_owner) {
+            return false;
+        }
+        let limits = self.owners_limits_that_saw(graph, user, op);
+        if limits.is_empty() {
+            return self.revokes(user, &intro.device).any(unseen);
+        }
+        // Such a limit protects the op from the revocations that the limit did not see. So the op is held only if each
+        // limit knew of a revocation that holds it. docs/protocol.md asks this of the earliest limits only; later ones
+        // see all that these saw.
+        let holds = |limit: &OpNumber| {
+            self.revokes(user, &intro.device).any(|revoke| graph.sees(*limit, revoke) && unseen(revoke))
+        };
+        limits.iter().all(holds)
+    }
+
+    /// The ops in which the owner limited `user` after receiving `op`.
+    fn owners_limits_that_saw(&self, graph: &Graph, user: UserNumber, op: OpNumber) -> BTreeSet<OpNumber> {
+        let limits = self.facts_about(user).filter(|fact| fact.is_limit && fact.by_owner);
+        limits.map(|limit| limit.op).filter(|limit| graph.sees(*limit, op)).collect()
+    }
+
+    pub(crate) fn is_revoked(&self, user: UserNumber, device: &PublicKey) -> bool {
+        self.revokes(user, device).next().is_some()
+    }
+
+    pub(crate) fn revoked_devices(&self) -> impl Iterator<Item = (UserNumber, PublicKey)> + '_ {
+        (0..)
+            .zip(&self.members)
+            .flat_map(|(user, member)| member.revokes.iter().map(move |(device, _)| (user, *device)))
+    }
+
+    /// The ops that revoked a device.
+    fn revokes(&self, user: UserNumber, device: &PublicKey) -> impl Iterator<Item = OpNumber> + '_ {
+        let device = *device;
+        let all = self.members.get(user as usize).into_iter().flat_map(|member| &member.revokes);
+        all.filter(move |(revoked, _)| *revoked == device).map(|(_, op)| *op)
+    }
+}

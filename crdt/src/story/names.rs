@@ -1,0 +1,41 @@
+//! Translates between the names and the files of images, also of those that are no longer in the album. People ask for
+//! the story of an image by its name, and the history names files that were removed long ago.
+//!
+//! An *entry* is the statement by which an edit adds an image. It is *live* while it is in the album. It may also be
+//! removed, or *held*: without effect, since its author lacked the right. Both functions read all entries that were
+//! ever received.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::album::Album;
+use crate::graph::FactPosition;
+use crate::id::BlobHash;
+use crate::live;
+use crate::packed::Class;
+
+impl Album {
+    /// The files whose entries ever had this name: in the album, in the trash, or held.
+    pub fn files_named(&self, name: &str) -> BTreeSet<BlobHash> {
+        let images = self.all_facts().filter(|fact| self.graph.packed(*fact).class() == Class::Image);
+        let keys = images.map(|image| live::image_keys(&self.graph, image));
+        keys.filter(|keys| keys.name == name).map(|keys| keys.hash).collect()
+    }
+
+    /// A name for each of these files that ever had an entry: from the newest live one, or else from the newest of the
+    /// others.
+    pub fn names_of(&self, files: &BTreeSet<BlobHash>) -> BTreeMap<BlobHash, String> {
+        let mut entries: BTreeMap<BlobHash, FactPosition> = BTreeMap::new();
+        for fact in self.all_facts() {
+            let file = self.graph.packed(fact).image_keys().map(|keys| keys.hash);
+            let Some(file) = file.filter(|file| files.contains(file)) else { continue };
+            let newest = entries.entry(file).or_insert(fact);
+            // Live entries go before removed and held ones.
+            let rank = |entry: FactPosition| (self.is_live(entry), self.graph.order(entry));
+            if rank(*newest) < rank(fact) {
+                *newest = fact;
+            }
+        }
+        let name_of = |entry| live::image_keys(&self.graph, entry).name.to_owned();
+        entries.into_iter().map(|(file, entry)| (file, name_of(entry))).collect()
+    }
+}

@@ -1,0 +1,164 @@
+//! An album's trash: the images that were removed and can be brought back.
+//!
+//! An album forgets no *op* (signed edit), so the trash is not stored but computed from them. An *entry* is the
+//! statement by which an op adds an image. One image, meaning one name with one file, may have several entries, for
+//! instance if it was removed, restored and removed again. The trash shows it once, with its newest entry and its last
+//! removal.
+//!
+//! "Newest" and "last" follow `Graph::order`, on which all devices agree. Only *valid* ops count: those whose authors
+//! had the right.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use crate::album::{Album, FactId};
+use crate::fact::{Fact, Image};
+use crate::graph::{FactPosition, OpNumber};
+use crate::id::{BlobHash, HeaderHash, UserId};
+use crate::limits::HASH_DIGITS_MIN;
+use crate::live;
+use crate::packed::Class;
+use crate::view::Found;
+
+/// An image in the trash: it was removed, and the album has no other entry with its file and name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GoneView {
+    /// The newest of its removed entries.
+    pub id: FactId,
+    /// The name it is shown under in the trash: `NAME~6hex` where another image there has the same name.
+    pub name: String,
+    /// What it said.
+    pub image: Image,
+    /// Who added it.
+    pub user: UserId,
+    /// The op that removed it; of several the last.
+    pub removal: HeaderHash,
+    /// Who removed it.
+    pub removed_by: UserId,
+    /// The lamport clock of the op that removed it.
+    pub lamport: u64,
+}
+
+/// All removed entries with one name and one file.
+struct GoneImage {
+    /// The newest of the entries.
+    newest: FactPosition,
+    /// The last op that removed one of them; `None` until it is found.
+    removal: Option<OpNumber>,
+}
+
+/// One line of the trash.
+#[derive(Clone, Copy)]
+struct TrashItem {
+    entry: FactPosition,
+    removal: OpNumber,
+}
+
+impl Album {
+    /// The trash: removed images that can be brought back, the last removed first. Entries of ops without effect are
+    /// left out, and so is what the album has again under the same name.
+    pub fn gone(&self) -> Vec<GoneView> {
+        let mut named_items: Vec<(TrashItem, String)> = Vec::new();
+        // Different files with one name get digits behind it, as they do in the album.
+        for mut same_name in self.trash_by_name().into_values() {
+            same_name.sort_unstable_by_key(|item| self.graph.order(item.entry));
+            let entries: Vec<FactPosition> = same_name.iter().map(|item| item.entry).collect();
+            named_items.extend(same_name.into_iter().zip(self.shown_names(&entries)));
+        }
+        named_items.sort_by_cached_key(|(item, _)| {
+            (Reverse(self.graph.op_order(item.removal)), self.graph.order(item.entry))
+        });
+        named_items
+            .into_iter()
+            .filter_map(|(item, name)| self.gone_view(item.entry, item.removal, name))
+            .collect()
+    }
+
+    /// The removed images that the album does not have again, by their names.
+    fn trash_by_name(&self) -> BTreeMap<&str, Vec<TrashItem>> {
+        let mut by_name: BTreeMap<&str, Vec<TrashItem>> = BTreeMap::new();
+        for GoneImage { newest, removal } in self.gone_images() {
+            if let Some(removal) = removal.filter(|_| !self.is_in_album_again(newest)) {
+                let name = live::image_keys(&self.graph, newest).name;
+                by_name.entry(name).or_default().push(TrashItem { entry: newest, removal });
+            }
+        }
+        by_name
+    }
+
+    /// The removed entries, grouped by name and file, whether the album has the image again or not.
+    fn gone_images(&self) -> Vec<GoneImage> {
+        let mut gone_images: Vec<GoneImage> = Vec::new();
+        // Both give an index in `gone_images`.
+        let mut by_name_and_file: BTreeMap<(&str, BlobHash), usize> = BTreeMap::new();
+        let mut by_entry: BTreeMap<FactPosition, usize> = BTreeMap::new();
+        // First the groups, and the newest entry of each.
+        for entry in self.all_facts().filter(|fact| self.is_removed_image(*fact)) {
+            let keys = live::image_keys(&self.graph, entry);
+            let index = *by_name_and_file.entry((keys.name, keys.hash)).or_insert_with(|| {
+                gone_images.push(GoneImage { newest: entry, removal: None });
+                gone_images.len() - 1
+            });
+            let newest = &mut gone_images[index].newest;
+            if self.graph.order(*newest) < self.graph.order(entry) {
+                *newest = entry;
+            }
+            by_entry.insert(entry, index);
+        }
+        // Then the last removal of each group. An entry does not know who removed it, so all ops are asked.
+        for op in self.graph.numbers().filter(|op| self.graph.node(*op).valid) {
+            let removed_facts = self.graph.node(op).removed_facts().iter();
+            for index in removed_facts.filter_map(|fact| by_entry.get(fact)) {
+                let last_removal = &mut gone_images[*index].removal;
+                if last_removal.is_none_or(|last| self.graph.op_order(last) < self.graph.op_order(op)) {
+                    *last_removal = Some(op);
+                }
+            }
+        }
+        gone_images
+    }
+
+    /// Whether a valid op added this as an image, and it is no longer in the album.
+    fn is_removed_image(&self, fact: FactPosition) -> bool {
+        self.graph.packed(fact).class() == Class::Image
+            && self.graph.node(fact.op).valid
+            && !self.is_live(fact)
+    }
+
+    /// Whether the album now has an entry with the name and the file of this one.
+    fn is_in_album_again(&self, image: FactPosition) -> bool {
+        let keys = live::image_keys(&self.graph, image);
+        let same_file = self.live.images.of_file(&self.graph, &keys.hash).into_iter();
+        same_file.map(|other| live::image_keys(&self.graph, other).name).any(|name| name == keys.name)
+    }
+
+    fn gone_view(&self, entry: FactPosition, removal: OpNumber, name: String) -> Option<GoneView> {
+        let Fact::Image(image) = self.graph.read_fact(entry) else { return None };
+        Some(GoneView {
+            id: self.fact_id(entry),
+            name,
+            image,
+            user: self.graph.author(entry.op),
+            removal: self.graph.node(removal).hash,
+            removed_by: self.graph.author(removal),
+            lamport: self.graph.node(removal).lamport,
+        })
+    }
+}
+
+/// Finds an image in the trash by the name it is shown under there, or by the first digits (6 or more) of its file's
+/// hash.
+pub fn gone_named<'a>(gone: &'a [GoneView], text: &str) -> Found<&'a GoneView> {
+    if let Some(view) = gone.iter().find(|view| view.name == text) {
+        return Found::One(view);
+    }
+    let digits = text.to_ascii_lowercase();
+    let is_hash = digits.len() >= HASH_DIGITS_MIN && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let fits = |view: &&GoneView| is_hash && view.image.hash.hex().starts_with(&digits);
+    let fitting: Vec<&GoneView> = gone.iter().filter(fits).collect();
+    match fitting[..] {
+        [] => Found::None,
+        [one] => Found::One(one),
+        _ => Found::Ambiguous(fitting),
+    }
+}

@@ -1,0 +1,192 @@
+//! The images of an album as commands and the gallery ask for them: all, a page, one by its name, those with one file.
+//!
+//! An *entry* puts a file into the album under a name; one file may have several. It is *live* while it is in the
+//! album. Files are also called *blobs*, and are known by their hash. If entries have the same name, all but the first
+//! are shown with digits behind it, such as `cat~1a2b3c` (`shown_names`). The *total order* is the order of edits on
+//! which all devices agree; it puts older ones first.
+
+use crate::album::{Album, FactId};
+use crate::fact::{Fact, Image};
+use crate::graph::FactPosition;
+use crate::id::{BlobHash, UserId};
+use crate::limits::HASH_DIGITS_MIN;
+use crate::live;
+
+/// A live entry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ImageView {
+    /// Its identity.
+    pub id: FactId,
+    /// The name it is shown under: `NAME~6hex` where another entry has the same name.
+    pub name: String,
+    /// The entry as it was written.
+    pub image: Image,
+    /// Who added it.
+    pub user: UserId,
+    /// The Lamport clock of the edit that added it.
+    pub lamport: u64,
+}
+
+/// Outcome of a search for one entry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Found<T> {
+    /// Exactly one fits.
+    One(T),
+    /// Several fit.
+    Ambiguous(Vec<T>),
+    /// Nothing fits.
+    None,
+}
+
+impl Album {
+    /// The live entries, by name, and within a name by the total order.
+    pub fn images(&self) -> impl Iterator<Item = ImageView> + '_ {
+        let mut entries = self.live.images.by_name.iter().peekable();
+        let groups_by_name = std::iter::from_fn(move || {
+            let first = entries.next()?;
+            let name = live::image_keys(&self.graph, first).name;
+            let mut same_name = vec![first];
+            while let Some(entry) =
+                entries.next_if(|entry| live::image_keys(&self.graph, *entry).name == name)
+            {
+                same_name.push(entry);
+            }
+            Some(same_name)
+        });
+        groups_by_name.flat_map(|same_name| {
+            let shown_names = self.shown_names(&same_name);
+            let entries = same_name.into_iter().zip(shown_names);
+            entries.filter_map(|(entry, name)| self.image_view(entry, name))
+        })
+    }
+
+    /// Number of live entries.
+    pub fn image_count(&self) -> usize {
+        self.live.images.by_name.len()
+    }
+
+    /// A page of the live entries, in the total order or with `reverse` in the opposite one. It skips the first
+    /// `offset` entries and has at most `limit`. Only the entries of the page are read in full, and only those up to
+    /// its end are sorted.
+    pub fn images_page(&self, reverse: bool, offset: usize, limit: usize) -> Vec<ImageView> {
+        // The total order begins with the Lamport clock. With that at hand, most comparisons need no look into the graph.
+        type Keyed = (u64, FactPosition);
+        let with_lamport = |entry: FactPosition| (self.graph.node(entry.op).lamport, entry);
+        let mut entries: Vec<Keyed> = self.live.images.by_name.iter().map(with_lamport).collect();
+        let compare = |(lamport, entry): &Keyed, (other_lamport, other): &Keyed| {
+            let in_full = || self.graph.order(*entry).cmp(&self.graph.order(*other));
+            let order = lamport.cmp(other_lamport).then_with(in_full);
+            if reverse { order.reverse() } else { order }
+        };
+        let page_end = offset.saturating_add(limit).min(entries.len());
+        if page_end < entries.len() {
+            entries.select_nth_unstable_by(page_end, compare);
+            entries.truncate(page_end);
+        }
+        entries.sort_unstable_by(compare);
+        entries.into_iter().skip(offset).filter_map(|(_, entry)| self.view_of(entry)).collect()
+    }
+
+    /// Finds a live entry by the name it is shown under, or else by the first digits (6 or more) of its blob hash.
+    pub fn image_named(&self, text: &str) -> Found<ImageView> {
+        if let Some(view) = self.image_shown_as(text) {
+            return Found::One(view);
+        }
+        let digits = text.to_ascii_lowercase();
+        // The lowest hash that begins with these digits.
+        let lowest = BlobHash::from_hex(&format!("{digits:0<64}"));
+        let Some(lowest) = lowest.filter(|_| digits.len() >= HASH_DIGITS_MIN) else { return Found::None };
+        let has_digits =
+            |entry: &FactPosition| live::image_keys(&self.graph, *entry).hash.hex().starts_with(&digits);
+        let entries = self.live.images.files_from(&self.graph, lowest).take_while(has_digits);
+        let mut views: Vec<ImageView> = entries.filter_map(|entry| self.view_of(entry)).collect();
+        match views.len() {
+            0 => Found::None,
+            1 => views.pop().map_or(Found::None, Found::One),
+            _ => Found::Ambiguous(views),
+        }
+    }
+
+    /// Finds a live entry by the name it is shown under. An entry that has this very name goes before one that is
+    /// shown under it with digits added.
+    fn image_shown_as(&self, text: &str) -> Option<ImageView> {
+        if let Some(first) = self.live.images.named(&self.graph, text).first() {
+            return self.image_view(*first, text.to_owned());
+        }
+        // The digits stand behind a `~`, which a name may have too. So each `~` is tried.
+        let tildes = text.char_indices().filter(|(_, c)| *c == '~');
+        let names = tildes.map(|(offset, _)| &text[..offset]);
+        let entries = names.flat_map(|name| {
+            let same_name = self.live.images.named(&self.graph, name);
+            let shown_names = self.shown_names(&same_name);
+            same_name.into_iter().zip(shown_names)
+        });
+        let mut shown_as_text = entries.filter(|(_, shown_name)| shown_name == text);
+        shown_as_text.next().and_then(|(entry, name)| self.image_view(entry, name))
+    }
+
+    /// A live entry by its identity.
+    pub fn image(&self, id: &FactId) -> Option<ImageView> {
+        self.find_fact(id).filter(|fact| self.is_live(*fact)).and_then(|fact| self.view_of(fact))
+    }
+
+    /// The live entries with this file, the first added first.
+    pub fn images_of_blob(&self, blob: &BlobHash) -> Vec<ImageView> {
+        let entries = self.live.images.of_file(&self.graph, blob).into_iter();
+        entries.filter_map(|entry| self.view_of(entry)).collect()
+    }
+
+    /// The live entries in the order of their files' hashes, from `hash` on: identity, content and who added each.
+    /// The names they are shown under are left out, as finding them costs more.
+    pub fn entries_from(&self, hash: &BlobHash) -> impl Iterator<Item = (FactId, Image, UserId)> + '_ {
+        let entries = self.live.images.files_from(&self.graph, *hash);
+        entries.filter_map(|entry| match self.graph.read_fact(entry) {
+            Fact::Image(image) => Some((self.fact_id(entry), image, self.user_of(entry))),
+            _ => None,
+        })
+    }
+
+    /// Whether a live entry names this file, as image or as preview.
+    pub fn names_blob(&self, blob: &BlobHash) -> bool {
+        self.live.images.has_file(&self.graph, blob) || self.live.images.has_preview(&self.graph, blob)
+    }
+
+    /// The files of live entries: each image once, then each preview once. A file that is both comes twice. The size of
+    /// each is the one stated in its first entry.
+    pub fn blobs(&self) -> impl Iterator<Item = (BlobHash, u64)> + '_ {
+        let read_image = |entry: FactPosition| match self.graph.read_fact(entry) {
+            Fact::Image(image) => Some(image),
+            _ => None,
+        };
+        let images =
+            self.live.images.by_file.iter().filter_map(read_image).map(|image| (image.hash, image.size));
+        let previews = self.live.images.by_preview.iter().filter_map(move |entry| read_image(entry)?.preview);
+        let previews = previews.map(|preview| (preview.hash, preview.size));
+        images.filter(is_first_of_file()).chain(previews.filter(is_first_of_file()))
+    }
+
+    /// An entry under the name that it is shown under.
+    fn view_of(&self, entry: FactPosition) -> Option<ImageView> {
+        let same_name = self.live.images.named(&self.graph, live::image_keys(&self.graph, entry).name);
+        let index = same_name.iter().position(|other| *other == entry)?;
+        let shown_name = self.shown_names(&same_name).into_iter().nth(index)?;
+        self.image_view(entry, shown_name)
+    }
+
+    fn image_view(&self, entry: FactPosition, shown_name: String) -> Option<ImageView> {
+        let Fact::Image(image) = self.graph.read_fact(entry) else { return None };
+        Some(ImageView {
+            id: self.fact_id(entry),
+            name: shown_name,
+            image,
+            user: self.user_of(entry),
+            lamport: self.graph.node(entry.op).lamport,
+        })
+    }
+}
+
+/// A filter for a list that is sorted by file: of neighbours with the same file it passes the first.
+fn is_first_of_file() -> impl FnMut(&(BlobHash, u64)) -> bool {
+    let mut last_file: Option<BlobHash> = None;
+    move |(hash, _): &(BlobHash, u64)| last_file.replace(*hash) != Some(*hash)
+}

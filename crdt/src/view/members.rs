@@ -1,0 +1,58 @@
+//! The members of an album as people see them: their names, their roles, and their revoked devices.
+//!
+//! All of it follows from the *member facts*, the statements that decide who may do what. A *grant* lets a user in and
+//! gives their name. The *genesis*, the album's first edit, names the owner. A member fact is *in force* if the owner
+//! or a curator had the right to make it.
+
+use std::collections::BTreeMap;
+
+use crate::album::Album;
+use crate::fact::{Fact, Role};
+use crate::id::{PublicKey, UserId};
+use crate::name::clean_for_display;
+
+/// A member, present or former.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MemberView {
+    /// The user.
+    pub user: UserId,
+    /// The member's name, cleaned for display.
+    pub name: String,
+    /// The member's present role.
+    pub role: Role,
+}
+
+impl Album {
+    /// The owner, then every user whom a member fact in force names. Former members have the role none.
+    pub fn members(&self) -> impl Iterator<Item = MemberView> + '_ {
+        let owner = self.rights.owner;
+        owner.into_iter().chain(self.rights.named_users()).map(|user| {
+            let user = self.graph.users[user as usize];
+            MemberView { user, name: self.name_of(&user).unwrap_or_default(), role: self.role_of(&user) }
+        })
+    }
+
+    /// The role of every present member, for comparing replicas.
+    pub fn roles(&self) -> BTreeMap<UserId, Role> {
+        self.members()
+            .filter(|member| member.role > Role::None)
+            .map(|member| (member.user, member.role))
+            .collect()
+    }
+
+    /// A member's name, cleaned for display: from the newest grant, or for the owner from the genesis.
+    pub fn name_of(&self, user: &UserId) -> Option<String> {
+        let number = self.graph.user(user)?;
+        let newest_grant = self.rights.grants(number).max_by_key(|grant| self.graph.order(*grant));
+        let genesis = self.genesis_fact().filter(|_| self.rights.owner == Some(number));
+        match self.graph.read_fact(genesis.or(newest_grant)?) {
+            Fact::Genesis { by: name, .. } | Fact::Grant { name, .. } => Some(clean_for_display(&name)),
+            _ => None,
+        }
+    }
+
+    /// Devices that were revoked by their users' root keys.
+    pub fn revoked_devices(&self) -> impl Iterator<Item = (UserId, PublicKey)> + '_ {
+        self.rights.revoked_devices().map(|(user, device)| (self.graph.users[user as usize], device))
+    }
+}

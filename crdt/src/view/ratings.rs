@@ -1,0 +1,55 @@
+//! The stars that members gave to the images of an album. A rating is for a file (*blob*), known by its hash, whatever
+//! its name.
+//!
+//! A rating is *live* if its author had the right to give it and nobody has removed it. A user's new rating removes
+//! their earlier ones. Still a user has several live ones if two of their devices rated without knowing of each other;
+//! then all devices count the same one.
+
+use crate::album::{Album, FactId};
+use crate::fact::Fact;
+use crate::id::{BlobHash, UserId};
+
+/// The votes for an image.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct RatingView {
+    /// Sum of the stars.
+    pub stars: u64,
+    /// Number of votes.
+    pub count: u64,
+}
+
+impl RatingView {
+    /// Mean of the stars; none without a vote.
+    pub fn mean(&self) -> Option<f64> {
+        (self.count > 0).then(|| self.stars as f64 / self.count as f64)
+    }
+}
+
+impl Album {
+    /// The votes for a file; `None` unless the file is in the album.
+    pub fn rating(&self, blob: &BlobHash) -> Option<RatingView> {
+        self.live.images.has_file(&self.graph, blob).then(|| {
+            self.ratings(blob).fold(RatingView::default(), |votes, (_, stars)| RatingView {
+                stars: votes.stars + u64::from(stars),
+                count: votes.count + 1,
+            })
+        })
+    }
+
+    /// Each user's stars for a file, whether or not the file is in the album. Of a user's live ratings the last one
+    /// counts.
+    pub fn ratings(&self, blob: &BlobHash) -> impl Iterator<Item = (UserId, u8)> + '_ {
+        let ratings_by_user = self.live.ratings.get(blob).into_iter().flatten();
+        ratings_by_user.filter_map(|(user, ratings)| match self.graph.read_fact(*ratings.last()?) {
+            Fact::Rating { stars, .. } => Some((self.graph.users[*user as usize], stars)),
+            _ => None,
+        })
+    }
+
+    /// A user's live ratings of a file. The user's next rating removes them all.
+    pub fn rating_ids(&self, user: &UserId, blob: &BlobHash) -> Vec<FactId> {
+        let user = self.graph.user(user);
+        let ratings = user.and_then(|user| self.live.ratings.get(blob)?.get(&user));
+        ratings.into_iter().flatten().map(|rating| self.fact_id(*rating)).collect()
+    }
+}

@@ -1,0 +1,75 @@
+//! Tells apart images that have the same name (docs/protocol.md §4). Members add images without asking each other, so
+//! an album may have several *entries* called `cat.jpg`. Each gets as many endings as it takes to be unique, the same
+//! ones on all devices:
+//!
+//! ```text
+//! cat.jpg                      the first entry keeps the name
+//! cat.jpg~1a2b3c               every other one adds digits of its file's hash
+//! cat.jpg~1a2b3c~9f8e7d        if that is still not unique: digits of the hash of the op (the edit) that added it
+//! cat.jpg~1a2b3c~9f8e7d~42     if one op added several of them: the entry's sequence number
+//! ```
+
+use std::collections::BTreeMap;
+
+use crate::album::Album;
+use crate::graph::{FactPosition, Graph};
+use crate::id::HeaderHash;
+use crate::limits::HASH_DIGITS_MIN;
+use crate::live;
+
+impl Album {
+    /// The names under which these entries are shown, in their order. All of them must have the same name.
+    pub(crate) fn shown_names(&self, entries: &[FactPosition]) -> Vec<String> {
+        let Some((first, others)) = entries.split_first() else { return Vec::new() };
+        let mut names = vec![live::image_keys(&self.graph, *first).name.to_owned()];
+        let long_names: Vec<String> = others.iter().map(|entry| self.name_with_file_digits(*entry)).collect();
+        let mut ops_by_name: BTreeMap<&str, Vec<HeaderHash>> = BTreeMap::new();
+        for (entry, name) in others.iter().zip(&long_names) {
+            ops_by_name.entry(name).or_default().push(self.graph.node(entry.op).hash);
+        }
+        let still_shared = ops_by_name.into_iter().filter(|(_, ops)| ops.len() > 1);
+        let endings: BTreeMap<&str, NameEnding> =
+            still_shared.map(|(name, ops)| (name, NameEnding::new(ops))).collect();
+        for (entry, name) in others.iter().zip(&long_names) {
+            names.push(match endings.get(name.as_str()) {
+                Some(ending) => format!("{name}{}", ending.text(&self.graph, *entry)),
+                None => name.clone(),
+            });
+        }
+        names
+    }
+
+    fn name_with_file_digits(&self, entry: FactPosition) -> String {
+        let keys = live::image_keys(&self.graph, entry);
+        format!("{}~{}", keys.name, &keys.hash.hex()[..HASH_DIGITS_MIN])
+    }
+}
+
+/// What it takes to tell apart entries that still have the same name with the digits of their files.
+struct NameEnding {
+    /// How many hex digits of the op's hash.
+    op_digits: usize,
+    /// Whether the sequence number must follow, as some of the entries are of one op.
+    has_seq: bool,
+}
+
+impl NameEnding {
+    /// `ops` has the hash of each entry's op.
+    fn new(mut ops: Vec<HeaderHash>) -> NameEnding {
+        let entry_count = ops.len();
+        ops.sort_unstable();
+        ops.dedup();
+        // In a sorted list, the hashes with the longest common beginning are neighbours.
+        let hex: Vec<String> = ops.iter().map(HeaderHash::hex).collect();
+        let common_digits =
+            |pair: &[String]| pair[0].bytes().zip(pair[1].bytes()).take_while(|(a, b)| a == b).count();
+        let longest_common = hex.windows(2).map(common_digits).max().unwrap_or(0);
+        NameEnding { op_digits: HASH_DIGITS_MIN.max(longest_common + 1), has_seq: ops.len() < entry_count }
+    }
+
+    fn text(&self, graph: &Graph, entry: FactPosition) -> String {
+        let op_hash = graph.node(entry.op).hash.hex();
+        let digits = &op_hash[..self.op_digits];
+        if self.has_seq { format!("~{digits}~{}", graph.seq(entry)) } else { format!("~{digits}") }
+    }
+}
