@@ -1,5 +1,9 @@
-//! Computes how much each strategy would send for the last edits of an album, so that people can compare the strategies
-//! before they choose one (docs/strategies.md).
+//! Computes how much each [`Strategy`] would send for the last edits of an album, so that people can compare the
+//! strategies before they choose one (docs/strategies.md). A strategy is the form in which new *ops* (signed edits) go
+//! to the other members: each by itself, those of a moment together, or the whole album.
+//!
+//! Nothing is sent or even encoded here. [`Engine::sizes`] notes how long each op is, and [`Sizes::cost`] adds up
+//! messages from that.
 
 use crdt::id::{AlbumId, Digest};
 
@@ -20,11 +24,12 @@ pub struct Cost {
 }
 
 /// How long the texts of an album's ops are, and what else decides about the length of a message. Only *needed* ops
-/// count: the valid ones and those in their pasts.
+/// count: those that have an effect, and all on which these build.
 #[derive(Debug, Clone)]
 pub struct Sizes {
-    /// In bytes, in the total order of ops.
+    /// In bytes, the oldest op first.
     text_lengths: Vec<usize>,
+    // These three stand in every message beside its ops. `published` is the number of the last message.
     epoch: Epoch,
     published: u64,
     heads: Digest,
@@ -75,7 +80,7 @@ impl Replica {
         self.text_lengths.extend(new_lengths);
         // Both are in the order of receipt.
         let needed_ops = self.album.op_views().zip(&self.text_lengths).filter(|(op, _)| op.needed);
-        // Lamport clock, actor and hash are an op's position in the total order.
+        // Ops are sent in the order of their Lamport clock, author and hash.
         let mut needed_ops: Vec<_> =
             needed_ops.map(|(op, length)| ((op.lamport, op.actor, op.hash), *length)).collect();
         needed_ops.sort_unstable();

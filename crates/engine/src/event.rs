@@ -1,6 +1,9 @@
 //! Events, which go into the engine, and actions, which come out. The shell around the engine, which is the node or a
 //! test, makes the events and does the actions.
 //!
+//! An album consists of *ops*, the signed edits of its members. A *link* is a connection to another device. *Gossip*
+//! goes to all linked members of an album, under the album's id as its *topic*.
+//!
 //! Requests go both ways between two peers. One that this engine sends has an [`AskId`], one that it answers a
 //! [`CallId`]. *Blobs* are the bytes of images and previews, known by their hash. JSON means a text of
 //! docs/protocol.md §5 or §6.
@@ -13,7 +16,7 @@ use crdt::keys::Certificate;
 use crdt::op::Op;
 use crdt::{Album, Author, Change};
 
-/// Who this replica writes as.
+/// Who this device writes as.
 #[derive(Clone)]
 pub struct Me {
     /// Device key, certificate, incarnation.
@@ -22,11 +25,11 @@ pub struct Me {
     pub name: String,
 }
 
-/// Number of a request that this replica sends to a peer.
+/// Number of a request that this device sends to a peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AskId(pub u64);
 
-/// Number of a request that a peer sends to this replica. The shell chooses it.
+/// Number of a request that a peer sends to this device. The shell chooses it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CallId(pub u64);
 
@@ -116,7 +119,7 @@ pub enum Event {
         /// Their hashes.
         blobs: Vec<BlobHash>,
     },
-    /// These bytes are gone from here (rot, eviction).
+    /// These bytes are gone from here (damaged, or deleted to make room).
     BlobGone {
         /// Their hash.
         blob: BlobHash,
@@ -166,7 +169,8 @@ pub enum Action {
         /// The ops, to be kept in this order.
         ops: Vec<Arc<Op>>,
     },
-    /// Remember this device's incarnation durably before the next [`Action::Persist`].
+    /// Remember this device's *incarnation*, the random part of the id under which it writes, durably before the next
+    /// [`Action::Persist`].
     Remember {
         /// The new one.
         incarnation: Incarnation,
@@ -248,7 +252,7 @@ pub enum Action {
         album: AlbumId,
         /// The changes.
         changes: Vec<Change>,
-        /// Whether this replica's own command did it.
+        /// Whether this device's own command did it.
         mine: bool,
     },
     /// Tell people that a fetched blob is here. This comes after the news of the ops that name it.

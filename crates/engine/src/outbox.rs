@@ -1,6 +1,7 @@
 //! The actions that the engine has decided on and that the shell has not taken yet, in order. Nobody may hear of an
 //! edit before it is on this disk: else a crash could make this device forget what others know of it. So actions that
-//! speak of ops wait behind a *fence* until the writes begun before them are durable.
+//! speak of edits (*ops*) wait behind a *fence* until the writes begun before them are durable. The *shell* is the node
+//! or a test, which does the actions.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -46,8 +47,8 @@ impl Outbox {
     }
 
     /// Notes that a write failed. Actions that waited for it and may speak of lost ops are dropped: peers learn the
-    /// rest by anti-entropy, and askers get an empty answer and ask again. Gossip and news of other albums stay.
-    /// Answers do not say of which album they speak, so none of those that waited stays.
+    /// rest when they next compare the album, and askers get an empty answer and ask again. Gossip and news of other
+    /// albums stay. Answers do not say of which album they speak, so none of those that waited stays.
     pub(crate) fn on_write_failed(&mut self, token: Token, album: AlbumId) {
         self.open_writes.remove(&token);
         for (fence, action) in std::mem::take(&mut self.fenced) {

@@ -1,4 +1,11 @@
-//! One album here: its CRDT, the edits that are gathered to be published, and what other publishers have sent.
+//! What the engine keeps for one album: this device's copy of it (*replica*), and the state of its *gossip*, the
+//! messages by which members tell each other of new *ops* (signed edits).
+//!
+//! For sending, the `Strategy` decides which fields are used. `op` sends at once and keeps nothing. `delta` *gathers*
+//! the ops of a moment for one message. `state` sends all ops of the album, its *state*, part by part. `publish` drives
+//! these fields.
+//!
+//! For receiving, it remembers the number of each peer's last message, so that a lost one is noticed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -10,7 +17,8 @@ use crdt::op::Op;
 use crate::limits::{HEARD_MAX, STATE_MS, STATE_PACE_MS};
 use crate::wire::Epoch;
 
-/// The roots of an album's two digest trees. Two replicas whose roots are equal show the same album.
+/// Two hashes of an album: over the last ops of each author (`heads`), and over what it contains (`facts`). Two
+/// replicas whose roots are equal show the same album.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Roots {
     pub(crate) heads: Digest,
@@ -31,7 +39,7 @@ pub(crate) struct Replica {
     pub(crate) state_left: VecDeque<Arc<Op>>,
     /// With the strategy `state`: whether something changed since that state began to go out.
     has_newer_state: bool,
-    /// Epoch and last seq of each publisher.
+    /// Epoch and number (`seq`) of each peer's last message.
     last_messages: BTreeMap<PublicKey, (Epoch, u64)>,
     /// Lengths of the ops' texts in the order of receipt. `cost` adds missing ones when somebody compares how much each
     /// strategy would send.

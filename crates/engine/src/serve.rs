@@ -1,6 +1,10 @@
-//! Answers what linked peers ask about an album: digests, ops, and the bytes of images, called *blobs*
-//! (docs/protocol.md §6). Only devices whose user may read the album now get an answer, and a blob is served only if
-//! the album names it.
+//! Answers what linked peers ask about an album (docs/protocol.md §6). A peer that compares its copy with ours asks for
+//! hashes of our hash tree, for *heads* (the last edits of each author) and for *ops* (the signed edits themselves).
+//! One that fetches images asks for their bytes, the *blobs*; those the shell (the node) sends.
+//!
+//! Only devices whose user may read the album now get an answer, and a blob is served only if the album names it. An
+//! answer is a list of *frames*, JSON messages. It is *fenced*: the shell gets it only when all ops of which it may
+//! speak are on disk.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +16,7 @@ use crdt::op::Op;
 
 use crate::event::CallId;
 use crate::limits::{HEADS_PER_FRAME, OPS_ANSWER_BYTES, OPS_CHUNK_BYTES};
-use crate::links::Membership;
+use crate::membership::Membership;
 use crate::replica::Roots;
 use crate::traffic::Kind;
 use crate::wire::{Call, RefusalCode, chunks, decode_call, encode_answer};
@@ -30,19 +34,23 @@ impl Engine {
             }
         };
         let id = request.album();
-        let kind = Kind::from(&request);
         if !self.may_read(peer, &id) {
             self.traffic.received(peer, Kind::Refused, body.len());
             // The answer is the same for an album that is not here, so that nobody can probe for ids.
             self.count_refusal("request_denied", Some(peer));
             if self.membership(&peer, &id) == Some(Membership::Member) {
-                // The album's genesis has not arrived here. This peer asks, so it takes us for a member and can bring
-                // the rest.
+                // The album is still empty here. This peer asks, so it takes us for a member and can bring it.
                 self.retry_sooner(now, peer, id);
             }
             return self.refuse(call, peer, RefusalCode::Denied, "not an album that you may read here");
         }
-        self.traffic.received(peer, kind, body.len());
+        self.traffic.received(peer, Kind::from(&request), body.len());
+        self.answer_request(now, call, peer, request);
+    }
+
+    /// Answers the request of a peer that may read the album.
+    fn answer_request(&mut self, now: u64, call: CallId, peer: PublicKey, request: Call) {
+        let (id, kind) = (request.album(), Kind::from(&request));
         let Some(replica) = self.albums.get(&id) else { return };
         let album = &replica.album;
         match request {
@@ -56,15 +64,7 @@ impl Engine {
                 self.answer(call, peer, kind, vec![answer]);
             }
             Call::Heads { leaves, .. } => {
-                // A leaf asked for twice is answered once.
-                let leaves: BTreeSet<u16> = leaves.into_iter().collect();
-                let heads = leaves.into_iter().flat_map(|leaf| album.heads_in_leaf(leaf));
-                let heads: Vec<_> = heads.map(|head| (head.actor, head.seq, head.hash)).collect();
-                let mut frames: Vec<_> = heads.chunks(HEADS_PER_FRAME).map(encode_answer::heads).collect();
-                if frames.is_empty() {
-                    // An asker takes an answer without any frame for a failure.
-                    frames.push(encode_answer::heads(&[]));
-                }
+                let frames = heads_frames(album, leaves);
                 self.answer(call, peer, kind, frames);
             }
             Call::Ops { want, .. } => {
@@ -90,6 +90,7 @@ impl Engine {
                 }
                 self.outbox.push_fenced(Action::ServeBlobs { call, peer, blobs: served_blobs });
             }
+            // A large blob takes two requests: `Chunks` for the list of its chunks, then `Blob` for some of them.
             Call::Chunks { blob, .. } | Call::Blob { blob, .. } if !self.serves(album, &blob) => {
                 self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
             }
@@ -125,15 +126,29 @@ impl Engine {
     }
 }
 
-/// Writes ops as frames, in causal order. The answer is cut at [`OPS_ANSWER_BYTES`], and the asker goes on from
-/// there.
+/// Writes the heads in these leaves of the hash tree as frames.
+fn heads_frames(album: &Album, leaves: Vec<u16>) -> Vec<Vec<u8>> {
+    // A leaf asked for twice is answered once.
+    let leaves: BTreeSet<u16> = leaves.into_iter().collect();
+    let heads = leaves.into_iter().flat_map(|leaf| album.heads_in_leaf(leaf));
+    let heads: Vec<_> = heads.map(|head| (head.actor, head.seq, head.hash)).collect();
+    let mut frames: Vec<_> = heads.chunks(HEADS_PER_FRAME).map(encode_answer::heads).collect();
+    if frames.is_empty() {
+        // An asker takes an answer without any frame for a failure.
+        frames.push(encode_answer::heads(&[]));
+    }
+    frames
+}
+
+/// Writes ops as frames, and a last frame that says whether there are more. The answer is cut at [`OPS_ANSWER_BYTES`],
+/// and the asker goes on from there.
 fn ops_frames(wanted_ops: impl Iterator<Item = Arc<Op>>) -> Vec<Vec<u8>> {
+    // Each op's text is made when it is taken, so no more are taken than it needs to pass the limit.
     let mut ops = Vec::new();
     let mut text_bytes = 0;
     for op in wanted_ops {
         text_bytes += op.bytes().len();
         ops.push(op);
-        // The frame that passes the limit is left out, so the ops after it are not needed.
         if text_bytes > OPS_ANSWER_BYTES {
             break;
         }

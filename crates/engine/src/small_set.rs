@@ -1,4 +1,5 @@
-//! A set for few members, of which there are very many.
+//! A set that takes little memory when it has one or two members. `transfer` keeps one for each image file: the albums
+//! that name it, or the peers that have a copy.
 
 /// A sorted list without repeats. It takes little more room than its members: a `BTreeSet` with one album's id takes
 /// 370 bytes, and a large album has 100,000 of them. It is slow with many members.

@@ -1,4 +1,11 @@
-//! The gossip message, by which a device tells all linked members of an album what is new in it (docs/protocol.md §5).
+//! The gossip message, by which a device tells all linked members of an album what is new in it (docs/protocol.md §5):
+//!
+//! ```text
+//! {"v":1,"kind":"ops","epoch":"…","seq":12,"heads":"…","ops":[…]}
+//! ```
+//!
+//! *Ops* are the signed edits of the album. The other keys let a receiver notice that it has missed something. A
+//! message of the kind `digest` has no ops, and only hints that its sender has something new.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -21,9 +28,9 @@ pub struct Epoch(pub [u8; 8]);
 pub struct Message {
     /// Which numbering of the publisher `seq` belongs to.
     pub epoch: Epoch,
-    /// Number of this message among those of the publisher on this topic, from 1.
+    /// Number of this message among those of the publisher about this album, from 1.
     pub seq: u64,
-    /// Root of the publisher's tree of heads after these ops. If ours differs, one of us lacks something.
+    /// A hash of which ops the publisher has, these included. If ours differs, one of us lacks something.
     pub heads: Digest,
     /// Texts of ops; empty for a message of the kind `digest`, a hint that something is new.
     pub ops: Vec<Box<RawValue>>,

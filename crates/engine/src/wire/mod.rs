@@ -1,14 +1,17 @@
-//! What engines say to each other (docs/protocol.md §5 and §6): gossip messages and requests, as JSON. Ops inside
-//! them are kept as raw text and decoded one by one, so that one bad op does not spoil the others.
+//! What engines say to each other, as JSON (docs/protocol.md §5 and §6): *gossip* messages, which go to all linked
+//! members of an album, and requests to one peer with their answers. This file has what they have in common.
+//!
+//! Messages and answers carry *ops*, the signed edits of an album. Ops are embedded as the raw text that was signed,
+//! and are decoded one by one later, so that one bad op does not spoil the others.
 
+mod answer;
 mod gossip;
 mod request;
 
+pub use answer::{Answer, Head, RefusalCode, Refused, decode_answer, encode_answer};
 pub(crate) use gossip::message_len;
 pub use gossip::{Epoch, Message, Unreadable, decode_message, encode_message};
-pub use request::{
-    Answer, Call, Head, RefusalCode, Refused, Want, decode_answer, decode_call, encode_answer, encode_call,
-};
+pub use request::{Call, Want, decode_call, encode_call};
 
 use crdt::op::Op;
 use serde_json::value::RawValue;

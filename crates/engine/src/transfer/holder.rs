@@ -1,12 +1,22 @@
-//! What is known of one linked peer as a source of *blobs*, the bytes of images and previews: which of those that are
-//! wanted here it holds, and about which it is still to be asked.
+//! What is known of one linked peer as a source of *blobs*, the bytes of images and previews. For each blob that is
+//! *wanted* here (an album names it, and it is not here) the peer is in one [`State`]:
+//!
+//! ```text
+//! ToAsk --question sent--> Asking --"yes"--> Holds --fetch starts--> Fetching --wrong bytes--> Banned
+//!   ^                         |                                          |
+//!   +----- "no", no answer ---+------------- the fetch failed -----------+
+//! ```
+//!
+//! After each "no" the next question waits twice as long. The blob's record is dropped when the blob is here or no
+//! longer wanted. A question (a `have` request) is about many blobs of one album, and each album has one under way at
+//! most.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash};
 
+use super::{FetchCounts, WantedBlob};
 use crate::limits::{HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES};
-use crate::transfer::WantedBlob;
 
 /// What is known of one peer.
 #[derive(Default)]
@@ -15,9 +25,11 @@ pub(crate) struct Holder {
     pub(crate) albums: BTreeSet<AlbumId>,
     /// What is known about each wanted blob.
     records: BTreeMap<BlobHash, BlobRecord>,
-    /// All blobs in [`State::Holds`], each with whether it is an original. So previews come first.
+    /// An index over `records`: the blobs in [`State::Holds`]. Each stands behind whether it is an original, so
+    /// previews come first.
     held_blobs: BTreeSet<(bool, BlobHash)>,
-    /// All blobs in [`State::ToAsk`], by the album under which the peer is asked, and the time to ask.
+    /// An index over `records`: the blobs in [`State::ToAsk`], by the album under which the peer is asked, and the time
+    /// to ask.
     to_ask: BTreeMap<AlbumId, BTreeSet<(u64, BlobHash)>>,
     /// Blobs that are here and that the peer may hold too. It is asked about them when there is no question about a
     /// wanted blob. From the answers people learn of which images theirs is the only copy (`status`).
@@ -28,27 +40,13 @@ pub(crate) struct Holder {
     pub(crate) fetches: FetchCounts,
 }
 
-/// How many transfers there are, small blobs counted apart.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct FetchCounts {
-    pub(crate) large: usize,
-    pub(crate) small: usize,
-}
-
-impl FetchCounts {
-    /// The count in which a blob of this size is included.
-    pub(crate) fn count_of(&mut self, size: u64) -> &mut usize {
-        if size <= SMALL_BYTES { &mut self.small } else { &mut self.large }
-    }
-}
-
 /// What is known of one peer about one wanted blob.
 #[derive(Clone, Copy)]
 struct BlobRecord {
     state: State,
     /// Milliseconds from its last no to the next question. 0 as long as it never said that it lacks the blob.
     retry_ms: u64,
-    /// It left the blob out of its last answer with small ones. So the blob may be longer than the album states.
+    /// Small blobs are fetched many at once, and the peer left this one out. So it may be longer than the album states.
     was_left_out: bool,
 }
 
@@ -68,6 +66,7 @@ pub(crate) enum State {
 }
 
 impl Holder {
+    /// Sets a blob's state, keeps the rest of its record, and updates both indices.
     pub(crate) fn set_state(&mut self, blob: BlobHash, state: State) {
         let new_record = BlobRecord { state, retry_ms: 0, was_left_out: false };
         let record = self.records.get(&blob).map_or(new_record, |record| BlobRecord { state, ..*record });
@@ -80,6 +79,7 @@ impl Holder {
         }
     }
 
+    /// Drops a blob's record, and its entry in an index.
     pub(crate) fn forget(&mut self, blob: &BlobHash) {
         match self.records.remove(blob).map(|record| record.state) {
             Some(State::ToAsk(album, at)) => {
@@ -225,9 +225,7 @@ impl Holder {
         let mut checks = Vec::new();
         for album in albums {
             let Some(queue) = self.to_check.get_mut(&album) else { continue };
-            let blobs: Vec<BlobHash> = queue.iter().take(HAVE_MAX).copied().collect();
-            // The queue is sorted, so this keeps the blobs behind those that are asked about now.
-            queue.retain(|blob| blobs.last() < Some(blob));
+            let blobs: Vec<BlobHash> = std::iter::from_fn(|| queue.pop_first()).take(HAVE_MAX).collect();
             if queue.is_empty() {
                 self.to_check.remove(&album);
             }
@@ -237,6 +235,7 @@ impl Holder {
         checks
     }
 
+    /// Panics if records and indices contradict each other. For tests.
     pub(crate) fn check_invariants(&self, wants: &BTreeMap<BlobHash, WantedBlob>) {
         for (blob, record) in &self.records {
             assert!(wants.contains_key(blob), "something is known of a blob that nobody wants");

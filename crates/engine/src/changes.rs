@@ -1,0 +1,73 @@
+//! Follows up on new *ops* (signed edits) in an album, this device's own or those of peers. The album reports which
+//! *facts* (images, ratings …) came and went. From that the engine learns which image files (*blobs*) to fetch, whom to
+//! talk to, and what to tell people.
+
+use std::sync::Arc;
+
+use crdt::id::{AlbumId, BlobHash};
+use crdt::op::Op;
+use crdt::{Album, Change};
+
+use crate::transfer::{self, Transfer};
+use crate::{Action, Engine};
+
+/// Who made an edit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EditedBy {
+    Me,
+    Peer,
+}
+
+impl Engine {
+    /// Acts on what `last_ops` have changed in an album. The actions are *fenced*: the shell gets them when the ops are
+    /// on disk.
+    pub(crate) fn follow_changes(
+        &mut self,
+        now: u64,
+        id: AlbumId,
+        last_ops: &[Arc<Op>],
+        edited_by: EditedBy,
+    ) {
+        let Some(replica) = self.albums.get_mut(&id) else { return };
+        let changes = replica.album.drain_changes();
+        for change in &changes {
+            update_wanted_blobs(&mut self.transfer, now, &replica.album, change);
+        }
+        let may_change_members = last_ops.iter().any(|op| op.facts.iter().any(|fact| fact.fact.is_member()));
+        if may_change_members {
+            self.update_members(now, id);
+            self.outbox.push_fenced(Action::Access);
+        }
+        if !changes.is_empty() {
+            let mine = edited_by == EditedBy::Me;
+            self.outbox.push_fenced(Action::Changed { album: id, changes, mine });
+        }
+    }
+
+    /// A blob was lost from this disk. It is fetched again for each album that has it.
+    pub(crate) fn on_blob_gone(&mut self, now: u64, blob: BlobHash) {
+        self.transfer.note_gone(blob);
+        for (id, replica) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&blob)) {
+            let named_blobs = transfer::blobs_of_album(&replica.album).into_iter();
+            self.transfer.want_blobs(now, *id, named_blobs.filter(|named| named.blob == blob));
+        }
+    }
+}
+
+/// Wants the blobs of an image that came. Gives up those of one that went, unless another image of the album has them
+/// too.
+fn update_wanted_blobs(transfer: &mut Transfer, now: u64, album: &Album, change: &Change) {
+    match change {
+        Change::Live { id: fact } => {
+            transfer.want_blobs(now, album.id(), transfer::blobs_of_fact(album, fact))
+        }
+        Change::Dead { id: fact } => {
+            for named in transfer::blobs_of_fact(album, fact) {
+                if !album.names_blob(&named.blob) {
+                    transfer.drop_unnamed(now, album.id(), &named.blob);
+                }
+            }
+        }
+        _ => {}
+    }
+}

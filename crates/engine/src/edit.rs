@@ -1,0 +1,134 @@
+//! The edits that this device's user makes. The node calls these methods for commands such as `add`, `rate` or `undo`.
+//!
+//! Every edit takes the same way. The album turns it into *ops*, signed edits that add and remove *facts* (an image, a
+//! rating …), and has them at once. Then the ops are handed to the shell (the node) to be stored, and published to the
+//! other members. The caller gets a [`Token`], which comes back in `Event::Persisted` when the ops are on disk. Peers
+//! hear of them only then.
+//!
+//! `now` is the engine's time. `at_ms` is the wall clock, ms since 1970, which is written into facts for people to read.
+
+use std::sync::Arc;
+
+use crdt::fact::Fact;
+use crdt::id::{AlbumId, AlbumSeed, PublicKey};
+use crdt::op::Op;
+use crdt::{Album, Author, AuthorError, Draft, FactId, Revision};
+use rand::Rng as _;
+
+use crate::Engine;
+use crate::changes::EditedBy;
+use crate::event::Token;
+use crate::limits;
+
+/// Why an edit was not made. Nothing changed.
+#[derive(Debug, thiserror::Error)]
+pub enum EditError {
+    /// Nobody is signed in.
+    #[error("nobody is signed in")]
+    NoUser,
+    /// The album is not here, or its first op has not arrived yet.
+    #[error("album is not here yet")]
+    NoAlbum,
+    /// The CRDT refused it.
+    #[error(transparent)]
+    Author(#[from] AuthorError),
+}
+
+impl Engine {
+    /// Makes a new album owned by this user.
+    ///
+    /// # Errors
+    /// [`EditError::NoUser`], or a name that is not allowed.
+    pub fn create(&mut self, name: &str, at_ms: u64) -> Result<(AlbumId, Token), EditError> {
+        let me = self.me.as_ref().ok_or(EditError::NoUser)?;
+        let (album, genesis) = Album::create(&me.author, AlbumSeed(self.rng.r#gen()), name, &me.name, at_ms)?;
+        let id = album.id();
+        let replica = self.new_replica(album);
+        self.albums.insert(id, replica);
+        let token = self.persist(id, vec![genesis.clone()]);
+        // Other devices of this user are members from the start. Comparing with them is planned for time 0, which means
+        // at once.
+        let now = 0;
+        self.follow_changes(now, id, &[genesis], EditedBy::Me);
+        Ok((id, token))
+    }
+
+    /// Adds facts and removes others, as one command: all or nothing, durable once the token comes back.
+    pub fn edit(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        facts: Vec<Fact>,
+        removes: Vec<FactId>,
+    ) -> Result<Token, EditError> {
+        let draft = Draft { facts, removes };
+        self.write_ops(now, album, |album, author| album.author(author, draft.clone()))
+    }
+
+    /// Adds a chat line. The same command removes the user's own lines beyond the newest [`limits::CHAT_KEPT`].
+    pub fn say(&mut self, now: u64, album: AlbumId, text: String, at_ms: u64) -> Result<Token, EditError> {
+        let user = self.me.as_ref().ok_or(EditError::NoUser)?.author.user();
+        let replica = self.albums.get(&album).ok_or(EditError::NoAlbum)?;
+        let own_lines: Vec<FactId> =
+            replica.album.chat().filter(|line| line.user == user).map(|line| line.id).collect();
+        let excess = (own_lines.len() + 1).saturating_sub(limits::CHAT_KEPT);
+        let removes = own_lines.into_iter().take(excess).collect();
+        self.edit(now, album, vec![Fact::Chat { text, at: at_ms }], removes)
+    }
+
+    /// Takes a command back, or brings images back from the trash, as one command.
+    pub fn revise(&mut self, now: u64, album: AlbumId, revision: &Revision) -> Result<Token, EditError> {
+        self.write_ops(now, album, |album, author| album.author_revision(author, revision))
+    }
+
+    /// Revokes a device of the root key's user in an album. The root key itself signs this.
+    ///
+    /// # Errors
+    /// [`EditError::NoAlbum`], or the user was never a member.
+    pub fn revoke_device(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        root: &Author,
+        device: PublicKey,
+        at_ms: u64,
+    ) -> Result<Token, EditError> {
+        let replica = self.albums.get_mut(&album).filter(|replica| replica.album.has_genesis());
+        let replica = replica.ok_or(EditError::NoAlbum)?;
+        let draft = Draft { facts: vec![Fact::Revoke { device, at: at_ms }], removes: Vec::new() };
+        let ops = replica.album.author(root, draft)?;
+        Ok(self.store_and_publish(now, album, ops))
+    }
+
+    /// Lets `write` make ops in the name of the signed-in user, then stores and publishes them.
+    fn write_ops(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        write: impl Fn(&mut Album, &Author) -> Result<Vec<Arc<Op>>, AuthorError>,
+    ) -> Result<Token, EditError> {
+        let me = self.me.as_ref().ok_or(EditError::NoUser)?;
+        let replica = self.albums.get_mut(&album).filter(|replica| replica.album.has_genesis());
+        let replica = replica.ok_or(EditError::NoAlbum)?;
+        let ops = match write(&mut replica.album, &me.author) {
+            // A copy of this device's database has written too, so this one goes on under a new id and tries again.
+            Err(AuthorError::Forked) => {
+                self.start_new_life();
+                let me = self.me.as_ref().ok_or(EditError::NoUser)?;
+                let replica = self.albums.get_mut(&album).ok_or(EditError::NoAlbum)?;
+                write(&mut replica.album, &me.author)?
+            }
+            written => written?,
+        };
+        Ok(self.store_and_publish(now, album, ops))
+    }
+
+    /// Stores and publishes ops that this replica wrote. They are in the album already.
+    fn store_and_publish(&mut self, now: u64, album: AlbumId, ops: Vec<Arc<Op>>) -> Token {
+        let token = self.persist(album, ops.clone());
+        self.add_to_counter("ops_written", ops.len());
+        self.follow_changes(now, album, &ops, EditedBy::Me);
+        self.publish_or_gather(now, album, ops);
+        token
+    }
+}

@@ -1,0 +1,121 @@
+//! What each linked device is to each album (a member, unknown, or a former member), and what the engine does with it
+//! accordingly.
+//!
+//! With a member's device the engine does two things: it compares the album's edits in *rounds* (`sync`), and it
+//! *shares*, which means asking for image files (`transfer`). Both start when a link comes up or its user becomes a
+//! member, and stop when either ends.
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, PublicKey, UserId};
+use crdt::keys::Certificate;
+
+use crate::Engine;
+use crate::transfer::blobs_of_album;
+
+/// What a linked device is to an album.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Membership {
+    /// Its user may read the album. Every device counts as this while nothing of the album is here, since then nobody
+    /// can tell.
+    Member,
+    /// The album here does not name its user. The user may be a member whose admission has not arrived.
+    Unknown,
+    /// Its user was a member and is none now, or has revoked the device.
+    Former,
+}
+
+/// What this device of this user is to this album.
+pub(crate) fn membership(album: &Album, user: &UserId, device: &PublicKey) -> Membership {
+    if album.owner().is_none() {
+        Membership::Member
+    } else if album.device_revoked(user, device) {
+        Membership::Former
+    } else if album.role_of(user) >= Role::Viewer {
+        Membership::Member
+    } else if album.members().any(|member| member.user == *user) {
+        Membership::Former
+    } else {
+        Membership::Unknown
+    }
+}
+
+impl Engine {
+    pub(crate) fn on_link_up(&mut self, now: u64, peer: PublicKey, certificate: &Certificate) {
+        // The new link may replace an old one. Requests sent over the old link will not be answered.
+        self.on_link_down(peer);
+        self.links.insert(peer, certificate.user());
+        let albums: Vec<AlbumId> = self.albums.keys().copied().collect();
+        for album in albums {
+            if self.keeps_syncing(&peer, &album) {
+                self.sync_by(now, album, peer);
+            }
+            if self.membership(&peer, &album) == Some(Membership::Member) {
+                self.start_sharing(now, peer, album);
+            }
+        }
+    }
+
+    pub(crate) fn on_link_down(&mut self, peer: PublicKey) {
+        self.links.remove(&peer);
+        self.transfer.on_link_down(peer);
+    }
+
+    /// Membership changed: starts rounds and transfers with new members, and stops those with former ones.
+    pub(crate) fn update_members(&mut self, now: u64, album: AlbumId) {
+        for (peer, _) in self.links.devices().collect::<Vec<_>>() {
+            match self.membership(&peer, &album) {
+                Some(Membership::Member) => {
+                    if self.start_sharing(now, peer, album) {
+                        self.sync_by(now, album, peer);
+                    }
+                }
+                // A round with it goes on, as that may bring the edit that lets its user in.
+                Some(Membership::Unknown) => self.transfer.stop_sharing(now, peer, album),
+                Some(Membership::Former) | None => {
+                    self.links.forget_round(&peer, album);
+                    self.transfer.stop_sharing(now, peer, album);
+                }
+            }
+        }
+    }
+
+    /// What a linked device is to an album. `None` if the device is not linked or the album is not here.
+    pub(crate) fn membership(&self, peer: &PublicKey, album: &AlbumId) -> Option<Membership> {
+        let user = self.links.user(peer)?;
+        self.albums.get(album).map(|replica| membership(&replica.album, &user, peer))
+    }
+
+    /// The linked devices of an album's members.
+    pub(crate) fn linked_members(&self, album: &AlbumId) -> Vec<PublicKey> {
+        let peers = self.links.devices().map(|(peer, _)| peer);
+        peers.filter(|peer| self.membership(peer, album) == Some(Membership::Member)).collect()
+    }
+
+    /// Whether to go on comparing an album with a linked device. Yes with a member's. Yes also with an unknown one, if
+    /// the album does not name this device's own user either: then only a part of it has arrived, and whoever links
+    /// with us knows more.
+    pub(crate) fn keeps_syncing(&self, peer: &PublicKey, id: &AlbumId) -> bool {
+        let are_we_unknown = || {
+            let (replica, author) = (self.albums.get(id)?, &self.me.as_ref()?.author);
+            let our_membership = membership(&replica.album, &author.user(), &author.certificate.device);
+            Some(our_membership == Membership::Unknown)
+        };
+        match self.membership(peer, id) {
+            Some(Membership::Member) => true,
+            Some(Membership::Unknown) => are_we_unknown().unwrap_or(false),
+            Some(Membership::Former) | None => false,
+        }
+    }
+
+    /// Starts to ask a linked member for the album's files that are missing here, and which of those that are here it
+    /// has too. Returns false if that was started before.
+    pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
+        let is_new = self.transfer.start_sharing(now, peer, album);
+        if let Some(replica) = self.albums.get(&album).filter(|_| is_new) {
+            let named_blobs = blobs_of_album(&replica.album);
+            self.transfer.check_copies(peer, album, named_blobs);
+        }
+        is_new
+    }
+}

@@ -1,0 +1,95 @@
+//! What the shell (the node) may ask the engine at any time, mostly for commands such as `status` and `net`: who may
+//! read, which image files are here or on their way, and what was sent and refused.
+//!
+//! The bytes of an image or a preview are a *blob*, known by its hash. A blob is *wanted* if an album names it and it
+//! is not here. A peer is *linked* while there is a connection to it.
+
+use std::collections::BTreeMap;
+
+use crdt::fact::Role;
+use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
+
+use crate::Engine;
+use crate::event::Access;
+use crate::traffic::Traffic;
+
+impl Engine {
+    /// Who may link and read now, as the albums say.
+    pub fn access(&self) -> Access {
+        let mut access = Access::default();
+        for (id, replica) in &self.albums {
+            let album = &replica.album;
+            for member in album.members() {
+                let reads = member.role >= Role::Viewer;
+                let users = if reads { &mut access.readers } else { &mut access.former };
+                users.entry(*id).or_default().insert(member.user);
+            }
+            access.revoked.extend(album.revoked_devices());
+        }
+        access
+    }
+
+    /// Linked devices with their users.
+    pub fn linked(&self) -> impl Iterator<Item = (PublicKey, UserId)> {
+        self.links.devices()
+    }
+
+    /// Whether these bytes are here.
+    pub fn is_here(&self, blob: &BlobHash) -> bool {
+        self.transfer.is_here(blob)
+    }
+
+    /// Whether these bytes are on their way.
+    pub fn is_fetching(&self, blob: &BlobHash) -> bool {
+        self.transfer.is_fetching(blob)
+    }
+
+    /// Whether these wanted bytes are on their way, or may be at a linked peer.
+    pub fn may_come(&self, blob: &BlobHash) -> bool {
+        self.transfer.may_come(blob)
+    }
+
+    /// What is wanted and not here: number of blobs, and their bytes.
+    pub fn pending(&self) -> (u64, u64) {
+        self.transfer.pending()
+    }
+
+    /// Number of wanted blobs that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
+    /// counts those about which a peer has not answered yet.
+    pub fn pending_obtainable(&self) -> u64 {
+        self.transfer.count_coming()
+    }
+
+    /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.
+    pub fn obtainable(&self, album: &AlbumId) -> usize {
+        self.transfer.obtainable(album)
+    }
+
+    /// Whether any linked peer is known to hold these bytes, which are here, as well.
+    pub fn held_elsewhere(&self, blob: &BlobHash) -> bool {
+        self.transfer.held_elsewhere(blob)
+    }
+
+    /// Number of refused messages and ops (signed edits), by kind: one of [`crate::REFUSED_KINDS`] or of
+    /// [`crdt::op::Refusal::KINDS`].
+    pub fn refused(&self) -> &BTreeMap<&'static str, u64> {
+        &self.refused
+    }
+
+    /// What was refused since the last call, by kind and by the device that sent it. There is no device for an op that
+    /// had waited for earlier ones and was refused when these came: their sender is not to blame for it.
+    pub fn take_refused(&mut self) -> BTreeMap<(&'static str, Option<PublicKey>), u64> {
+        std::mem::take(&mut self.fresh_refusals)
+    }
+
+    /// Counts of messages, bytes and ops, by name. A published message counts once, however many linked members get a
+    /// copy.
+    pub fn counters(&self) -> &BTreeMap<&'static str, u64> {
+        &self.counters
+    }
+
+    /// Messages and bytes by peer and kind. Image bytes are moved by the shell, which counts them.
+    pub fn traffic(&self) -> &Traffic {
+        &self.traffic
+    }
+}

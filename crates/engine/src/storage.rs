@@ -1,0 +1,74 @@
+//! What the engine does about the disk: it takes in stored albums, has new *ops* (signed edits) written, and recovers
+//! when a write fails. The shell (the node) does the reading and writing.
+//!
+//! An album in memory is ahead of the disk while a write is under way. If that write fails, later ops may build on lost
+//! ones. So:
+//!
+//! 1. The engine drops the album from memory, and marks it as failed.
+//! 2. It waits until the shell has reported all writes of that album.
+//! 3. It asks the shell to read the album again ([`Action::Reload`]), and goes on from what the disk has.
+
+use std::sync::Arc;
+
+use crdt::id::AlbumId;
+use crdt::op::Op;
+use crdt::{Album, Trust};
+
+use crate::event::Token;
+use crate::transfer;
+use crate::{Action, Engine};
+
+impl Engine {
+    /// Takes in an album from the disk. `start` is empty, or the album as a checkpoint saved it; `ops` are those stored
+    /// after that.
+    pub(crate) fn on_loaded(&mut self, now: u64, start: Album, ops: Vec<Arc<Op>>) {
+        let id = start.id();
+        let mut replica = self.new_replica(start);
+        for op in ops {
+            replica.album.receive(op, Trust::Stored);
+        }
+        // What was stored is no news.
+        replica.album.drain_changes();
+        self.failed_albums.remove(&id);
+        self.links.forget_album(id);
+        self.transfer.forget_album(now, id);
+        let named_blobs = transfer::blobs_of_album(&replica.album);
+        self.albums.insert(id, replica);
+        self.transfer.want_blobs(now, id, named_blobs);
+        self.outbox.push(Action::Access);
+        self.sync_with_members(now, id);
+    }
+
+    /// Starts to write ops, own ones or those of others. Each comes after the ops on which it builds, as the store must
+    /// keep them.
+    pub(crate) fn persist(&mut self, album: AlbumId, ops: Vec<Arc<Op>>) -> Token {
+        let token = self.outbox.next_token(album);
+        self.outbox.push(Action::Persist { token, album, ops });
+        token
+    }
+
+    pub(crate) fn on_persisted(&mut self, token: Token) {
+        if let Some(album) = self.outbox.on_write_durable(token) {
+            self.reload_if_settled(album);
+        }
+    }
+
+    /// Step 1.
+    pub(crate) fn on_not_persisted(&mut self, now: u64, token: Token, album: AlbumId) {
+        self.outbox.on_write_failed(token, album);
+        if self.albums.remove(&album).is_some() {
+            self.links.forget_album(album);
+            self.transfer.forget_album(now, album);
+            self.failed_albums.insert(album);
+        }
+        self.reload_if_settled(album);
+    }
+
+    /// Steps 2 and 3. The wait matters since the store accepts writes again after a reload. An older write that still
+    /// succeeded then would be missing in memory, and this device would use its sequence numbers a second time.
+    fn reload_if_settled(&mut self, album: AlbumId) {
+        if self.failed_albums.contains(&album) && !self.outbox.is_writing(album) {
+            self.outbox.push(Action::Reload { album });
+        }
+    }
+}

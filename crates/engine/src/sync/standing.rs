@@ -1,0 +1,49 @@
+//! Tells the shell (the node) whether an album here equals that of each linked member. Commands that wait until both
+//! are equal ask here.
+//!
+//! The answers come from the *rounds*, in which this device compares an album with a peer. In each the peer tells its
+//! *roots*, hashes of its copy. Nothing here starts a round; [`Engine::compare`] does.
+
+use crdt::id::{AlbumId, PublicKey};
+
+use super::lag::Lag;
+use crate::Engine;
+
+/// Where this device's copy of an album stands with a linked peer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Standing {
+    /// The roots were equal when last told, and nothing is under way.
+    Equal,
+    /// The roots differ, or a round is under way, or one was asked for and has not ended.
+    Unsure,
+}
+
+impl Engine {
+    /// Where this device stands with each linked member of an album.
+    pub fn standing(&self, id: &AlbumId) -> Vec<(PublicKey, Standing)> {
+        let Some(replica) = self.albums.get(id) else { return Vec::new() };
+        let our_roots = replica.roots();
+        let standing = self.linked_members(id).into_iter().map(|peer| {
+            let round = self.links.round_state(&peer, id);
+            let is_equal = round.is_some_and(|round| {
+                let is_settled = !round.needs_comparison && round.request.is_none();
+                is_settled && round.their_roots == Some(our_roots)
+            });
+            (peer, if is_equal { Standing::Equal } else { Standing::Unsure })
+        });
+        standing.collect()
+    }
+
+    /// Whether a linked member answers requests about an album: it told its roots, and has not refused since.
+    pub fn is_answered(&self, id: &AlbumId) -> bool {
+        let rounds = self.linked_members(id).into_iter();
+        let mut rounds = rounds.filter_map(|peer| self.links.round_state(&peer, id));
+        rounds.any(|round| round.their_roots.is_some())
+    }
+
+    /// How far this device and a linked peer were apart when a round last found a difference. `None` if none did since
+    /// the link began.
+    pub fn lag(&self, album: &AlbumId, peer: &PublicKey) -> Option<Lag> {
+        self.links.round_state(peer, album)?.lag
+    }
+}

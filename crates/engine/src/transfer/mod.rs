@@ -1,0 +1,228 @@
+//! Decides which images and previews to fetch, and from which linked peer. Their bytes are called *blobs*, and are
+//! known by their hash. The shell (the node) moves the bytes and verifies them.
+//!
+//! A blob takes this way:
+//! 1. An album names it, and it is not here. Now it is *wanted*. This file keeps the table of wanted blobs.
+//! 2. The linked members of that album are asked whether they hold it (`questions`). A [`Holder`] keeps what one of
+//!    them said.
+//! 3. It is fetched from one that does (`fetch`).
+//! 4. It is here, and no longer wanted.
+
+mod fetch;
+mod holder;
+mod invariants;
+mod named;
+mod questions;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::id::{AlbumId, BlobHash, PublicKey};
+
+use crate::event::FetchId;
+use crate::limits::SMALL_BYTES;
+use crate::small_set::SmallSet;
+use holder::{Holder, State};
+pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact};
+
+#[derive(Default)]
+pub(crate) struct Transfer {
+    /// Blobs that are here.
+    blobs_here: BTreeSet<BlobHash>,
+    wants: BTreeMap<BlobHash, WantedBlob>,
+    /// Sum of the wanted blobs' sizes. Albums may state any size, so this is wide enough for the sum of them all.
+    pending_bytes: u128,
+    /// For each linked peer that may read an album here: which wanted blobs it holds.
+    holders: BTreeMap<PublicKey, Holder>,
+    /// Transfers that are under way.
+    fetches: BTreeMap<FetchId, Fetch>,
+    /// Number of `fetches`, with small blobs counted apart.
+    fetch_counts: FetchCounts,
+    /// The number of the last fetch that was started.
+    last_fetch: u64,
+    /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
+    /// a blob any more, as all devices keep the files of removed images, which may be brought back.
+    copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
+    /// Until when fetches pause because this disk was full; 0 if they do not.
+    paused_until: u64,
+}
+
+/// A blob that is wanted and not here.
+pub(crate) struct WantedBlob {
+    /// In bytes, as the first album that named it states it. That may be false, so it only decides how the blob is
+    /// fetched.
+    size: u64,
+    is_preview: bool,
+    /// The albums that name it; never empty.
+    pub(crate) albums: SmallSet<AlbumId>,
+    /// The transfer that brings it.
+    fetch: Option<FetchId>,
+}
+
+/// A blob that is being fetched.
+struct Fetch {
+    peer: PublicKey,
+    blob: BlobHash,
+    size: u64,
+    /// The link over which it was started is gone. The shell has still to report how it ended.
+    is_link_lost: bool,
+}
+
+/// How many transfers there are, small blobs counted apart.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct FetchCounts {
+    pub(crate) large: usize,
+    pub(crate) small: usize,
+}
+
+impl FetchCounts {
+    /// The count in which a blob of this size is included.
+    pub(crate) fn count_of(&mut self, size: u64) -> &mut usize {
+        if size <= SMALL_BYTES { &mut self.small } else { &mut self.large }
+    }
+}
+
+impl Transfer {
+    /// Wants those of an album's blobs that are not here, and plans to ask its members for them.
+    pub(crate) fn want_blobs(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        blobs: impl IntoIterator<Item = NamedBlob>,
+    ) {
+        for named in blobs {
+            if self.blobs_here.contains(&named.blob) {
+                continue;
+            }
+            if !self.wants.contains_key(&named.blob) {
+                self.add_want(named);
+            }
+            let Some(want) = self.wants.get_mut(&named.blob) else { continue };
+            let is_new_for_album = want.albums.insert(album);
+            if is_new_for_album {
+                for holder in self.holders.values_mut() {
+                    holder.ask_about(now, named.blob, want);
+                }
+            }
+        }
+    }
+
+    fn add_want(&mut self, NamedBlob { blob, size, is_preview }: NamedBlob) {
+        self.pending_bytes += u128::from(size);
+        // The blob may still be on its way, if it was wanted before and then not. That fetch is taken up again.
+        let old_fetch = self.fetches.iter().find(|(_, fetch)| fetch.blob == blob);
+        if let Some((_, fetch)) = old_fetch
+            && !fetch.is_link_lost
+            && let Some(holder) = self.holders.get_mut(&fetch.peer)
+        {
+            holder.set_state(blob, State::Fetching);
+        }
+        let fetch = old_fetch.map(|(id, _)| *id);
+        self.wants.insert(blob, WantedBlob { size, is_preview, albums: SmallSet::default(), fetch });
+    }
+
+    /// Notes that an album no longer names this blob.
+    pub(crate) fn drop_unnamed(&mut self, now: u64, album: AlbumId, blob: &BlobHash) {
+        let Some(want) = self.wants.get_mut(blob) else { return };
+        want.albums.remove(&album);
+        if want.albums.is_empty() {
+            return self.drop_want(blob);
+        }
+        for holder in self.holders.values_mut() {
+            holder.recheck(now, *blob, want);
+        }
+    }
+
+    fn drop_want(&mut self, blob: &BlobHash) {
+        let Some(want) = self.wants.remove(blob) else { return };
+        self.pending_bytes -= u128::from(want.size);
+        for holder in self.holders.values_mut() {
+            holder.forget(blob);
+        }
+    }
+
+    pub(crate) fn forget_album(&mut self, now: u64, album: AlbumId) {
+        for holder in self.holders.values_mut() {
+            holder.asking.remove(&album);
+            holder.to_check.remove(&album);
+        }
+        for blob in self.wanted_blobs_of(album) {
+            self.drop_unnamed(now, album, &blob);
+        }
+        for holder in self.holders.values_mut() {
+            holder.albums.remove(&album);
+        }
+    }
+
+    fn wanted_blobs_of(&self, album: AlbumId) -> Vec<BlobHash> {
+        let wants = self.wants.iter().filter(|(_, want)| want.albums.contains(&album));
+        wants.map(|(blob, _)| *blob).collect()
+    }
+
+    /// Notes blobs that are here now.
+    pub(crate) fn note_here(&mut self, blobs: Vec<BlobHash>) {
+        for blob in blobs {
+            self.blobs_here.insert(blob);
+            self.drop_want(&blob);
+        }
+    }
+
+    pub(crate) fn note_gone(&mut self, blob: BlobHash) {
+        self.blobs_here.remove(&blob);
+        self.copies.remove(&blob);
+    }
+
+    /// Notes that a peer took a whole blob from us.
+    pub(crate) fn on_served(&mut self, peer: PublicKey, blob: BlobHash) {
+        if self.blobs_here.contains(&blob) && self.holders.contains_key(&peer) {
+            self.copies.entry(blob).or_default().insert(peer);
+        }
+    }
+
+    pub(crate) fn on_link_down(&mut self, peer: PublicKey) {
+        self.holders.remove(&peer);
+        for fetch in self.fetches.values_mut().filter(|fetch| fetch.peer == peer) {
+            fetch.is_link_lost = true;
+        }
+    }
+
+    pub(crate) fn is_here(&self, blob: &BlobHash) -> bool {
+        self.blobs_here.contains(blob)
+    }
+
+    pub(crate) fn is_fetching(&self, blob: &BlobHash) -> bool {
+        // A list of all images asks for each of them, mostly while nothing is being fetched.
+        !self.fetches.is_empty() && self.wants.get(blob).is_some_and(|want| want.fetch.is_some())
+    }
+
+    /// Whether it is being fetched, or a linked peer holds it or may hold it.
+    pub(crate) fn may_come(&self, blob: &BlobHash) -> bool {
+        self.is_fetching(blob) || self.holders.values().any(|holder| holder.may_hold(blob))
+    }
+
+    /// Number of an album's wanted blobs that are being fetched, or that a linked peer holds or may hold.
+    pub(crate) fn obtainable(&self, album: &AlbumId) -> usize {
+        let wants = self.wants.iter().filter(|(_, want)| want.albums.contains(album));
+        wants.filter(|(blob, _)| self.may_come(blob)).count()
+    }
+
+    /// Number of wanted blobs, and their bytes.
+    pub(crate) fn pending(&self) -> (u64, u64) {
+        (self.wants.len() as u64, u64::try_from(self.pending_bytes).unwrap_or(u64::MAX))
+    }
+
+    /// Number of wanted blobs that a linked peer holds or that are being fetched.
+    pub(crate) fn count_coming(&self) -> u64 {
+        let held_blobs = self.holders.values().flat_map(Holder::held_blobs);
+        let fetched_blobs = self.fetches.values().map(|fetch| fetch.blob);
+        let coming: BTreeSet<BlobHash> =
+            held_blobs.chain(fetched_blobs).filter(|blob| self.wants.contains_key(blob)).collect();
+        coming.len() as u64
+    }
+
+    /// Whether a linked peer is known to hold a blob that is here.
+    pub(crate) fn held_elsewhere(&self, blob: &BlobHash) -> bool {
+        self.copies
+            .get(blob)
+            .is_some_and(|holders| holders.iter().any(|peer| self.holders.contains_key(peer)))
+    }
+}

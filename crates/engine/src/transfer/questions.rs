@@ -1,0 +1,124 @@
+//! Finds out which linked peers hold which *blobs*, the bytes of images and previews. The engine asks by a `have`
+//! request, which lists blobs of one album; the answer is a yes or no for each. A peer is asked only about albums that
+//! it *shares* with this device as a member.
+//!
+//! There are two reasons to ask. A *wanted* blob, one that is missing here, needs a source. And for originals that are
+//! here the answers tell whether a *copy* exists elsewhere, so that people learn of which images theirs is the only
+//! one.
+//!
+//! Each peer's `Holder` keeps the planned questions and the answers. This file plans the questions for a whole album,
+//! sends those that are due, and takes in the answers.
+
+use std::collections::BTreeSet;
+
+use crdt::id::{AlbumId, BlobHash, PublicKey};
+
+use super::Transfer;
+use super::holder::State;
+use super::named::NamedBlob;
+use crate::Engine;
+use crate::links::Purpose;
+use crate::wire::{Answer, Call, decode_answer};
+
+impl Transfer {
+    /// Notes that a linked device is a member's, and plans to ask it about all that is wanted of this album. Returns
+    /// false if that was known.
+    pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
+        let holder = self.holders.entry(peer).or_default();
+        if !holder.albums.insert(album) {
+            return false;
+        }
+        for (blob, want) in self.wants.iter().filter(|(_, want)| want.albums.contains(&album)) {
+            holder.ask_about(now, *blob, want);
+        }
+        true
+    }
+
+    /// Plans to ask a linked member which originals of an album it holds as well. Questions about wanted blobs go
+    /// first.
+    pub(crate) fn check_copies(&mut self, peer: PublicKey, album: AlbumId, named_blobs: Vec<NamedBlob>) {
+        let Some(holder) = self.holders.get_mut(&peer) else { return };
+        let originals = named_blobs.into_iter().filter(|named| !named.is_preview).map(|named| named.blob);
+        let originals_here: BTreeSet<BlobHash> =
+            originals.filter(|blob| self.blobs_here.contains(blob)).collect();
+        if !originals_here.is_empty() {
+            holder.to_check.insert(album, originals_here);
+        }
+    }
+
+    /// Notes that a linked device is not a member's, or no longer. It is not asked about this album any more.
+    pub(crate) fn stop_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
+        let wanted_blobs = self.wanted_blobs_of(album);
+        let Some(holder) = self.holders.get_mut(&peer) else { return };
+        holder.to_check.remove(&album);
+        if holder.albums.remove(&album) {
+            for blob in wanted_blobs {
+                if let Some(want) = self.wants.get(&blob) {
+                    holder.recheck(now, blob, want);
+                }
+            }
+        }
+    }
+
+    /// Forgets which peers lacked an album's blobs, so that they are asked again now.
+    pub(crate) fn ask_again(&mut self, now: u64, album: AlbumId) {
+        for blob in self.wanted_blobs_of(album) {
+            let Some(want) = self.wants.get(&blob) else { continue };
+            for holder in self.holders.values_mut().filter(|holder| holder.is_to_ask(&blob)) {
+                holder.ask_again(now, blob, want);
+            }
+        }
+    }
+
+    /// The answer to a question which blobs a peer holds has ended.
+    pub(crate) fn on_have_ended(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
+        let Some(holder) = self.holders.get_mut(&peer) else { return };
+        // Blobs without an answer are asked for again later.
+        for blob in holder.asking.remove(&album).unwrap_or_default() {
+            if let Some(want) = self.wants.get(&blob).filter(|_| holder.is_asked(&blob)) {
+                holder.note_missing(now, blob, want);
+            }
+        }
+    }
+}
+
+impl Engine {
+    /// Asks a peer which of the wanted blobs it holds, and of which blobs that are here it has a copy.
+    pub(super) fn ask_holdings(&mut self, now: u64, peer: PublicKey) {
+        let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
+        let mut questions = holder.take_questions(now);
+        questions.extend(holder.take_copy_checks());
+        for (album, blobs) in questions {
+            self.ask(peer, Purpose::Have, &Call::Have { album, blobs });
+        }
+    }
+
+    /// Takes in the answer to a `have` request, which has one entry for each blob that was asked about.
+    pub(crate) fn on_have_frame(&mut self, now: u64, peer: PublicKey, album: AlbumId, frame: &[u8]) {
+        let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
+        let answers = match decode_answer(frame) {
+            Ok(Answer::Have(answers)) => answers,
+            // The question stays open; `on_have_ended` then plans the next one.
+            Ok(Answer::Refused(_)) => return self.add_to_counter("asked_in_vain", 1),
+            _ => return self.count_refusal("answer_form", Some(peer)),
+        };
+        let asked_blobs = holder.asking.remove(&album).unwrap_or_default();
+        // An answer that is too short says no to the rest.
+        let answers = answers.into_iter().chain(std::iter::repeat(false));
+        for (blob, is_held) in asked_blobs.into_iter().zip(answers) {
+            let want = self.transfer.wants.get(&blob).filter(|_| holder.is_asked(&blob));
+            let Some(want) = want else {
+                // The question was about a blob that is here, or that came meanwhile.
+                if is_held && self.transfer.blobs_here.contains(&blob) {
+                    self.transfer.copies.entry(blob).or_default().insert(peer);
+                }
+                continue;
+            };
+            if is_held {
+                holder.set_state(blob, State::Holds { is_original: !want.is_preview });
+            } else {
+                holder.note_missing(now, blob, want);
+            }
+        }
+    }
+}
