@@ -83,6 +83,8 @@ struct PictureOrder {
     picture: Arc<PreparedPicture>,
     /// All rows, cut into parts.
     parts: Vec<Range<u32>>,
+    /// Whether so few pictures follow that each device gets at most one more.
+    is_among_last: bool,
     part_sender: PartSender,
 }
 
@@ -194,6 +196,7 @@ impl SharedWork {
                 cut_into_parts(&picture, parts_wanted, ROWS_MIN)
             }
         };
+        let is_among_last = !self.is_stage_result && pictures_left <= device_count;
         let height = picture.outline.shape.height;
         loop {
             let (part_sender, mut made_parts) = mpsc::unbounded_channel();
@@ -202,6 +205,7 @@ impl SharedWork {
                 name: name.to_owned(),
                 picture: picture.clone(),
                 parts: parts.clone(),
+                is_among_last,
                 part_sender,
             };
             if self.order_sender.send(order).is_err() {
@@ -293,6 +297,8 @@ struct Dispatcher {
     own_key: PublicKey,
     /// The other devices that offer help, or did so before, each with a name for people.
     names: BTreeMap<PublicKey, String>,
+    /// How many parts another device may have at the same time.
+    parts_at_once: usize,
     wanted_parts: BTreeMap<PartId, Arc<WantedPart>>,
     /// Each task has one part made by one device. `running` has the same tasks, by device and part.
     tasks: JoinSet<()>,
@@ -324,6 +330,7 @@ impl Dispatcher {
             crew,
             own_key,
             names: BTreeMap::new(),
+            parts_at_once: PARTS_AT_ONCE,
             wanted_parts: BTreeMap::new(),
             tasks: JoinSet::new(),
             running: BTreeMap::new(),
@@ -341,7 +348,7 @@ impl Dispatcher {
         loop {
             tokio::select! {
                 order = orders.recv() => match order {
-                    Some(order) => self.add_parts(order),
+                    Some(order) => self.add_parts(order).await,
                     // Dropping the tasks tells the other devices to stop.
                     None => return,
                 },
@@ -357,8 +364,13 @@ impl Dispatcher {
         }
     }
 
-    fn add_parts(&mut self, order: PictureOrder) {
-        let PictureOrder { image, name, picture, parts, part_sender } = order;
+    async fn add_parts(&mut self, order: PictureOrder) {
+        let PictureOrder { image, name, picture, parts, is_among_last, part_sender } = order;
+        // Near the end, a part must not wait in the queue of a busy device while another device has nothing to do.
+        if is_among_last && self.parts_at_once > 1 {
+            self.parts_at_once = 1;
+            self.update_devices_and_parts().await;
+        }
         let width = u64::from(picture.outline.shape.width);
         for rows in parts {
             self.last_part += 1;
@@ -385,8 +397,9 @@ impl Dispatcher {
         for device in gone.collect::<Vec<_>>() {
             self.handle_event(Event::DeviceLeft { device });
         }
+        let parts_at_once = self.parts_at_once;
         for device in linked.keys().copied() {
-            self.handle_event(Event::DeviceJoined { device, parts_at_once: PARTS_AT_ONCE, is_own: false });
+            self.handle_event(Event::DeviceJoined { device, parts_at_once, is_own: false });
         }
         self.names.extend(linked);
         let unwanted = self.wanted_parts.iter().filter(|(_, wanted)| wanted.sender.is_closed());
@@ -414,6 +427,7 @@ impl Dispatcher {
         let now_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.crew.handle(now_ms, event);
         while let Some(action) = self.crew.poll() {
+            tracing::debug!(now_ms, ?action, "shared work");
             match action {
                 Action::Assign { device, part } => self.start_part(device, part),
                 Action::Withdraw { device, part } => {
