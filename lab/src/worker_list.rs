@@ -12,6 +12,8 @@ use crate::state::Lab;
 /// How long a worker is listed after its service has last recorded it as connected, in milliseconds. The service does so
 /// every second.
 const SILENT_MS_MAX: i64 = 5_000;
+/// A row that nobody has refreshed for this many milliseconds is deleted.
+const ABANDONED_AFTER_MS: i64 = 3_600_000;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 const MIGRATIONS: &[&str] = &["
@@ -42,8 +44,10 @@ pub fn refresh(sql: &mut dyn Sql, id: &str, info: &WorkerInfo) -> std::result::R
     sql.execute(insert_or_update, &[id.into(), info]).map(drop)
 }
 
+/// Removes the row of this worker, and those that crashed services have left.
 pub fn remove(sql: &mut dyn Sql, id: &str) -> std::result::Result<(), DbError> {
-    sql.execute("DELETE FROM worker WHERE id = $1", &[id.into()]).map(drop)
+    let delete = "DELETE FROM worker WHERE id = $1 OR seen < now_ms() - $2";
+    sql.execute(delete, &[id.into(), ABANDONED_AFTER_MS.into()]).map(drop)
 }
 
 impl Lab {

@@ -12,7 +12,7 @@ use messages::{Code, Secret};
 use crate::error::{self, Error, Result, internal};
 use crate::state::{Lab, blocking};
 
-pub use tokens::{NO_EXPIRY_MS, Purpose, random_token};
+pub use tokens::{NO_EXPIRY_MS, Purpose, random_token, renew_token};
 
 /// How long a login lasts.
 const LOGIN_MS: i64 = 24 * 60 * 60 * 1_000;

@@ -4,7 +4,7 @@
 //! The table `token` has only the hash of each, with its account, its purpose and the time when it `ends`.
 
 use base64::Engine as _;
-use jobs::Value;
+use jobs::{DbError, Sql, Value};
 use messages::{Code, Secret};
 use rand::RngCore as _;
 
@@ -74,6 +74,12 @@ impl Lab {
     }
 }
 
+/// Makes a token valid for `validity_ms` from now, also if it has expired. One that was revoked stays revoked.
+pub fn renew_token(sql: &mut dyn Sql, token: &Secret, validity_ms: i64) -> std::result::Result<(), DbError> {
+    let update = "UPDATE token SET ends = now_ms() + $2 WHERE hash = $1";
+    sql.execute(update, &[hash_of(&token.0), validity_ms.into()]).map(drop)
+}
+
 /// Makes a token that nobody can guess. It is valid only where it is stored.
 pub fn random_token() -> Secret {
     let mut random = [0; 32];
@@ -83,4 +89,40 @@ pub fn random_token() -> Secret {
 
 fn hash_of(token: &str) -> Value {
     Value::Text(blake3::hash(token.as_bytes()).to_hex().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicI64, Ordering};
+
+    use super::*;
+    use crate::state::new_bells;
+    use crate::storage::Storage;
+
+    #[tokio::test]
+    async fn a_token_expires_unless_it_is_renewed() {
+        let folder = tempfile::tempdir().unwrap();
+        let (bells, ring) = new_bells();
+        let now_ms = Arc::new(AtomicI64::new(0));
+        let clock = now_ms.clone();
+        let read_clock = Arc::new(move || clock.load(Ordering::Relaxed));
+        let db = jobs::Sqlite::open(&folder.path().join("lab.db"), read_clock, ring).unwrap();
+        let lab = Lab::new(Arc::new(db), Storage::Rows, bells).await.unwrap();
+        let token = lab.new_token("studio", Purpose::Work, 100).await.unwrap();
+        let is_valid_at = async |ms| {
+            now_ms.store(ms, Ordering::Relaxed);
+            lab.account_of(&token.0, Purpose::Work).await.is_ok()
+        };
+        let renew = async || {
+            let token = token.clone();
+            lab.run(move |sql| renew_token(sql, &token, 100)).await.unwrap();
+        };
+        assert!(is_valid_at(99).await);
+        renew().await;
+        assert!(is_valid_at(198).await && !is_valid_at(199).await);
+        lab.logout(&token.0).await.unwrap();
+        renew().await;
+        assert!(!is_valid_at(199).await);
+    }
 }

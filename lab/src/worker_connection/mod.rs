@@ -17,12 +17,12 @@ use std::time::Duration;
 use axum::extract::ws::{Message as WsMessage, WebSocket};
 use jobs::DbError;
 use jobs::queue::{self, Lease};
-use messages::Code;
+use messages::{Code, Secret};
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-use crate::accounts::{NO_EXPIRY_MS, Purpose};
+use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
 use crate::rpc::{BEAT_INTERVAL, BEATS_MISSED_MAX, Hello, MachineLoad, Message, Welcome};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, new_id};
@@ -30,6 +30,9 @@ use crate::{songs, worker_list};
 
 /// How long a new connection may take to send `hello`.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the token of a connection stays valid without being renewed, in milliseconds. Each beat renews it. So it also ends
+/// if the service crashes and cannot revoke it.
+const TOKEN_VALIDITY_MS: i64 = 60_000;
 /// Most jobs that a worker gets at once, whatever it claims. Each job costs writes to the database every second.
 const JOBS_MAX: usize = 1_024;
 /// Most tags of a worker.
@@ -44,6 +47,8 @@ struct WorkerConnection {
     /// Unique among all connections, also of workers with the same name. The queue accepts a result only from the id that
     /// has the lease.
     id: String,
+    /// Lets the worker fetch and store bytes.
+    token: Secret,
     /// The jobs that the worker has, by the id of their request.
     running: HashMap<String, Lease>,
     /// Beats that were due since the last one came.
@@ -58,16 +63,16 @@ pub async fn serve(lab: Lab, mut socket: WebSocket) {
         Err(_) => return tracing::warn!("a connection for workers sent no hello in time"),
     };
     let id = format!("{}#{}", hello.name, new_id());
-    let Ok(token) = lab.new_token(&id, Purpose::Work, NO_EXPIRY_MS).await else { return };
+    let Ok(token) = lab.new_token(&id, Purpose::Work, TOKEN_VALIDITY_MS).await else { return };
     let welcome = Welcome { bytes_path: "/bytes".into(), token: token.clone() };
     if socket.send(WsMessage::text(Message::result(request_id, welcome).to_json())).await.is_err() {
         return;
     }
     tracing::info!("worker {} has connected", hello.name);
     let mut connection =
-        WorkerConnection { lab, socket, hello, id, running: HashMap::new(), missed_beats: 0 };
+        WorkerConnection { lab, socket, hello, id, token, running: HashMap::new(), missed_beats: 0 };
     connection.run().await;
-    let WorkerConnection { lab, hello, id, running, .. } = connection;
+    let WorkerConnection { lab, hello, id, token, running, .. } = connection;
     tracing::info!("worker {} has disconnected", hello.name);
     release_jobs(&lab, id, running).await;
     if let Err(error) = lab.logout(&token.0).await {

@@ -10,7 +10,8 @@ use jobs::queue::{self, FailureOutcome, Lease, TakenJobs};
 use jobs::{DbError, Sql};
 use messages::Code;
 
-use super::WorkerConnection;
+use super::{TOKEN_VALIDITY_MS, WorkerConnection};
+use crate::accounts::renew_token;
 use crate::error::{Error, Result};
 use crate::rpc::{Message, RunParams};
 use crate::state::NEW_JOBS;
@@ -86,8 +87,8 @@ impl WorkerConnection {
         Ok(())
     }
 
-    /// Refreshes the worker's entry in the list of workers, renews its leases, and tells it to stop jobs that are no longer
-    /// its own. Then looks for new jobs, as a bell can get lost.
+    /// Refreshes the worker's entry in the list of workers, renews its token and its leases, and tells it to stop jobs that are no
+    /// longer its own. Then looks for new jobs, as a bell can get lost.
     pub(super) async fn renew_leases(&mut self) -> Result<()> {
         let info = WorkerInfo {
             name: self.hello.name.clone(),
@@ -96,11 +97,12 @@ impl WorkerConnection {
             running_jobs: self.running.values().map(|lease| lease.id.clone()).collect(),
             load: self.hello.load.clone(),
         };
-        let worker_id = self.id.clone();
+        let (worker_id, token) = (self.id.clone(), self.token.clone());
         let leases: Vec<(String, Lease)> =
             self.running.iter().map(|(id, lease)| (id.clone(), lease.clone())).collect();
         let lost_requests = self.lab.run(move |sql| {
             worker_list::refresh(sql, &worker_id, &info)?;
+            renew_token(sql, &token, TOKEN_VALIDITY_MS)?;
             let mut lost_requests = Vec::new();
             for (request_id, lease) in &leases {
                 let is_renewed = queue::renew_lease(sql, lease)?;
