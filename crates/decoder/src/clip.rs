@@ -53,6 +53,7 @@ impl Decoder {
     /// Starts to read a clip. A still picture is a clip of one frame. The memory for its frames stays reserved until the [`Clip`]
     /// is dropped. Dropping the future ends the decoder.
     pub async fn open_clip(&self, file: &[u8]) -> Result<Clip, DecodeError> {
+        self.check_file_size(file)?;
         let clip_permit = self.clip_permits.clone().acquire_owned().await.expect("never closed");
         let mut decoder = self.clone();
         decoder.limits.cpu_seconds *= CLIP_TIMES;

@@ -186,6 +186,8 @@ async fn errors_come_over_as_they_are() {
         assert_eq!(glanced.unwrap_err(), DecodeError::File(here.clone()));
         assert_eq!(decoder.check_with_preview(&file).await.unwrap_err(), DecodeError::File(here));
     }
+    let too_large = DecodeError::File(CodecError::FileTooLarge { bytes: 5001, limit: 5000 });
+    assert_eq!(decoder.open_clip(&[0; 5001]).await.err(), Some(too_large));
     decoder.decode(&png(40, 25, Channels::Gray, false)).await.unwrap();
 }
 
