@@ -1,5 +1,5 @@
 //! `apply`: filters an image file into another file, without an album. This file has the arguments and the reply;
-//! `peer/src/doors/apply.rs` does the work.
+//! `peer/src/doors/apply` does the work.
 
 use clap::value_parser;
 use filters::{PictureFeature, Recipe};

@@ -1,5 +1,5 @@
 //! `compare`: tells how much two images differ. This file has the arguments and the reply. The node only says where the two files
-//! are; the process of the shell or the prompt compares them (`peer/src/doors/preview.rs`).
+//! are; the process of the shell or the prompt compares them (`peer/src/doors/compare.rs`).
 
 use std::ffi::OsString;
 
