@@ -30,8 +30,8 @@ use crate::{songs, worker_list};
 
 /// How long a new connection may take to send `hello`.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the token of a connection stays valid without being renewed, in milliseconds. Each beat renews it. So it also ends
-/// if the service crashes and cannot revoke it.
+/// How long the token of a connection stays valid without being renewed, in milliseconds. The loop renews it every second.
+/// So it also ends if the service crashes and cannot revoke it.
 const TOKEN_VALIDITY_MS: i64 = 60_000;
 /// Most jobs that a worker gets at once, whatever it claims. Each job costs writes to the database every second.
 const JOBS_MAX: usize = 1_024;
@@ -51,7 +51,7 @@ struct WorkerConnection {
     token: Secret,
     /// The jobs that the worker has, by the id of their request.
     running: HashMap<String, Lease>,
-    /// Beats that were due since the last one came.
+    /// Ticks of the timer since the worker's last beat.
     missed_beats: u32,
 }
 
@@ -63,7 +63,10 @@ pub async fn serve(lab: Lab, mut socket: WebSocket) {
         Err(_) => return tracing::warn!("a connection for workers sent no hello in time"),
     };
     let id = format!("{}#{}", hello.name, new_id());
-    let Ok(token) = lab.new_token(&id, Purpose::Work, TOKEN_VALIDITY_MS).await else { return };
+    let token = match lab.new_token(&id, Purpose::Work, TOKEN_VALIDITY_MS).await {
+        Ok(token) => token,
+        Err(error) => return tracing::warn!("worker {} got no token: {}", hello.name, error.0),
+    };
     let welcome = Welcome { bytes_path: "/bytes".into(), token: token.clone() };
     if socket.send(WsMessage::text(Message::result(request_id, welcome).to_json())).await.is_err() {
         return;
@@ -94,7 +97,13 @@ async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hel
     let hello = Hello::deserialize(message.params)
         .map_err(|error| refusal(&format!("its hello is wrong: {error}")))?;
     let is_valid = |text: &str| !text.is_empty() && text.len() <= 64 && !text.contains(char::is_control);
-    if !is_valid(&hello.name) || hello.tags.len() > TAGS_MAX || !hello.tags.iter().all(|tag| is_valid(tag)) {
+    if hello.tags.len() > TAGS_MAX {
+        return Err(refusal(&format!(
+            "it has {} tags, and at most {TAGS_MAX} are allowed",
+            hello.tags.len()
+        )));
+    }
+    if !is_valid(&hello.name) || !hello.tags.iter().all(|tag| is_valid(tag)) {
         return Err(refusal("names and tags must have 1 to 64 bytes"));
     }
     Ok((request_id, Hello { jobs_max: hello.jobs_max.clamp(1, JOBS_MAX), ..hello }))
@@ -104,8 +113,8 @@ async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hel
 async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>) {
     let has_freed_jobs = lab.run(move |sql| {
         worker_list::remove(sql, &id)?;
-        // A job that kills its workers gets only a few attempts. But a job for a song runs in a child process, so it cannot be
-        // the reason that this worker has ended. It is given back, and the attempt does not count.
+        // A job that kills its workers gets only a few attempts. But the jobs that take a song apart into its voices run in a
+        // child process, and so cannot have killed this worker. They are given back, and the attempt does not count.
         let mut song_jobs = running.values().filter(|lease| songs::song_of_task(&lease.task).is_some());
         song_jobs.try_for_each(|lease| queue::give_back_job(sql, lease))?;
         queue::release_worker(sql, &id)?;
@@ -122,8 +131,8 @@ async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>) {
 impl WorkerConnection {
     async fn run(&mut self) {
         let mut bells = self.lab.listen_to_bells();
-        let mut beat = interval(BEAT_INTERVAL);
-        beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut timer = interval(BEAT_INTERVAL);
+        timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let handled = tokio::select! {
                 received = self.socket.recv() => match received {
@@ -133,13 +142,14 @@ impl WorkerConnection {
                 },
                 bell = bells.recv() => match bell {
                     Ok(topic) if &*topic == NEW_JOBS => self.give_jobs().await,
-                    // The topic is the id of a task that has ended, which is no news for a worker.
-                    Ok(topic) if !topic.is_empty() && &*topic != JOBS_CANCELLED => Ok(()),
-                    // Jobs were cancelled, or bells were missed (an empty topic says that too). Renewing shows which jobs are gone.
-                    Ok(_) | Err(RecvError::Lagged(_)) => self.renew_leases().await,
+                    // An empty topic says that bells may have been missed, as `Lagged` does. Renewing shows which jobs are gone.
+                    Ok(topic) if &*topic == JOBS_CANCELLED || topic.is_empty() => self.renew_leases().await,
+                    Err(RecvError::Lagged(_)) => self.renew_leases().await,
+                    // Any other topic is the id of a task that has ended, which is no news for a worker.
+                    Ok(_) => Ok(()),
                     Err(RecvError::Closed) => return,
                 },
-                _ = beat.tick() => {
+                _ = timer.tick() => {
                     self.missed_beats += 1;
                     if self.missed_beats > BEATS_MISSED_MAX {
                         return tracing::warn!("worker {} stopped responding", self.hello.name);
@@ -148,12 +158,14 @@ impl WorkerConnection {
                 }
             };
             match handled {
-                // Go on after an error of the database: it may be back at the next beat, and the leases last longer than that.
+                // Go on after an error of the database: it may be back at the next tick, and the leases last longer than that.
                 Err(Error(failure)) if failure.code != Code::Unreachable => {
                     tracing::warn!("worker {}: {failure}", self.hello.name);
                 }
                 // `Unreachable`: the connection is broken, or the worker sends nonsense.
-                Err(_) => return,
+                Err(Error(failure)) => {
+                    return tracing::warn!("worker {} is dropped: {failure}", self.hello.name);
+                }
                 Ok(()) => {}
             }
         }
@@ -186,6 +198,7 @@ impl WorkerConnection {
         let lease = message.id.as_ref().and_then(|id| id.as_str()).and_then(|id| self.running.remove(id));
         let Some(lease) = lease else { return Ok(()) };
         if let Some(output) = message.result {
+            // This also gives the worker new jobs.
             return self.record_output(lease, output).await;
         }
         let (why, may_succeed_later) = match message.error {
