@@ -1,11 +1,12 @@
-//! The *hub* is what all connections of the central server share. `server.rs` makes one [`Hub`], and the task of each connection
-//! holds a clone. Through it a request reaches:
+//! The *hub* is what all connections of the central server share. `server.rs` makes one by `Hub::start` (in `writer`), and
+//! the task of each connection holds a clone. Through it a request reaches:
 //!
 //! - `state`: the [`Registry`] (all that the central knows) and the open connections, behind [`Core::lock`];
 //! - `outgoing`: the queue of frames to each connection;
 //! - `writer`: the thread that writes the database, by [`Hub::make_change`].
 //!
-//! `timers` has what the central does by the clock. [`RunState`] tells all tasks when to stop.
+//! `timers` has what the central does by the clock, such as the deadlines of *mailboxes*, through which somebody with an invitation
+//! code reaches the inviter. [`RunState`] tells all tasks when to stop.
 
 mod outgoing;
 mod state;
@@ -38,8 +39,8 @@ pub(crate) struct Hub {
     planned_changes: mpsc::Sender<PlannedChange>,
 }
 
-/// The shared state, and the switch that stops the central. The writer thread holds this and not a [`Hub`], since it
-/// ends when the last `Hub` is dropped.
+/// The shared state, and the switch that stops the central. The writer thread holds this and not a [`Hub`]: the thread
+/// ends when the last `Hub` is dropped, so with a `Hub` of its own it would never end.
 pub(crate) struct Core {
     state: Mutex<State>,
     started_at: Instant,
@@ -55,6 +56,7 @@ impl Core {
         })
     }
 
+    /// A poisoned lock is used all the same. Otherwise a panic in one connection's task would make every later request panic.
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -12,6 +12,7 @@
 //! The times of mailboxes are in milliseconds since 1970, because mailboxes outlive a run of the central. All other
 //! times here are the registry's own, which begin at its start; [`Registry::set_clock`] relates the two.
 
+mod exchange_state;
 mod exchanges;
 mod knocks;
 
@@ -20,7 +21,7 @@ use std::net::IpAddr;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 
-use self::exchanges::Exchange;
+use self::exchange_state::Exchange;
 use super::{Change, Delivery, Guess, GuessId, MailboxRow, Registry, Result, SessionId, Taken, busy};
 use crate::bucket::{Buckets, Rate};
 use crate::limits::{

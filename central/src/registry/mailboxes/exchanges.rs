@@ -9,141 +9,29 @@
 //! 4. The responder's last message says whether the joiner got in. If it does not come within [`EXCHANGE_MS`], the guess is
 //!    *burnt*: used up without success.
 //!
-//! Exchanges are in memory only. The methods send and store nothing themselves: they return [`Delivery`]s for the caller to send.
+//! `exchange_state.rs` has what is remembered of each exchange, in memory only. The methods here send and store nothing themselves:
+//! they return [`Delivery`]s, messages with the *sessions* (connections) that are to get them.
 //! Times are the registry's own: milliseconds since the central was started.
 
-use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
 use crdt::id::PublicKey;
 
+use super::exchange_state::{Exchange, exchange_over};
 use super::knocks::Knocker;
 use super::{Mailboxes, check_mail, no_code};
 use crate::limits::{
     ANSWER_WAIT_MS, EXCHANGE_MS, EXCHANGES_MAX, MAIL_BYTES_MAX, MAILS_PER_EXCHANGE_MAX, OPAQUE_BYTES_MAX,
 };
 use crate::proto::{Bytes, Code, End, ExchangeId, Failure, KnockOk, NO_HINT, Push};
-use crate::registry::{Delivery, GuessId, MailboxRow, NOBODY, Registry, Result, SessionId, busy};
+use crate::registry::{Delivery, GuessId, Registry, Result, SessionId, busy};
 
 /// If there are too many exchanges, after how many milliseconds a client should try again.
 const EXCHANGE_RETRY_MS: u64 = 5_000;
 
-/// The state of one conversation between a joiner and the devices that may answer it.
-#[derive(Debug)]
-pub(super) struct Exchange {
-    /// The guess that it is about.
-    pub(super) guess_id: GuessId,
-    /// The joiner's connection. `None` once it is closed.
-    pub(super) joiner: Option<SessionId>,
-    /// For whom the knock was counted against the rate limits. That is taken back if the joiner gets in.
-    pub(super) knocker: Knocker,
-    /// The joiner's first message.
-    pub(super) body: Bytes,
-    /// Devices that were asked, and so may answer.
-    pub(super) asked_devices: BTreeSet<PublicKey>,
-    /// Indexes of the boxes whose devices had their turn. If the responder leaves, all have another one.
-    pub(super) asked_boxes: BTreeSet<usize>,
-    /// The connection that answered first. No other one may answer.
-    pub(super) responder: Option<SessionId>,
-    /// When something is due, in the registry's time. If there is a responder, the guess is then burnt, else the next
-    /// device is asked.
-    pub(super) due_ms: Option<u64>,
-    /// Number of messages after the first.
-    pub(super) mails: u32,
-}
-
-impl Exchange {
-    fn new(guess_id: GuessId, knocker: Knocker, body: Bytes) -> Self {
-        Self {
-            guess_id,
-            joiner: None,
-            knocker,
-            body,
-            asked_devices: BTreeSet::new(),
-            asked_boxes: BTreeSet::new(),
-            responder: None,
-            due_ms: None,
-            mails: 0,
-        }
-    }
-
-    /// An exchange that was answered before the central was restarted. Both sides are gone, but it still has its time
-    /// to be taken up again by the same knock. It has a responder, so that after that time the guess is burnt and no
-    /// further device is asked.
-    fn restored(guess_id: GuessId) -> Self {
-        let nobody = Knocker { address: Ipv4Addr::UNSPECIFIED.into(), device: None };
-        let exchange = Self::new(guess_id, nobody, Bytes(Vec::new()));
-        Self { responder: Some(NOBODY), due_ms: Some(EXCHANGE_MS), ..exchange }
-    }
-
-    /// Checks a message of the joiner, and returns the session that gets it.
-    fn check_joiner_message(&self, end: Option<End>) -> Result<SessionId> {
-        if end.is_some() {
-            return Err(Failure::new(Code::Usage, "who answers says how an exchange ends", NO_HINT));
-        }
-        self.responder.ok_or_else(exchange_over)
-    }
-
-    /// Checks a message of a device that answers, and returns the joiner's session, if the joiner is still there. The
-    /// first device to answer becomes the responder.
-    fn check_answer(
-        &mut self,
-        session: SessionId,
-        device: Option<PublicKey>,
-        end: Option<End>,
-        now_ms: u64,
-    ) -> Result<Option<SessionId>> {
-        let was_asked = device.is_some_and(|device| self.asked_devices.contains(&device));
-        let has_other_responder = self.responder.is_some_and(|responder| responder != session);
-        // Once the joiner is gone, all that is left to say is how the exchange ended.
-        let has_no_reader = self.joiner.is_none() && end.is_none();
-        if !was_asked || has_other_responder || has_no_reader {
-            return Err(exchange_over());
-        }
-        if self.responder.is_none() {
-            self.responder = Some(session);
-            self.due_ms = Some(now_ms + EXCHANGE_MS);
-        }
-        Ok(self.joiner)
-    }
-}
-
-impl ExchangeId {
-    /// An id for an exchange that the central restores after a restart. Nobody is told this id.
-    fn of_restored(guess_id: GuessId) -> Self {
-        let mut id = [0; 16];
-        id[..4].copy_from_slice(&guess_id.number.to_be_bytes());
-        id[4..12].copy_from_slice(&(guess_id.nth as u64).to_be_bytes());
-        Self(id)
-    }
-}
-
-/// What to do with a message of an exchange.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Letter {
-    /// Deliver it.
-    Pass(Vec<Delivery>),
-    /// It is the first answer to a guess. Store that the guess was answered, then deliver the message.
-    Answer {
-        /// The guess.
-        guess_id: GuessId,
-        /// The message and who gets it.
-        deliveries: Vec<Delivery>,
-    },
-    /// It is the last message. Store how the exchange ended, then deliver the message.
-    Last {
-        /// The guess that the exchange is about.
-        guess_id: GuessId,
-        /// How the exchange ended.
-        end: End,
-        /// The message and who gets it.
-        deliveries: Vec<Delivery>,
-    },
-}
-
 impl Registry {
     /// Begins the exchange for a knock whose guess is stored, and asks the first device that may answer. An earlier
-    /// exchange about the same guess ends.
+    /// exchange about the same guess ends. `number` is that of the mailbox, and `body` is the joiner's first message.
     pub fn knock(
         &mut self,
         session: SessionId,
@@ -152,7 +40,8 @@ impl Registry {
         exchange: ExchangeId,
         now_ms: u64,
     ) -> Result<(KnockOk, Vec<Delivery>)> {
-        // Planning again gives no change exactly if the guess is stored. It fails if the mailbox has ended meanwhile.
+        // `plan_knock` returns what must be written to the database for this knock, so `None` if the guess is there already.
+        // It fails if the mailbox has ended meanwhile.
         let is_stored = self.plan_knock(session, number, &body, now_ms)?.is_none();
         if !is_stored {
             return Err(no_code(number));
@@ -249,6 +138,7 @@ impl Registry {
             return Err(Failure::new(Code::Denied, "too many messages in one exchange", NO_HINT));
         }
         let is_from_joiner = exchange.joiner == Some(session);
+        // The joiner's messages have a size limit of their own.
         check_mail(&body, if is_from_joiner { OPAQUE_BYTES_MAX } else { MAIL_BYTES_MAX })?;
         let receiver = match is_from_joiner {
             true => Some(exchange.check_joiner_message(end)?),
@@ -265,6 +155,7 @@ impl Registry {
             None => Letter::Pass(deliveries),
             Some(end) => {
                 if end == End::Used {
+                    // The joiner got in, so their knock does not count against the rate limits.
                     self.mailboxes.uncount_knock(knocker, now_ms);
                 }
                 Letter::Last { guess_id, end, deliveries }
@@ -287,7 +178,7 @@ impl Registry {
         for id in due_ids {
             match self.mailboxes.exchanges.get_mut(&id) {
                 Some(exchange) if exchange.responder.is_some() => {
-                    // If this cannot be written to the database, it is tried again at that time.
+                    // The caller burns the guess. If it cannot write that to the database, this new deadline makes it try again.
                     exchange.due_ms = Some(now_ms + EXCHANGE_MS);
                     expired_guesses.push(exchange.guess_id);
                 }
@@ -327,21 +218,27 @@ impl Mailboxes {
     fn exchange_about(&self, guess_id: GuessId) -> Option<ExchangeId> {
         self.exchanges.iter().find(|(_, exchange)| exchange.guess_id == guess_id).map(|(id, _)| *id)
     }
-
-    /// After a restart of the central, makes an exchange for each guess that was answered but has not ended.
-    pub(super) fn restore_exchanges(&mut self, row: &MailboxRow) {
-        if row.closed {
-            return;
-        }
-        for (nth, guess) in row.guesses.iter().enumerate() {
-            if guess.answered && guess.end.is_none() {
-                let guess_id = GuessId { number: row.number, nth };
-                self.exchanges.insert(ExchangeId::of_restored(guess_id), Exchange::restored(guess_id));
-            }
-        }
-    }
 }
 
-fn exchange_over() -> Failure {
-    Failure::new(Code::NotFound, "this exchange is over, or another device has it", NO_HINT)
+/// What to do with a message of an exchange.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Letter {
+    /// Deliver it.
+    Pass(Vec<Delivery>),
+    /// It is the first answer to a guess. Store that the guess was answered, then deliver the message.
+    Answer {
+        /// The guess.
+        guess_id: GuessId,
+        /// The message and who gets it.
+        deliveries: Vec<Delivery>,
+    },
+    /// It is the last message. Store how the exchange ended, then deliver the message.
+    Last {
+        /// The guess that the exchange is about.
+        guess_id: GuessId,
+        /// How the exchange ended.
+        end: End,
+        /// The message and who gets it.
+        deliveries: Vec<Delivery>,
+    },
 }
