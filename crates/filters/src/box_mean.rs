@@ -9,8 +9,11 @@
 //!    row that enters below and subtracts the one that leaves above.
 //! 2. [`make_mean_row`] does the same from left to right with these column sums, which gives the sum of each square.
 //!
-//! Sums of integers are exact, so the bytes are the same wherever the sliding began. In the type parameters, `T` is a sample of
-//! the picture, `D` a sample as it is added up (`u16` if premultiplied, else `T`), `S` a sum, and `N` the samples of a pixel.
+//! For example, with R = 1 and the column sums `4 7 1 9`, the first square has 4 + 7 + 1 = 12, and the next one 12 + 9 − 4 = 17.
+//! Sums of integers are exact, so the bytes are the same wherever the sliding began.
+//!
+//! The functions above these two only choose the number types: `T` is a sample of the picture, `Term` a sample as it is added up
+//! (`u16` if premultiplied, else `T`), and `Sum` is `u32`, or `u64` for squares whose sums need it.
 
 use crate::divide::{Divisor, Reciprocal};
 use crate::filter::*;
@@ -60,101 +63,103 @@ impl Filter for BoxMean {
     }
 }
 
-/// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
+/// Makes the result rows `rows`. `source` must hold the rows `radius` above and below them, as far as there are any.
 #[inline(always)]
 pub(crate) fn apply<T: Sample>(radius: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    let len = source.shape.row_len();
+    let row_len = source.shape.row_len();
     match source.shape.channels {
         Channels::Gray => make_means::<T, T, 1>(radius, source, rows, |row, _| row, out),
         Channels::Rgb => make_means::<T, T, 3>(radius, source, rows, |row, _| row, out),
         Channels::GrayAlpha | Channels::Rgba => {
-            let count = source.shape.channels.count();
+            let channels = source.shape.channels.count();
             let mut band = vec![0; out.len()];
-            if count == 2 {
+            if channels == 2 {
                 make_means::<T, u16, 2>(radius, source, rows, premultiplied::<T, 2>, &mut band);
             } else {
                 make_means::<T, u16, 4>(radius, source, rows, premultiplied::<T, 4>, &mut band);
             }
-            for (to, from) in out.chunks_exact_mut(len).zip(band.chunks_exact(len)) {
-                unpremultiply(count, from, to);
+            for (to, from) in out.chunks_exact_mut(row_len).zip(band.chunks_exact(row_len)) {
+                unpremultiply(channels, from, to);
             }
         }
     }
 }
 
-fn premultiplied<'a, T: Sample, const N: usize>(row: &[T], buffer: &'a mut [u16]) -> &'a [u16] {
-    premultiply(N, row, buffer);
+fn premultiplied<'a, T: Sample, const CHANNELS: usize>(row: &[T], buffer: &'a mut [u16]) -> &'a [u16] {
+    premultiply(CHANNELS, row, buffer);
     buffer
 }
 
 /// Makes the means for the result rows `rows`, with sums of 32 bits if they fit. `load_row` returns a source row as it is,
 /// or writes a premultiplied copy into the buffer that it is given and returns that.
 #[inline(always)]
-fn make_means<T: Sample, D: Sample, const N: usize>(
+fn make_means<T: Sample, Term: Sample, const CHANNELS: usize>(
     radius: u32,
     source: &View<T>,
     rows: Range<u32>,
-    load_row: impl for<'a> Fn(&'a [T], &'a mut [D]) -> &'a [D],
-    out: &mut [D],
+    load_row: impl for<'a> Fn(&'a [T], &'a mut [Term]) -> &'a [Term],
+    out: &mut [Term],
 ) {
     let n = (2 * u64::from(radius) + 1).pow(2);
     // The largest sum, with half of n for rounding.
-    if u64::from(D::MAX) * n + n / 2 < 1 << 31 {
+    if u64::from(Term::MAX) * n + n / 2 < 1 << 31 {
         let (reciprocal, half) = (Reciprocal::new(n as u32), n as u32 / 2);
-        let mean = |sum: u32| D::clamp(reciprocal.divide(sum + half) as i32);
-        slide_square::<u32, T, D, N>(radius, source, rows, load_row, mean, out);
+        let mean = |sum: u32| Term::clamp(reciprocal.divide(sum + half) as i32);
+        slide_square::<u32, T, Term, CHANNELS>(radius, source, rows, load_row, mean, out);
     } else {
         let divisor = Divisor::new(n);
-        let mean = |sum: u64| D::saturate(divisor.mean(sum) as i64);
-        slide_large_square::<T, D, N>(radius, source, rows, load_row, mean, out);
+        let mean = |sum: u64| Term::saturate(divisor.mean(sum) as i64);
+        slide_large_square::<T, Term, CHANNELS>(radius, source, rows, load_row, mean, out);
     }
 }
 
 /// [`slide_square`] for sums that do not fit 32 bits. This is rare, so it is not inlined: that saves compiling it for
 /// each instruction set.
-fn slide_large_square<T: Sample, D: Sample, const N: usize>(
+fn slide_large_square<T: Sample, Term: Sample, const CHANNELS: usize>(
     radius: u32,
     source: &View<T>,
     rows: Range<u32>,
-    load_row: impl for<'a> Fn(&'a [T], &'a mut [D]) -> &'a [D],
-    mean: impl Fn(u64) -> D,
-    out: &mut [D],
+    load_row: impl for<'a> Fn(&'a [T], &'a mut [Term]) -> &'a [Term],
+    mean: impl Fn(u64) -> Term,
+    out: &mut [Term],
 ) {
-    slide_square::<u64, T, D, N>(radius, source, rows, load_row, mean, out);
+    slide_square::<u64, T, Term, CHANNELS>(radius, source, rows, load_row, mean, out);
 }
 
-/// Slides a square over each row of pixels of `N` samples. `mean` turns the sum of a square into its mean.
+/// Slides a square over each row of pixels of `CHANNELS` samples. `mean` turns the sum of a square into its mean.
 #[inline(always)]
-fn slide_square<S: RunningSum, T: Sample, D: Sample, const N: usize>(
+fn slide_square<Sum: RunningSum, T: Sample, Term: Sample, const CHANNELS: usize>(
     radius: u32,
     source: &View<T>,
     rows: Range<u32>,
-    load_row: impl for<'a> Fn(&'a [T], &'a mut [D]) -> &'a [D],
-    mean: impl Fn(S) -> D,
-    out: &mut [D],
+    load_row: impl for<'a> Fn(&'a [T], &'a mut [Term]) -> &'a [Term],
+    mean: impl Fn(Sum) -> Term,
+    out: &mut [Term],
 ) {
+    // `reach` is the radius as a signed number, for rows and columns beyond the picture's edge.
     let (shape, reach) = (source.shape, i64::from(radius));
-    let (width, len, radius) = (shape.width as usize, shape.row_len(), radius as usize);
+    let (width, row_len, radius) = (shape.width as usize, shape.row_len(), radius as usize);
     let row = |y: i64| source.row(reflect(y, shape.height));
-    let [mut buffer, mut second_buffer] = [0; 2].map(|_| vec![D::default(); len]);
+    let [mut entering_buffer, mut leaving_buffer] = [0; 2].map(|_| vec![Term::default(); row_len]);
     // For each column, the sums over the 2R + 1 rows around the result row:
     //     | R mirrored columns | the picture's columns | R mirrored columns | 1 spare |
     // The spare one enters the square after the last pixel of a row, and so changes no result.
-    let mut column_sums = vec![[S::default(); N]; width + 2 * radius + 1];
+    let mut column_sums = vec![[Sum::default(); CHANNELS]; width + 2 * radius + 1];
+    // For the first result row, all 2R + 1 rows are added up.
     let first = i64::from(rows.start);
     for y in first - reach..=first + reach {
-        let entering_row = load_row(row(y), &mut buffer);
+        let entering_row = load_row(row(y), &mut entering_buffer);
         for (sum, sample) in column_sums[radius..].as_flattened_mut().iter_mut().zip(entering_row) {
             *sum = sum.plus(to_sum(*sample));
         }
     }
-    for (y, out) in (first..).zip(out.chunks_exact_mut(len)) {
+    for (y, out) in (first..).zip(out.chunks_exact_mut(row_len)) {
         if y > first {
-            let entering_row = load_row(row(y + reach), &mut buffer);
-            let leaving_row = load_row(row(y - reach - 1), &mut second_buffer);
+            let entering_row = load_row(row(y + reach), &mut entering_buffer);
+            let leaving_row = load_row(row(y - reach - 1), &mut leaving_buffer);
             let sums = column_sums[radius..].as_flattened_mut().iter_mut();
             for ((sum, entering), leaving) in sums.zip(entering_row).zip(leaving_row) {
-                *sum = sum.plus(to_sum::<D, S>(*entering).minus(to_sum(*leaving)));
+                *sum = sum.plus(to_sum::<Term, Sum>(*entering).minus(to_sum(*leaving)));
             }
         }
         // Fills in the mirrored columns.
@@ -166,33 +171,34 @@ fn slide_square<S: RunningSum, T: Sample, D: Sample, const N: usize>(
 }
 
 #[inline(always)]
-fn to_sum<D: Sample, S: RunningSum>(sample: D) -> S {
-    S::wrapped(i64::from(sample.signed()))
+fn to_sum<Term: Sample, Sum: RunningSum>(sample: Term) -> Sum {
+    Sum::wrapped(i64::from(sample.signed()))
 }
 
 /// Pixels handled together: their sums are made one after the other, then all are divided at once by vector code.
 const PIXELS_AT_ONCE: usize = 256;
 
-/// The means of one row of pixels of `N` samples, from the sums of its columns.
+/// The means of one row of pixels of `CHANNELS` samples, from the sums of its columns.
 #[inline(always)]
-fn make_mean_row<S: RunningSum, D: Sample, const N: usize>(
+fn make_mean_row<Sum: RunningSum, Term: Sample, const CHANNELS: usize>(
     radius: usize,
-    column_sums: &[[S; N]],
-    mean: &impl Fn(S) -> D,
-    out: &mut [D],
+    column_sums: &[[Sum; CHANNELS]],
+    mean: &impl Fn(Sum) -> Term,
+    out: &mut [Term],
 ) {
+    // From pixel x to the next, `entering_columns[x]` enters the square and `column_sums[x]` leaves it.
     let (first_columns, entering_columns) = column_sums.split_at(2 * radius + 1);
-    let mut square_sum = [S::default(); N];
+    let mut square_sum = [Sum::default(); CHANNELS];
     for column in first_columns {
-        for i in 0..N {
+        for i in 0..CHANNELS {
             square_sum[i] = square_sum[i].plus(column[i]);
         }
     }
-    let mut sums = [[S::default(); N]; PIXELS_AT_ONCE];
+    let mut sums = [[Sum::default(); CHANNELS]; PIXELS_AT_ONCE];
     let entering_chunks = entering_columns.chunks(PIXELS_AT_ONCE);
     let leaving_chunks = column_sums.chunks(PIXELS_AT_ONCE);
     for ((out, entering), leaving) in
-        out.chunks_mut(PIXELS_AT_ONCE * N).zip(entering_chunks).zip(leaving_chunks)
+        out.chunks_mut(PIXELS_AT_ONCE * CHANNELS).zip(entering_chunks).zip(leaving_chunks)
     {
         // First `sums` gets how much the square's sum changes from each pixel to the next.
         let changes = entering.as_flattened().iter().zip(leaving.as_flattened());
@@ -201,7 +207,7 @@ fn make_mean_row<S: RunningSum, D: Sample, const N: usize>(
         }
         // Then each change is added to the square's sum, and replaced by what that sum was at its pixel.
         for sum in &mut sums[..entering.len()] {
-            for i in 0..N {
+            for i in 0..CHANNELS {
                 (sum[i], square_sum[i]) = (square_sum[i], square_sum[i].plus(sum[i]));
             }
         }

@@ -46,8 +46,8 @@ impl ClipFilter {
         ClipFilter { band_rows: Some(rows), ..ClipFilter::new(recipe) }
     }
 
-    /// Applies the recipe to the next frame. After an error, the next frame is computed from scratch. `progress` counts only
-    /// rows that are computed, so for a frame that hardly changed it ends far below the total.
+    /// Applies the recipe to the next frame. After an error, the next frame is computed from scratch. `progress` never goes
+    /// back. Within a chain it counts only rows that are computed, so for a frame that hardly changed it ends far below the total.
     ///
     /// # Errors
     /// As [`Recipe::apply`].
@@ -103,7 +103,11 @@ impl ClipFilter {
         let mut rows_of_chains_before = 0;
         let mut source = self.last_frame.as_ref();
         for chain in &mut self.chains {
-            let Some(changed_source) = source.filter(|_| !changed_rows.is_empty()) else { break };
+            if changed_rows.is_empty() {
+                // This chain and all later ones keep their results.
+                break;
+            }
+            let Some(changed_source) = source else { break };
             let mut report_rows =
                 |rows| progress(Progress { done: rows_of_chains_before + u64::from(rows), total });
             changed_rows =
@@ -131,7 +135,10 @@ impl CachedChain {
         // The first step may need a survey of the whole frame, such as a histogram, to compute its tables from.
         let survey = survey_pass::survey_source(&self.plans[0], source, report_rows)?;
         // New tables change every row of the result. Only `style` often keeps those of the frame before.
-        let has_new_tables = survey.is_some_and(|survey| self.plans[0].update_tables(&survey));
+        let has_new_tables = match survey {
+            Some(survey) => self.plans[0].update_tables(&survey),
+            None => false,
+        };
         let Some(result) = &mut self.result else {
             let result = chain::run(&self.plans, source, band_rows, report_rows)?;
             let rows = all_rows(result.height);
@@ -291,6 +298,7 @@ mod tests {
             (0..).zip(rows).filter(|(_, (a, b))| a != b).map(|(y, _)| y).collect::<Vec<u32>>()
         };
         let rows = differing(&made[0], &made[1]);
+        // Rows 200 to 203 have changed. The painting spreads that over more than 20 rows, but less than 64 to each side.
         assert!(rows[0] > 200 - 64 && rows[rows.len() - 1] < 204 + 64 && rows.len() > 20, "{rows:?}");
         // A new scene gets a new look.
         assert_eq!(made[3], recipe.apply(&frames[3], &mut go_on).unwrap());

@@ -110,6 +110,7 @@ mod sepia;
 mod sharpen;
 mod sine;
 mod step;
+mod step_macro;
 mod stream;
 mod stripes;
 mod style;

@@ -54,26 +54,26 @@ impl Filter for Pixelate {
 }
 
 /// Source rows that the result rows `rows` depend on: those of whole blocks.
-pub(crate) fn source_rows(side: u32, source: Shape, rows: Range<u32>) -> Range<u32> {
+fn source_rows(side: u32, source: Shape, rows: Range<u32>) -> Range<u32> {
     rows.start / side * side..rows.end.next_multiple_of(side).min(source.height)
 }
 
-/// Makes the result rows `rows`, in blocks of `side` pixels.
-pub(crate) fn apply<T: Sample>(side: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
+/// Makes the result rows `rows`, in blocks of `side` pixels. `T` is `u8` or `u16`; of a `Depth` it needs only the `Sample`.
+fn apply<T: Sample>(side: u32, source: &View<T>, rows: Range<u32>, out: &mut [T]) {
     let shape = source.shape;
-    let (count, len) = (shape.channels.count(), shape.row_len());
+    let (channels, row_len) = (shape.channels.count(), shape.row_len());
     // One pixel for each block in a row of blocks.
-    let mut means = vec![T::default(); len.div_ceil(side as usize * count) * count];
+    let mut means = vec![T::default(); row_len.div_ceil(side as usize * channels) * channels];
     let mut y = rows.start;
     // Each turn does one row of blocks. `rows` may begin and end within one; its means still come from all its rows.
     while y < rows.end {
         let block_rows = source_rows(side, shape, y..y + 1);
         average_blocks(side, source.rows(block_rows.clone()), shape, &mut means);
         let end = block_rows.end.min(rows.end);
-        let results = &mut out[(y - rows.start) as usize * len..(end - rows.start) as usize * len];
-        for row in results.chunks_exact_mut(len) {
-            for (block, mean) in row.chunks_mut(side as usize * count).zip(means.chunks_exact(count)) {
-                block.chunks_exact_mut(count).for_each(|pixel| pixel.copy_from_slice(mean));
+        let results = &mut out[(y - rows.start) as usize * row_len..(end - rows.start) as usize * row_len];
+        for row in results.chunks_exact_mut(row_len) {
+            for (block, mean) in row.chunks_mut(side as usize * channels).zip(means.chunks_exact(channels)) {
+                block.chunks_exact_mut(channels).for_each(|pixel| pixel.copy_from_slice(mean));
             }
         }
         y = end;
@@ -82,29 +82,30 @@ pub(crate) fn apply<T: Sample>(side: u32, source: &View<T>, rows: Range<u32>, ou
 
 /// The mean of each block of one row of blocks, whose pixel rows are `rows`.
 fn average_blocks<T: Sample>(side: u32, rows: &[T], shape: Shape, means: &mut [T]) {
-    let (count, colors) = (shape.channels.count(), shape.channels.colors());
+    const ALPHA: usize = 3;
+    let (channels, colors) = (shape.channels.count(), shape.channels.colors());
     let height = (rows.len() / shape.row_len()) as u64;
-    // For each block, the sums of its colours times alpha, then the sum of alpha. Without alpha each pixel counts 1.
+    // For each block, the sums of its 1 or 3 colours times alpha, and at `ALPHA` the sum of alpha. Without alpha a pixel counts 1.
     // The sums are at most 65535² · 1000².
-    let mut sums = vec![[0_u64; 4]; means.len() / count];
+    let mut sums = vec![[0_u64; 4]; means.len() / channels];
     for row in rows.chunks_exact(shape.row_len()) {
-        for (sum, block) in sums.iter_mut().zip(row.chunks(side as usize * count)) {
-            for pixel in block.chunks_exact(count) {
+        for (block_sums, block) in sums.iter_mut().zip(row.chunks(side as usize * channels)) {
+            for pixel in block.chunks_exact(channels) {
                 let alpha = if shape.channels.has_alpha() { pixel[colors].into() } else { 1_u64 };
-                for (sum, sample) in sum.iter_mut().zip(&pixel[..colors]) {
+                for (sum, sample) in block_sums.iter_mut().zip(&pixel[..colors]) {
                     *sum += Into::<u64>::into(*sample) * alpha;
                 }
-                sum[3] += alpha;
+                block_sums[ALPHA] += alpha;
             }
         }
     }
     let mut columns_left = u64::from(shape.width);
-    for (mean, sum) in means.chunks_exact_mut(count).zip(sums) {
-        let alpha_sum = sum[3];
+    for (mean, block_sums) in means.chunks_exact_mut(channels).zip(sums) {
+        let alpha_sum = block_sums[ALPHA];
         let width = columns_left.min(u64::from(side));
         columns_left -= width;
-        for (to, color) in mean[..colors].iter_mut().zip(sum) {
-            *to = T::saturate((color + alpha_sum / 2).checked_div(alpha_sum).unwrap_or(0) as i64);
+        for (to, color_sum) in mean[..colors].iter_mut().zip(block_sums) {
+            *to = T::saturate((color_sum + alpha_sum / 2).checked_div(alpha_sum).unwrap_or(0) as i64);
         }
         if shape.channels.has_alpha() {
             mean[colors] = T::saturate(((alpha_sum + width * height / 2) / (width * height)) as i64);

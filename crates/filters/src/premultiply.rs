@@ -11,30 +11,30 @@ const fn scale<T: Sample>() -> u32 {
     if T::MAX == 255 { 255 * 255 } else { T::MAX }
 }
 
-/// Premultiplies pixels of `count` samples, the last of which is alpha.
-pub(crate) fn premultiply<T: Sample>(count: usize, source: &[T], out: &mut [u16]) {
+/// Premultiplies pixels of `channels` samples, the last of which is alpha.
+pub(crate) fn premultiply<T: Sample>(channels: usize, source: &[T], out: &mut [u16]) {
     // The factor that brings alpha to the scale of the products: 255 for 8-bit samples, 1 for 16-bit ones.
-    let unit = scale::<T>() / T::MAX;
-    for (to, from) in out.chunks_exact_mut(count).zip(source.chunks_exact(count)) {
-        let alpha: u32 = from[count - 1].into();
-        for (to, from) in to[..count - 1].iter_mut().zip(from) {
+    let alpha_factor = scale::<T>() / T::MAX;
+    for (to, from) in out.chunks_exact_mut(channels).zip(source.chunks_exact(channels)) {
+        let alpha: u32 = from[channels - 1].into();
+        for (to, from) in to[..channels - 1].iter_mut().zip(from) {
             let product = alpha * Into::<u32>::into(*from);
-            *to = if unit == 255 { product } else { (product + T::MAX / 2) / T::MAX } as u16;
+            *to = if T::MAX == 255 { product } else { (product + T::MAX / 2) / T::MAX } as u16;
         }
-        to[count - 1] = (alpha * unit) as u16;
+        to[channels - 1] = (alpha * alpha_factor) as u16;
     }
 }
 
 /// The inverse of [`premultiply`], rounding half up. Samples above full scale (an overshoot) are saturated.
-pub(crate) fn unpremultiply<T: Sample>(count: usize, source: &[u16], out: &mut [T]) {
-    let unit = scale::<T>() / T::MAX;
-    for (to, from) in out.chunks_exact_mut(count).zip(source.chunks_exact(count)) {
-        let alpha = u32::from(from[count - 1]).min(scale::<T>());
-        for (to, from) in to[..count - 1].iter_mut().zip(from) {
+pub(crate) fn unpremultiply<T: Sample>(channels: usize, source: &[u16], out: &mut [T]) {
+    let alpha_factor = scale::<T>() / T::MAX;
+    for (to, from) in out.chunks_exact_mut(channels).zip(source.chunks_exact(channels)) {
+        let alpha = u32::from(from[channels - 1]).min(scale::<T>());
+        for (to, from) in to[..channels - 1].iter_mut().zip(from) {
             let color = (u32::from(*from) * T::MAX + alpha / 2).checked_div(alpha);
             *to = T::saturate(i64::from(color.unwrap_or(0)));
         }
-        to[count - 1] = T::saturate(i64::from((alpha + unit / 2) / unit));
+        to[channels - 1] = T::saturate(i64::from((alpha + alpha_factor / 2) / alpha_factor));
     }
 }
 

@@ -11,8 +11,15 @@
 //! source rows ──pass 1──▶ tile[row][x] ──transpose──▶ mid_columns[x][row] ──pass 2──▶ results[row][x]
 //! ```
 //!
-//! In pictures with alpha the colours are [multiplied by alpha](crate::premultiply) first. In the type parameters, `T` is a
-//! sample of the picture, `D` a sample as it is resampled (`u16` if premultiplied, else `T`), and `N` the samples of a pixel.
+//! In pictures with alpha the colours are [multiplied by alpha](crate::premultiply) first. The number types are:
+//!
+//! | type | holds |
+//! |---|---|
+//! | `T` | a sample of the picture: `u8` or `u16` |
+//! | `Mixed` | a sample as it is resampled: `u16` if premultiplied, else `T` |
+//! | `Mixed::Word` | a weight, or a mid sample |
+//! | `Mixed::Sum` | a sum of weights times samples |
+//!
 //! The functions are `inline(always)`, because only what is inlined into the filter is compiled for several instruction sets.
 
 use std::ops::Range;
@@ -44,8 +51,8 @@ pub(crate) fn axes(source: Shape, result: Shape, bits: u8) -> [Axis; 2] {
 /// Makes the result rows `rows`. `axes` is what [`axes`] returns.
 #[inline(always)]
 pub(crate) fn apply<T: ResizeSample>(axes: &[Axis; 2], source: &View<T>, rows: Range<u32>, out: &mut [T]) {
-    // The numbers are `N` and `ROWS`. The second pass works on N · ROWS sums at once, 64 or 96: enough for the compiler to
-    // keep the loop, and few enough for the registers.
+    // The numbers are `CHANNELS` and `ROWS`. The second pass works on CHANNELS · ROWS sums at once, 64 or 96: enough for the
+    // compiler to keep the loop, and few enough for the registers.
     match source.shape.channels {
         Channels::Gray => resample_plain::<T, 1, 64>(axes, source, rows, out),
         Channels::GrayAlpha => resample_premultiplied::<T, 2, 32>(axes, source, rows, out),
@@ -56,7 +63,7 @@ pub(crate) fn apply<T: ResizeSample>(axes: &[Axis; 2], source: &View<T>, rows: R
 
 /// [`resample`] without alpha.
 #[inline(always)]
-fn resample_plain<T: ResizeSample, const N: usize, const ROWS: usize>(
+fn resample_plain<T: ResizeSample, const CHANNELS: usize, const ROWS: usize>(
     axes: &[Axis; 2],
     source: &View<T>,
     rows: Range<u32>,
@@ -66,12 +73,12 @@ fn resample_plain<T: ResizeSample, const N: usize, const ROWS: usize>(
         sums.iter_mut().zip(samples).for_each(|(sum, sample)| *sum += weight * T::Sum::from(*sample));
     };
     let store_row = |from: &[T], to: &mut [T]| to.copy_from_slice(from);
-    resample::<T, T, N, ROWS>(axes, source, rows, out, add_weighted, store_row);
+    resample::<T, T, CHANNELS, ROWS>(axes, source, rows, out, add_weighted, store_row);
 }
 
 /// [`resample`] with alpha.
 #[inline(always)]
-fn resample_premultiplied<T: ResizeSample, const N: usize, const ROWS: usize>(
+fn resample_premultiplied<T: ResizeSample, const CHANNELS: usize, const ROWS: usize>(
     axes: &[Axis; 2],
     source: &View<T>,
     rows: Range<u32>,
@@ -79,11 +86,11 @@ fn resample_premultiplied<T: ResizeSample, const N: usize, const ROWS: usize>(
 ) {
     let add_weighted = |weight: i64, samples: &[T; LANES], sums: &mut [i64; LANES]| {
         let mut products = [0_u16; LANES];
-        premultiply(N, samples, &mut products);
+        premultiply(CHANNELS, samples, &mut products);
         sums.iter_mut().zip(&products).for_each(|(sum, product)| *sum += weight * i64::from(*product));
     };
-    let store_row = |from: &[u16], to: &mut [T]| unpremultiply(N, from, to);
-    resample::<T, u16, N, ROWS>(axes, source, rows, out, add_weighted, store_row);
+    let store_row = |from: &[u16], to: &mut [T]| unpremultiply(CHANNELS, from, to);
+    resample::<T, u16, CHANNELS, ROWS>(axes, source, rows, out, add_weighted, store_row);
 }
 
 /// Samples of a row worked on at once: so few that their sums stay in registers. With alpha they must be whole pixels.
@@ -98,26 +105,26 @@ const TILE_LEN: usize = 33 * LANES;
 /// `add_weighted` adds source samples times a weight to their sums, premultiplied if need be. `store_row` writes a finished
 /// row to the result, and undoes the premultiplication.
 #[inline(always)]
-fn resample<T: Sample, D: ResizeSample, const N: usize, const ROWS: usize>(
+fn resample<T: Sample, Mixed: ResizeSample, const CHANNELS: usize, const ROWS: usize>(
     [horizontal, vertical]: &[Axis; 2],
     source: &View<T>,
     rows: Range<u32>,
     out: &mut [T],
-    add_weighted: impl Fn(D::Sum, &[T; LANES], &mut [D::Sum; LANES]),
-    store_row: impl Fn(&[D], &mut [T]),
+    add_weighted: impl Fn(Mixed::Sum, &[T; LANES], &mut [Mixed::Sum; LANES]),
+    store_row: impl Fn(&[Mixed], &mut [T]),
 ) {
-    let len = horizontal.len() * N;
+    let result_row_len = horizontal.len() * CHANNELS;
     // The mid samples of a tile, row by row.
-    let mut tile = vec![[D::Word::default(); TILE_LEN]; ROWS];
+    let mut tile = vec![[Mixed::Word::default(); TILE_LEN]; ROWS];
     // All mid samples, column by column.
-    let mut mid_columns = vec![[D::Word::default(); ROWS]; source.shape.row_len()];
-    let mut results = vec![D::default(); len * ROWS];
-    for (first, out) in rows.clone().step_by(ROWS).zip(out.chunks_mut(len * ROWS)) {
+    let mut mid_columns = vec![[Mixed::Word::default(); ROWS]; source.shape.row_len()];
+    let mut results = vec![Mixed::default(); result_row_len * ROWS];
+    for (first, out) in rows.clone().step_by(ROWS).zip(out.chunks_mut(result_row_len * ROWS)) {
         let rows_at_once = first..rows.end.min(first + ROWS as u32);
         for (i, tile_columns) in mid_columns.chunks_mut(TILE_LEN).enumerate() {
             for (y, tile_row) in rows_at_once.clone().zip(&mut tile) {
                 let tile_row = &mut tile_row[..tile_columns.len()];
-                resample_down::<T, D>(vertical, source, y, i * TILE_LEN, &add_weighted, tile_row);
+                resample_down::<T, Mixed>(vertical, source, y, i * TILE_LEN, &add_weighted, tile_row);
             }
             // Transposes the tile.
             for (x, column) in tile_columns.iter_mut().enumerate() {
@@ -126,8 +133,8 @@ fn resample<T: Sample, D: ResizeSample, const N: usize, const ROWS: usize>(
                 }
             }
         }
-        resample_along::<D, N, ROWS>(horizontal, &mid_columns, &mut results);
-        for (out, row) in out.chunks_exact_mut(len).zip(results.chunks_exact(len)) {
+        resample_along::<Mixed, CHANNELS, ROWS>(horizontal, &mid_columns, &mut results);
+        for (out, row) in out.chunks_exact_mut(result_row_len).zip(results.chunks_exact(result_row_len)) {
             store_row(row, out);
         }
     }
@@ -135,61 +142,66 @@ fn resample<T: Sample, D: ResizeSample, const N: usize, const ROWS: usize>(
 
 /// The pass down the columns: makes the mid samples of a part of row `y`, from sample `start` on.
 #[inline(always)]
-fn resample_down<T: Sample, D: ResizeSample>(
+fn resample_down<T: Sample, Mixed: ResizeSample>(
     vertical: &Axis,
     source: &View<T>,
     y: u32,
     start: usize,
-    add_weighted: impl Fn(D::Sum, &[T; LANES], &mut [D::Sum; LANES]),
-    mid_samples: &mut [D::Word],
+    add_weighted: impl Fn(Mixed::Sum, &[T; LANES], &mut [Mixed::Sum; LANES]),
+    mid_samples: &mut [Mixed::Word],
 ) {
+    // Result row `y` is made of the source rows from `first` on, one for each weight.
     let (first, weights) = vertical.taps(y);
-    let (len, bits) = (source.shape.row_len(), vertical.bits - FRACTION_BITS);
+    let row_len = source.shape.row_len();
+    // A sum has the weights' bits after the point. A mid sample keeps `FRACTION_BITS` of them.
+    let dropped_bits = vertical.bits - FRACTION_BITS;
     let rows = source.rows(first..first + weights.len() as u32);
     for (chunk, mid_samples) in mid_samples.chunks_mut(LANES).enumerate() {
         let start = start + chunk * LANES;
         // The sums begin with a half, so that the shift below rounds.
-        let mut sums = [D::sum(1 << (bits - 1)); LANES];
-        if start + LANES <= len {
-            for (weight, row) in weights.iter().zip(rows.chunks_exact(len)) {
-                let samples = row[start..].first_chunk().expect("they are there");
-                add_weighted(D::word(*weight).into(), samples, &mut sums);
+        let mut sums = [Mixed::sum(1 << (dropped_bits - 1)); LANES];
+        if start + LANES <= row_len {
+            for (weight, row) in weights.iter().zip(rows.chunks_exact(row_len)) {
+                let samples = row[start..].first_chunk().expect("the row has LANES more samples");
+                add_weighted(Mixed::word(*weight).into(), samples, &mut sums);
             }
         } else {
             // The row ends within these lanes, so its last samples are copied and followed by zeros.
             let mut samples = [T::default(); LANES];
-            for (weight, row) in weights.iter().zip(rows.chunks_exact(len)) {
+            for (weight, row) in weights.iter().zip(rows.chunks_exact(row_len)) {
                 samples[..mid_samples.len()].copy_from_slice(&row[start..]);
-                add_weighted(D::word(*weight).into(), &samples, &mut sums);
+                add_weighted(Mixed::word(*weight).into(), &samples, &mut sums);
             }
         }
         for (mid_sample, sum) in mid_samples.iter_mut().zip(sums) {
-            *mid_sample = D::shift(sum, bits);
+            *mid_sample = Mixed::shift(sum, dropped_bits);
         }
     }
 }
 
-/// The pass along the rows, for `ROWS` rows at once. Pixels have `N` samples.
+/// The pass along the rows, for `ROWS` rows at once. `out` gets them one after the other.
 #[inline(always)]
-fn resample_along<D: ResizeSample, const N: usize, const ROWS: usize>(
+fn resample_along<Mixed: ResizeSample, const CHANNELS: usize, const ROWS: usize>(
     horizontal: &Axis,
-    mid_columns: &[[D::Word; ROWS]],
-    out: &mut [D],
+    mid_columns: &[[Mixed::Word; ROWS]],
+    out: &mut [Mixed],
 ) {
-    let (pixels, _) = mid_columns.as_chunks::<N>();
-    let (len, bits) = (horizontal.len() * N, horizontal.bits + FRACTION_BITS);
+    let (pixels, _) = mid_columns.as_chunks::<CHANNELS>();
+    let row_len = horizontal.len() * CHANNELS;
+    // A sum has the bits after the point of both a weight and a mid sample. The result keeps none.
+    let dropped_bits = horizontal.bits + FRACTION_BITS;
     for x in 0..horizontal.len() {
         let (first, weights) = horizontal.taps(x as u32);
-        let mut sums = [[D::sum(1 << (bits - 1)); ROWS]; N];
+        let mut sums = [[Mixed::sum(1 << (dropped_bits - 1)); ROWS]; CHANNELS];
         for (weight, pixel) in weights.iter().zip(&pixels[first as usize..]) {
-            let weight: D::Sum = D::word(*weight).into();
+            let weight: Mixed::Sum = Mixed::word(*weight).into();
             for (sum, mid_sample) in sums.as_flattened_mut().iter_mut().zip(pixel.as_flattened()) {
                 *sum += weight * (*mid_sample).into();
             }
         }
         for (channel, sums) in sums.iter().enumerate() {
             for (row, sum) in sums.iter().enumerate() {
-                out[row * len + x * N + channel] = D::narrow(*sum, bits);
+                out[row * row_len + x * CHANNELS + channel] = Mixed::narrow(*sum, dropped_bits);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The list of all filters, and [`Step`]: one filter of a recipe with its parameters, such as `oil:4`.
 //!
-//! Each filter is a type in a file of its own that implements [`Filter`]. The macro `filters!` takes the list of these types,
-//! which stands below its definition, and writes what would else need a line for each filter:
+//! Each filter is a type in a file of its own that implements [`Filter`]. The macro `filters!` (`step_macro.rs`) takes the
+//! list of these types, and defines these items here:
 //!
 //! | item | what it is |
 //! |---|---|
@@ -16,159 +16,12 @@
 use std::fmt;
 
 use crate::filter::*;
+use crate::step_macro::filters;
 use crate::{
     autolevels, backdrop, blur, box_mean, brightness, cartoon, clahe, contrast, crop, edges, equalize, flip,
     gamma, grayscale, invert, kuwahara, levels, median, oil, pencil, pixelate, posterize, resize, rotate,
     sepia, sharpen, style, threshold, transfer, vignette,
 };
-
-/// Makes [`Step`] and the other enums that have a variant for each filter. Their methods call the method of the same
-/// name in [`Filter`].
-macro_rules! filters {
-    // The entry: makes `InnerFilter` of the filters before the +, and passes the whole list on to the second rule.
-    ($($Name:ident($Filter:ty),)* + $($Outer:ident($OuterFilter:ty),)*) => {
-        filters! { all $($Name($Filter),)* $($Outer($OuterFilter),)* }
-
-        /// A filter that can be the inner one of another filter, as in `backdrop:blur:8`.
-        #[allow(missing_docs, reason = "each one's file says what it does")]
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum InnerFilter { $($Name($Filter),)* }
-
-        impl From<InnerFilter> for Step {
-            fn from(inner: InnerFilter) -> Step {
-                match inner { $(InnerFilter::$Name(filter) => Step::$Name(filter),)* }
-            }
-        }
-
-        impl Step {
-            /// This step as an inner filter. `None` if it cannot be one.
-            pub(crate) fn to_inner_filter(self) -> Option<InnerFilter> {
-                match self {
-                    $(Step::$Name(filter) => Some(InnerFilter::$Name(filter)),)*
-                    _ => None,
-                }
-            }
-        }
-    };
-    // Makes all that has every filter.
-    (all $($Name:ident($Filter:ty),)*) => {
-        /// A filter with its parameters, all within their ranges.
-        #[allow(missing_docs, reason = "each one's file says what it does")]
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Step { $($Name($Filter),)* }
-
-        pub(crate) const CATALOG: &[FilterInfo] = &[$(<$Filter>::INFO,)*];
-        /// For each filter the hashes that [`golden`](crate::golden) tests at each start, and those of a recipe with
-        /// several steps.
-        pub(crate) const GOLDEN: &[&[Golden]] =
-            &[$(if <$Filter>::TESTED_LATE { &[] } else { <$Filter>::GOLDEN },)* crate::golden::CHAIN];
-        /// For each filter the hashes that are tested when such a filter is first used.
-        pub(crate) const GOLDEN_LATE: &[&[Golden]] =
-            &[$(if <$Filter>::TESTED_LATE { <$Filter>::GOLDEN } else { &[] },)*];
-
-        /// The words that the filter of this name takes as its parameter. Empty if it takes numbers.
-        pub(crate) fn choices(filter: &str) -> &'static [Choice] {
-            $(if filter == <$Filter>::INFO.name {
-                return <$Filter>::CHOICES;
-            })*
-            &[]
-        }
-
-        impl Step {
-            fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
-                $(if parameters.filter == <$Filter>::INFO.name {
-                    return <$Filter>::from_parameters(parameters).map(Self::$Name);
-                })*
-                unreachable!("{} is in the list", parameters.filter)
-            }
-
-            fn name(&self) -> &'static str {
-                match self { $(Self::$Name(_) => <$Filter>::INFO.name,)* }
-            }
-
-            fn parameters_text(&self) -> String {
-                match self { $(Self::$Name(filter) => filter.parameters_text(),)* }
-            }
-
-            /// Whether its self-test is slow, and so runs only when the filter is first used.
-            pub(crate) fn is_tested_late(&self) -> bool {
-                match self { $(Self::$Name(_) => <$Filter>::TESTED_LATE,)* }
-            }
-
-            /// Whether a small copy of a picture shows what it does.
-            pub(crate) fn shows_small(&self) -> bool {
-                match self { $(Self::$Name(_) => <$Filter>::SHOWS_SMALL,)* }
-            }
-
-            /// The shape of the result for a picture of shape `source`.
-            ///
-            /// # Errors
-            /// [`FilterError::CropOutside`], or [`FilterError::TooLarge`] if the result would be.
-            pub fn shape(&self, source: Shape) -> Result<Shape, FilterError> {
-                match self { $(Self::$Name(filter) => filter.shape(source),)* }
-            }
-
-            /// How far from its own position a result pixel looks, in pixels. 0 for steps on single pixels,
-            /// for those that move pixels, and for most that measure the whole picture first.
-            pub fn radius(&self) -> u32 {
-                match self { $(Self::$Name(filter) => filter.radius(),)* }
-            }
-        }
-
-        /// A step with its tables, prepared for one picture.
-        pub(crate) enum PreparedStep { $($Name($Filter, <$Filter as Filter>::Tables),)* }
-
-        impl PreparedStep {
-            pub fn new(step: &Step, picture: &Picture) -> Self {
-                match step { $(Step::$Name(filter) => Self::$Name(*filter, filter.make_tables(picture)),)* }
-            }
-
-            pub fn new_survey(&self, picture: &Picture) -> Option<Survey> {
-                match self { $(Self::$Name(filter, _) => filter.new_survey(picture),)* }
-            }
-
-            pub fn complete_tables(&mut self, survey: &Survey) {
-                match self { $(Self::$Name(filter, tables) => filter.complete_tables(survey, tables),)* }
-            }
-
-            pub fn update_tables(&mut self, survey: &Survey) -> bool {
-                match self { $(Self::$Name(filter, tables) => filter.update_tables(survey, tables),)* }
-            }
-
-            pub fn source_rows(&self, source: Shape, rows: Range<u32>) -> Range<u32> {
-                match self { $(Self::$Name(filter, tables) => filter.source_rows(tables, source, rows),)* }
-            }
-
-            /// Makes the result rows `rows`, by the code for this processor's instruction set.
-            pub fn make_band<T: Depth>(&self, source: &View<T>, rows: Range<u32>, memory: &mut Memory<T>, out: &mut [T]) {
-                match self { $(Self::$Name(filter, tables) => make_band(filter, tables, source, rows, memory, out),)* }
-            }
-
-            /// [`PreparedStep::make_band`], by the code that runs on any processor.
-            #[cfg(test)]
-            pub fn make_band_on_any_processor<T: Depth>(
-                &self, source: &View<T>, rows: Range<u32>, memory: &mut Memory<T>, out: &mut [T],
-            ) {
-                match self { $(Self::$Name(filter, tables) => filter.make_band_with_memory(tables, source, rows, memory, out),)* }
-            }
-        }
-    };
-}
-
-for_several_instruction_sets! {
-    /// Makes a band of rows by one filter. Each filter is compiled as a function of its own, because one function with all of
-    /// them took the compiler minutes.
-    fn make_band<F: Filter, T: Depth>(
-        filter: &F,
-        tables: &F::Tables,
-        source: &View<T>,
-        rows: Range<u32>,
-        memory: &mut Memory<T>,
-        out: &mut [T],
-    ) {
-        filter.make_band_with_memory(tables, source, rows, memory, out);
-    }
-}
 
 // The order is that in which the command `/filters` shows them. Those before the + can be inner filters of those behind it,
 // as in `backdrop:blur:8`.
@@ -204,6 +57,21 @@ filters! {
     Resize(resize::Fit),
     +
     Backdrop(backdrop::Backdrop),
+}
+
+for_several_instruction_sets! {
+    /// Makes some rows of one filter's result, for `PreparedStep::make_band`. Each filter is compiled as a function of its own,
+    /// because one function with all of them took the compiler minutes.
+    fn make_band<F: Filter, T: Depth>(
+        filter: &F,
+        tables: &F::Tables,
+        source: &View<T>,
+        rows: Range<u32>,
+        memory: &mut Memory<T>,
+        out: &mut [T],
+    ) {
+        filter.make_band_with_memory(tables, source, rows, memory, out);
+    }
 }
 
 impl Step {

@@ -10,6 +10,14 @@
 //!
 //! The weights are laid out for AVX2, where one instruction multiplies a *pair* of neighbouring inputs by their weights and
 //! adds the two products, for a *group* of eight outputs at once. Other processors run plain loops over the same layout.
+//! With inputs a, b, c, d in a row, and a0 for the weight of input a in output 0, the weights of one group are:
+//!
+//! ```text
+//! first pair    | a0 b0 | a1 b1 | … | a7 b7 |    times (a, b), is added to the sums 0 to 7
+//! second pair   | c0 d0 | c1 d1 | … | c7 d7 |    times (c, d), is added to the same sums
+//! ```
+//!
+//! [`Kernel::add_up`] is the entry. It cuts the positions into *blocks* of a few, and has each computed by one of the two ways.
 //!
 //! Both ways give the same sums, because the order of adding integers does not matter. The weights of an output are so small
 //! that its sum fits 32 bits for any picture; `scripts/painting_weights.py` sees to that.
@@ -67,6 +75,7 @@ impl Kernel {
     /// Fills `sums` with `groups` entries for each position. `rows` are as many as the kernel has, and the first position is at
     /// their start.
     pub fn add_up(&self, rows: &[&[i16]], sums: &mut [Lanes]) {
+        // The numbers are `GROUPS` and `POSITIONS`, chosen so that the sums of a block fit the processor's registers.
         match self.groups {
             1 => sum_positions::<1, 4>(self, rows, sums),
             2 => sum_positions::<2, 4>(self, rows, sums),
@@ -87,16 +96,20 @@ fn pack_pair([low, high]: [i16; 2]) -> i32 {
     i32::from(low) & 0xffff | i32::from(high) << 16
 }
 
-/// Computes `P` positions at a time, each with `G` groups of eight outputs. `P` is chosen so that all their sums fit the
-/// processor's registers.
+/// Computes blocks of `POSITIONS` positions, then the rest one by one. A position has `GROUPS` groups of eight outputs.
+/// `multiversion` compiles this with and without AVX2, and picks one when the program runs.
 #[multiversion(targets("x86_64+avx2"), dispatcher = "direct")]
-fn sum_positions<const G: usize, const P: usize>(kernel: &Kernel, rows: &[&[i16]], sums: &mut [Lanes]) {
-    let (blocks, rest) = sums.as_chunks_mut::<G>().0.as_chunks_mut::<P>();
-    let first_of_rest = blocks.len() * P;
+fn sum_positions<const GROUPS: usize, const POSITIONS: usize>(
+    kernel: &Kernel,
+    rows: &[&[i16]],
+    sums: &mut [Lanes],
+) {
+    let (blocks, rest) = sums.as_chunks_mut::<GROUPS>().0.as_chunks_mut::<POSITIONS>();
+    let first_of_rest = blocks.len() * POSITIONS;
     match_target! {
         "x86_64+avx2" => {
             for (i, block) in blocks.iter_mut().enumerate() {
-                avx2::sum_block(kernel, rows, i * P, block);
+                avx2::sum_block(kernel, rows, i * POSITIONS, block);
             }
             for (i, one) in rest.iter_mut().enumerate() {
                 avx2::sum_block(kernel, rows, first_of_rest + i, std::array::from_mut(one));
@@ -104,7 +117,7 @@ fn sum_positions<const G: usize, const P: usize>(kernel: &Kernel, rows: &[&[i16]
         },
         _ => {
             for (i, block) in blocks.iter_mut().enumerate() {
-                sum_block_anywhere(kernel, rows, i * P, block);
+                sum_block_anywhere(kernel, rows, i * POSITIONS, block);
             }
             for (i, one) in rest.iter_mut().enumerate() {
                 sum_block_anywhere(kernel, rows, first_of_rest + i, std::array::from_mut(one));
@@ -113,22 +126,22 @@ fn sum_positions<const G: usize, const P: usize>(kernel: &Kernel, rows: &[&[i16]
     }
 }
 
-/// The sums at `P` positions from `position` on, for any processor.
+/// The sums at `POSITIONS` positions from `position` on, for any processor.
 #[inline(always)]
-fn sum_block_anywhere<const G: usize, const P: usize>(
+fn sum_block_anywhere<const GROUPS: usize, const POSITIONS: usize>(
     kernel: &Kernel,
     rows: &[&[i16]],
     position: usize,
-    sums: &mut [[Lanes; G]; P],
+    sums: &mut [[Lanes; GROUPS]; POSITIONS],
 ) {
-    *sums = [[[0; LANES]; G]; P];
-    let mut weights = kernel.weights.as_chunks::<G>().0.chunks_exact(kernel.pairs);
-    for (row, weights) in rows.iter().zip(&mut weights) {
-        for (p, sums) in sums.iter_mut().enumerate() {
-            for ([a, b], weights) in kernel.pairs_at(row, position + p).iter().zip(weights) {
+    *sums = [[[0; LANES]; GROUPS]; POSITIONS];
+    let mut weights_by_row = kernel.weights.as_chunks::<GROUPS>().0.chunks_exact(kernel.pairs);
+    for (row, row_weights) in rows.iter().zip(&mut weights_by_row) {
+        for (p, position_sums) in sums.iter_mut().enumerate() {
+            for ([a, b], pair_weights) in kernel.pairs_at(row, position + p).iter().zip(row_weights) {
                 let (a, b) = (i32::from(*a), i32::from(*b));
-                for (sums, weights) in sums.iter_mut().zip(weights) {
-                    for (sum, weight) in sums.iter_mut().zip(weights) {
+                for (group_sums, group_weights) in position_sums.iter_mut().zip(pair_weights) {
+                    for (sum, weight) in group_sums.iter_mut().zip(group_weights) {
                         // The low half of `weight` is for the first sample of the pair, the high half for the second.
                         *sum += i32::from(*weight as i16) * a + (weight >> 16) * b;
                     }
@@ -147,37 +160,38 @@ mod avx2 {
 
     #[target_feature(enable = "avx2")]
     #[inline]
-    pub fn sum_block<const G: usize, const P: usize>(
+    pub fn sum_block<const GROUPS: usize, const POSITIONS: usize>(
         kernel: &Kernel,
         rows: &[&[i16]],
         position: usize,
-        out: &mut [[Lanes; G]; P],
+        out: &mut [[Lanes; GROUPS]; POSITIONS],
     ) {
-        let mut sums = [[_mm256_setzero_si256(); G]; P];
-        let weights = kernel.weights.as_chunks::<G>().0.chunks_exact(kernel.pairs);
-        for (row, weights) in rows.iter().zip(weights) {
+        let mut sums = [[_mm256_setzero_si256(); GROUPS]; POSITIONS];
+        let weights_by_row = kernel.weights.as_chunks::<GROUPS>().0.chunks_exact(kernel.pairs);
+        for (row, row_weights) in rows.iter().zip(weights_by_row) {
             // No closures here: a closure does not inherit the AVX2 feature, so the instructions would not be inlined into it.
-            let mut pairs: [&[[i16; 2]]; P] = [&[]; P];
-            for (p, pairs) in pairs.iter_mut().enumerate() {
-                *pairs = &kernel.pairs_at(row, position + p)[..weights.len()];
+            let mut pairs_by_position: [&[[i16; 2]]; POSITIONS] = [&[]; POSITIONS];
+            for (p, pairs) in pairs_by_position.iter_mut().enumerate() {
+                *pairs = &kernel.pairs_at(row, position + p)[..row_weights.len()];
             }
-            for (i, weights) in weights.iter().enumerate() {
+            for (i, pair_weights) in row_weights.iter().enumerate() {
                 // The same pair of samples in all lanes, for each position.
-                let mut samples = [_mm256_setzero_si256(); P];
-                for (samples, pairs) in samples.iter_mut().zip(pairs) {
+                let mut samples_by_position = [_mm256_setzero_si256(); POSITIONS];
+                for (samples, pairs) in samples_by_position.iter_mut().zip(pairs_by_position) {
                     *samples = _mm256_set1_epi32(pack_pair(pairs[i]));
                 }
-                for (group, weights) in weights.iter().enumerate() {
-                    let weights = load(weights);
-                    for (sums, samples) in sums.iter_mut().zip(samples) {
-                        sums[group] = _mm256_add_epi32(sums[group], _mm256_madd_epi16(weights, samples));
+                for (group, group_weights) in pair_weights.iter().enumerate() {
+                    let weights = load(group_weights);
+                    for (position_sums, samples) in sums.iter_mut().zip(samples_by_position) {
+                        position_sums[group] =
+                            _mm256_add_epi32(position_sums[group], _mm256_madd_epi16(weights, samples));
                     }
                 }
             }
         }
-        for (out, sums) in out.iter_mut().zip(sums) {
-            for (out, sum) in out.iter_mut().zip(sums) {
-                *out = store(sum);
+        for (position_out, position_sums) in out.iter_mut().zip(sums) {
+            for (group_out, group_sums) in position_out.iter_mut().zip(position_sums) {
+                *group_out = store(group_sums);
             }
         }
     }

@@ -1,4 +1,5 @@
-//! A layer of a painting network. It makes a picture with some channels (its *outputs*) from one with others (its *inputs*):
+//! A layer of the neural network that repaints a picture in a painter's style. From a picture with some channels (its *inputs*) a
+//! layer makes one with other channels (its *outputs*):
 //! 1. A convolution gives a *sum* for each output of each pixel: the weighted inputs under a square kernel.
 //! 2. A [`Norm`] normalises the sums, with a factor and an offset for each channel.
 //! 3. The [`Activation`] finishes them.
@@ -15,6 +16,7 @@ use std::ops::Range;
 use crate::kernel::{Kernel, LANES, Lanes};
 use crate::moments::{Moments, SumLayout};
 use crate::norm::{Affine, Norm};
+use crate::position_weights::arrange_weights;
 use crate::rows::{Border, Rows};
 
 /// Positions whose sums are computed and normalised together. The sums of so many stay in the first-level cache.
@@ -54,7 +56,8 @@ pub enum Activation {
 
 /// Where the factor and the offset of each channel come from.
 pub enum Normalisation {
-    /// From the picture and the style. Has the epsilon that is added to each channel's variance, in squares of the sums' unit.
+    /// From the style, and from the mean and variance of the channel's sums in this picture. The list has a small number for each
+    /// channel (epsilon), which is added to the variance. Its unit is the square of the sums' unit.
     Measured(Vec<u64>),
     /// From the weights: they are the same for every picture.
     Fixed(Vec<Affine>),
@@ -67,8 +70,8 @@ pub struct Layer {
     /// Channels of the result.
     pub outputs: usize,
     pub normalisation: Normalisation,
-    /// Pixels of a position, 1 or 2.
-    pixels: usize,
+    /// 1 or 2.
+    pixels_per_position: usize,
     kernel: Kernel,
 }
 
@@ -83,9 +86,10 @@ impl Layer {
     ) -> Layer {
         // A position has two pixels where both read the same samples, and in the last layer, whose 3 outputs would leave most of a
         // group of eight idle.
-        let pixels = if scale == Scale::Double || activation == Activation::Picture { 2 } else { 1 };
-        let kernel = arrange_weights(scale, pixels, [outputs, inputs], weights);
-        Layer { scale, activation, outputs, normalisation, pixels, kernel }
+        let pixels_per_position =
+            if scale == Scale::Double || activation == Activation::Picture { 2 } else { 1 };
+        let kernel = arrange_weights(scale, pixels_per_position, [outputs, inputs], weights);
+        Layer { scale, activation, outputs, normalisation, pixels_per_position, kernel }
     }
 
     /// The width or height of the result, where that of the source is `source_side`.
@@ -119,10 +123,11 @@ impl Layer {
 
     /// Arranges the factors and offsets of the channels for this layer's sums.
     pub fn norm(&self, channels: &[Affine]) -> Norm {
-        Norm::new(channels, self.pixels, self.kernel.groups)
+        Norm::new(channels, self.pixels_per_position, self.kernel.groups)
     }
 
     /// Computes row `y` and writes it to `result`. `block_source` is what [`Activation::Residual`] adds; other layers get `None`.
+    /// `scratch` is only memory for the sums, which the caller keeps from row to row.
     pub fn compute_row(
         &self,
         norm: &Norm,
@@ -176,16 +181,21 @@ impl Layer {
     /// The sums of a whole picture, row after row.
     pub fn all_sums(&self, source: &Rows, scratch: &mut Vec<Lanes>) -> Vec<Lanes> {
         let (width, height) = (self.result_side(source.width) as usize, self.result_side(source.height));
-        let mut all_sums = Vec::with_capacity(width / self.pixels * self.kernel.groups * height as usize);
+        let mut all_sums =
+            Vec::with_capacity(width / self.pixels_per_position * self.kernel.groups * height as usize);
         for y in 0..height {
             self.compute_sums(source, y, scratch, |_, sums| all_sums.extend_from_slice(sums));
         }
         all_sums
     }
 
-    /// What the mean and the variance of each channel follow from. `all_sums` has the sums of all `height` rows.
+    /// Measures each channel, for its mean and variance. `all_sums` has the sums of all `height` rows.
     pub fn moments(&self, all_sums: &[Lanes], height: u32) -> Vec<Moments> {
-        let layout = SumLayout { groups: self.kernel.groups, pixels: self.pixels, channels: self.outputs };
+        let layout = SumLayout {
+            groups: self.kernel.groups,
+            pixels: self.pixels_per_position,
+            channels: self.outputs,
+        };
         Moments::of_channels(all_sums, height, layout)
     }
 
@@ -212,7 +222,7 @@ impl Layer {
             *row = source.row(border.inside(source_y, source.height));
         }
         // The layers with two pixels at a position have results of even width.
-        let positions = self.result_side(source.width) as usize / self.pixels;
+        let positions = self.result_side(source.width) as usize / self.pixels_per_position;
         for start in (0..positions).step_by(POSITIONS_AT_ONCE) {
             let count = POSITIONS_AT_ONCE.min(positions - start);
             sums.clear();
@@ -220,7 +230,7 @@ impl Layer {
             let samples_before = start * self.kernel.step;
             let rows = rows.map(|row| row.get(samples_before..).unwrap_or_default());
             self.kernel.add_up(&rows[..side], sums);
-            take_sums(start * self.pixels, sums);
+            take_sums(start * self.pixels_per_position, sums);
         }
     }
 }
@@ -231,41 +241,4 @@ fn normalise(norm: &Norm, sums: &[Lanes], block_source: Option<&[i16]>, out: &mu
         None => norm.normalise_positive(sums, out),
         Some(block_source) => norm.normalise_and_add(sums, block_source, out),
     }
-}
-
-/// Restates a layer's weights for positions of `pixels` pixels. To the [`Kernel`], a position has the outputs of all its
-/// pixels, and reads one run of neighbouring source pixels from each row. With weights u, v, w in a row of a 3 × 3 kernel:
-///
-/// ```text
-///                  two pixels, same size     two pixels, doubled
-/// source pixels    a   b   c   d             a   b     c          (doubled: a a b b c c)
-/// first pixel      u   v   w   0             u   v+w   0
-/// second pixel     0   u   v   w             0   u+v   w
-/// ```
-fn arrange_weights(scale: Scale, pixels: usize, [outputs, inputs]: [usize; 2], weights: &[i16]) -> Kernel {
-    let side = scale.kernel_side();
-    let weight = |output: usize, row: usize, column: usize, input: usize| {
-        weights[((output * side + row) * side + column) * inputs + input]
-    };
-    // Source columns that a position reads, and columns from one position to the next.
-    let (columns, step) = match scale {
-        Scale::Same(_) => (side + pixels - 1, pixels),
-        Scale::Half => (side, 2),
-        Scale::Double => (3, 1),
-    };
-    let weight_at_position = |output_at_position: usize, row: usize, sample: usize| {
-        let (pixel, output) = (output_at_position / outputs, output_at_position % outputs);
-        let (source_column, input) = (sample / inputs, sample % inputs);
-        match scale {
-            Scale::Double => {
-                let on_this_pixel = (0..side).filter(|column| (pixel + column).div_ceil(2) == source_column);
-                on_this_pixel.map(|column| weight(output, row, column, input)).sum()
-            }
-            _ => match source_column.checked_sub(pixel).filter(|column| *column < side) {
-                Some(column) => weight(output, row, column, input),
-                None => 0,
-            },
-        }
-    };
-    Kernel::new([outputs * pixels, side, columns * inputs], step * inputs, weight_at_position)
 }

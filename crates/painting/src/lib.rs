@@ -34,6 +34,7 @@ mod network;
 mod norm;
 mod painter;
 mod person;
+mod position_weights;
 mod rows;
 mod sketch;
 mod styles;
