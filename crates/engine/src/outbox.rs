@@ -1,7 +1,9 @@
-//! The actions that the engine has decided on and that the shell has not taken yet, in order. Nobody may hear of an
+//! The actions that the engine has decided on and that the shell has not taken yet. Nobody may hear of an
 //! edit before it is on this disk: else a crash could make this device forget what others know of it. So actions that
 //! speak of edits (*ops*) wait behind a *fence* until the writes begun before them are durable. The *shell* is the node
 //! or a test, which does the actions.
+//!
+//! Fenced actions keep their order, and so do the others. But an action that is not fenced overtakes all fenced ones.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -46,18 +48,20 @@ impl Outbox {
         self.open_writes.remove(&token)
     }
 
-    /// Notes that a write failed. Actions that waited for it and may speak of lost ops are dropped: peers learn the
-    /// rest when they next compare the album, and askers get an empty answer and ask again. Gossip and news of other
-    /// albums stay. Answers do not say of which album they speak, so none of those that waited stays.
+    /// Notes that a write failed. `album` is the write's album, which the shell reports with the failure. Actions that waited
+    /// for the write may speak of lost ops, and must not be done as they are.
     pub(crate) fn on_write_failed(&mut self, token: Token, album: AlbumId) {
         self.open_writes.remove(&token);
         for (fence, action) in std::mem::take(&mut self.fenced) {
             let waited_for_write = fence >= token;
             match action {
+                // Gossip to peers (`Publish`) and news for the user are dropped if they are about this album. Peers learn what is
+                // stored when they next compare the album.
                 Action::Publish { album: named, .. }
                 | Action::Changed { album: named, .. }
                 | Action::Arrived { album: named, .. }
                     if waited_for_write && named == album => {}
+                // Answers to peers do not say of which album they speak. So each becomes an empty one, and the peer asks again.
                 Action::Answer { call, .. }
                 | Action::ServeBlobs { call, .. }
                 | Action::ServeList { call, .. }
@@ -66,6 +70,7 @@ impl Outbox {
                 {
                     self.ready.push_back(Action::Answer { call, frames: Vec::new() });
                 }
+                // The rest stays: actions from before the write, those about other albums, and `Access`, which names no op.
                 action => self.fenced.push_back((fence, action)),
             }
         }

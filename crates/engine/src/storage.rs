@@ -6,7 +6,8 @@
 //!
 //! 1. The engine drops the album from memory, and marks it as failed.
 //! 2. It waits until the shell has reported all writes of that album.
-//! 3. It asks the shell to read the album again ([`Action::Reload`]), and goes on from what the disk has.
+//! 3. It asks the shell to read the album again ([`Action::Reload`]), and goes on from what the disk has. If even that
+//!    read fails, the node stops.
 
 use std::sync::Arc;
 
@@ -35,12 +36,13 @@ impl Engine {
         let named_blobs = transfer::blobs_of_album(&replica.album);
         self.albums.insert(id, replica);
         self.transfer.want_blobs(now, id, named_blobs);
+        // The album brings its members, so the shell must check again who may be linked and who may read what.
         self.outbox.push(Action::Access);
         self.sync_with_members(now, id);
     }
 
-    /// Starts to write ops, own ones or those of others. Each comes after the ops on which it builds, as the store must
-    /// keep them.
+    /// Starts to write ops, own ones or those of others. The store keeps them in the given order, so the caller must put each
+    /// after the ops on which it builds.
     pub(crate) fn persist(&mut self, album: AlbumId, ops: Vec<Arc<Op>>) -> Token {
         let token = self.outbox.next_token(album);
         self.outbox.push(Action::Persist { token, album, ops });
@@ -64,8 +66,11 @@ impl Engine {
         self.reload_if_settled(album);
     }
 
-    /// Steps 2 and 3. The wait matters since the store accepts writes again after a reload. An older write that still
-    /// succeeded then would be missing in memory, and this device would use its sequence numbers a second time.
+    /// Steps 2 and 3.
+    ///
+    /// After a failure the store refuses the album's writes, until the album is read again. Without the wait, an older write
+    /// could reach the store after that and succeed. Its ops would be on the disk but not in memory, and this device would give
+    /// their sequence numbers to new ops.
     fn reload_if_settled(&mut self, album: AlbumId) {
         if self.failed_albums.contains(&album) && !self.outbox.is_writing(album) {
             self.outbox.push(Action::Reload { album });

@@ -8,6 +8,10 @@
 //! Member facts need rights themselves. To avoid a circle, ops are judged in four stages, each of which depends on the
 //! earlier ones only (docs/protocol.md §3): revocations, the owner's ops, the curators' ops, the ops of plain members.
 //! The member facts of the owner's and the curators' valid ops are *in force*: later stages are judged by them.
+//! An op's *standing* says as which of the three its author wrote it.
+//!
+//! In the example, stage 2 finds the removal valid, puts it in force, and notes that Ben is concerned. Stage 3 looks at all
+//! of Ben's ops, finds that he wrote none as a curator, and passes them on. Stage 4 judges them, and the image becomes held.
 
 use std::collections::BTreeSet;
 
@@ -22,10 +26,11 @@ use crate::rights::Standing;
 struct Judging {
     new_op: OpNumber,
     /// Users whose ops are all judged again, since a revocation or a fact of the owner concerns them.
-    fully_judged: BTreeSet<UserNumber>,
+    users_to_rejudge: BTreeSet<UserNumber>,
     /// Users whom a curator's fact concerns. Curators cannot make or unmake curators, so only the ops that these users
     /// wrote as plain members are judged again.
-    judged_as_members: BTreeSet<UserNumber>,
+    members_to_rejudge: BTreeSet<UserNumber>,
+    /// The ops whose verdict has flipped and the users whose role may have changed, for the update after the last stage.
     effects: Effects,
 }
 
@@ -46,12 +51,12 @@ impl Album {
         for (_, fact) in self.graph.node(judging.new_op).member_facts() {
             if let Fact::Revoke { device, .. } = fact {
                 self.rights.add_revoke(author, *device, judging.new_op);
-                judging.fully_judged.insert(author);
+                judging.users_to_rejudge.insert(author);
             }
         }
     }
 
-    /// Stage 2.
+    /// Stage 2. Judges the owner's ops. A new op starts as held, so it too has flipped if it is valid.
     fn judge_ops_of_owner(&mut self, judging: &mut Judging) {
         let owner = self.rights.owner;
         for op in self.ops_to_judge(judging, |user| owner == Some(user)) {
@@ -60,12 +65,13 @@ impl Album {
             let has_flipped = self.set_valid(op, is_valid, judging);
             if has_flipped {
                 let concerned_users = self.set_in_force(op, is_valid, judging);
-                judging.fully_judged.extend(concerned_users);
+                judging.users_to_rejudge.extend(concerned_users);
             }
         }
     }
 
-    /// Stage 3. Finds out which ops were written by a curator (their *standing*), and judges these. Returns the others.
+    /// Stage 3. Sets the standing of the other users' ops anew, as stage 2 may have made or unmade curators. Judges the ops of
+    /// curators, and returns those of plain members.
     fn judge_ops_of_curators(&mut self, judging: &mut Judging) -> Vec<OpNumber> {
         let owner = self.rights.owner;
         let mut ops_of_members = Vec::new();
@@ -82,9 +88,10 @@ impl Album {
                 ops_of_members.push(op);
                 false
             };
+            // An op also goes out of force if it turns out that its author was no curator.
             if is_in_force != was_in_force {
                 let concerned_users = self.set_in_force(op, is_in_force, judging);
-                judging.judged_as_members.extend(concerned_users);
+                judging.members_to_rejudge.extend(concerned_users);
             }
         }
         ops_of_members
@@ -92,7 +99,7 @@ impl Album {
 
     /// Stage 4. Judges the `ops` that stage 3 left over, and those that the curators' facts concern.
     fn judge_ops_of_members(&mut self, mut ops: Vec<OpNumber>, judging: &mut Judging) {
-        let more_ops = judging.judged_as_members.iter().flat_map(|user| self.rights.ops_of(*user)).copied();
+        let more_ops = judging.members_to_rejudge.iter().flat_map(|user| self.rights.ops_of(*user)).copied();
         ops.extend(more_ops.filter(|op| self.graph.node(*op).standing == Standing::Member));
         for op in ops {
             let is_valid = self.rights.is_valid(&self.graph, op, Standing::Member);
@@ -100,10 +107,10 @@ impl Album {
         }
     }
 
-    /// The new op and all ops of the `fully_judged` users, in the order of receipt, as far as `includes_user` accepts
-    /// their author.
+    /// The ops for a stage, in the order of receipt: the new op and all ops of `users_to_rejudge`, but only those whose author
+    /// passes `includes_user`.
     fn ops_to_judge(&self, judging: &Judging, includes_user: impl Fn(UserNumber) -> bool) -> Vec<OpNumber> {
-        let included_users = judging.fully_judged.iter().filter(|user| includes_user(**user));
+        let included_users = judging.users_to_rejudge.iter().filter(|user| includes_user(**user));
         let old_ops = included_users.flat_map(|user| self.rights.ops_of(*user)).copied();
         let new_op = includes_user(self.graph.user_of(judging.new_op)).then_some(judging.new_op);
         let mut ops: Vec<OpNumber> = old_ops.chain(new_op).collect();

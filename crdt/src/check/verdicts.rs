@@ -37,13 +37,15 @@ impl JudgedOps {
 /// Ops that give or take roles need rights themselves. So the order is that of docs/protocol.md §3, in which each stage
 /// depends on earlier ones only: revoked devices, the owner's ops, the curators' ops, the ops of all others.
 pub(super) fn judge_all_ops(album: &Album) -> JudgedOps {
-    // A copy, since `put_in_force` may add a user to the graph.
+    // A copy, since `put_in_force` may add a user to the graph. New users get the next numbers, so the users of the original
+    // have the same numbers in both, and `check_roles` can use these rights with the original.
     let mut graph = album.graph.clone();
     let mut rights = Rights::default();
     rights.owner = album.rights.owner;
     add_revocations(&graph, &mut rights);
     let mut verdicts = BTreeMap::new();
     for stage in [Standing::Owner, Standing::Curator, Standing::Member] {
+        // No op slips back into a stage that has passed: only the owner makes curators, so standings are final after the first.
         let mut valid_ops_of_stage = Vec::new();
         for op in graph.numbers() {
             if verdicts.contains_key(&op) || rights.standing(&graph, op) != stage {
@@ -65,7 +67,7 @@ pub(super) fn judge_all_ops(album: &Album) -> JudgedOps {
     JudgedOps { verdicts, rights }
 }
 
-/// Tells `rights` of every device that its user has revoked.
+/// Tells `rights` of every device that its user has revoked. A revocation needs no role, so it is valid once it is received.
 fn add_revocations(graph: &Graph, rights: &mut Rights) {
     for op in graph.numbers() {
         for (_, fact) in graph.node(op).member_facts() {

@@ -6,7 +6,15 @@
 //!
 //! A user could abuse this to wipe out their old ops, by a revocation that pretends not to have seen them. So the
 //! album's owner can protect the ops of other members in two ways: by an *accept* that names the op, or by a *limit* (a
-//! change of that member's role, or their removal) that saw it.
+//! change of that member's role, or their removal) that saw it. A limit protects the op only from revocations that the owner
+//! had not yet received. Say Ben's laptop adds an image, and Ben's revocation of the laptop does not see that op:
+//!
+//! | what the owner does | the image is |
+//! |---|---|
+//! | nothing | held |
+//! | accepts the op | valid |
+//! | receives the op, removes Ben, then receives the revocation | valid: Ben cannot take it away afterwards |
+//! | receives the op and the revocation, then removes Ben | held, as it was when the owner acted |
 
 use std::collections::BTreeSet;
 
@@ -15,17 +23,20 @@ use crate::graph::{Graph, OpNumber, UserNumber};
 use crate::id::PublicKey;
 
 impl Rights {
+    /// Notes that `user` has revoked `device` by `op`.
     pub(crate) fn add_revoke(&mut self, user: UserNumber, device: PublicKey, op: OpNumber) {
         self.member(user).revokes.push((device, op));
     }
 
-    /// Whether a revocation of its device holds an op of `user`.
+    /// Whether `op`, which `user` wrote, is held because its device was revoked.
     pub(crate) fn is_held_by_revoke(&self, graph: &Graph, user: UserNumber, op: OpNumber) -> bool {
+        // The *intro* of an op's author says which key signs for it.
         let intro = &graph.actors[graph.node(op).actor as usize].intro;
         // Ops that the root key itself signed cannot be revoked.
         if intro.is_root() || !self.is_revoked(user, &intro.device) {
             return false;
         }
+        // Whether a revocation has missed the op.
         let unseen = |revoke: OpNumber| !graph.sees(revoke, op);
         // Nothing protects the owner's own ops.
         if self.owner == Some(user) {
@@ -38,9 +49,8 @@ impl Rights {
         if limits.is_empty() {
             return self.revokes(user, &intro.device).any(unseen);
         }
-        // Such a limit protects the op from the revocations that the limit did not see. So the op is held only if each
-        // limit knew of a revocation that holds it. docs/protocol.md asks this of the earliest limits only; later ones
-        // see all that these saw.
+        // The op is held only if, at each of these limits, the owner already had a revocation that missed it.
+        // docs/protocol.md asks this of the earliest limits only. That is the same, as later ones see all that these saw.
         let holds = |limit: &OpNumber| {
             self.revokes(user, &intro.device).any(|revoke| graph.sees(*limit, revoke) && unseen(revoke))
         };

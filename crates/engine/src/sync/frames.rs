@@ -1,9 +1,18 @@
 //! Takes in the *frames* (JSON messages) of a peer's answer during a *round*, the row of requests by which this device
 //! compares an album with that peer and gets the *ops* (signed edits) that it lacks.
 //!
-//! The round's [`Request`] says what was asked, and has room for what comes of it. A frame only fills that room, or
-//! hands ops to the album. The next request is sent when the answer has ended (`steps`). A frame that does not fit the
-//! request, or that answers it a second time, ends the round.
+//! Each side has a hash tree over its *heads*, the last op of each author: a root, 64 nodes below it, and 64 leaves below each
+//! node. A round walks down the tree where the hashes differ, one [`Request`] at a time:
+//!
+//! | request | frames of its answer | what is noted in the round |
+//! |---|---|---|
+//! | `Hello` | one `Roots` | the roots of the peer's trees |
+//! | `Tree` | one `Hashes`, of the nodes | which nodes differ |
+//! | `Node` | one `Hashes`, of that node's leaves | which leaves differ |
+//! | `Heads` | any number of `Heads`, from those leaves | which heads are unknown here |
+//! | `Ops`, `Refs` | any number of `Ops`, then one `End` | that the answer has ended; the ops go to the album |
+//!
+//! Any other frame ends the round. This file sends nothing: `steps.rs` sends the next request when the answer has ended.
 
 use crdt::id::{AlbumId, Digest, PublicKey};
 use serde_json::value::RawValue;
@@ -24,6 +33,7 @@ pub(crate) enum FrameError {
 }
 
 impl Engine {
+    /// Takes in one frame of the answer to the open request of the round with `peer` about `album`.
     pub(crate) fn on_round_frame(
         &mut self,
         now: u64,
@@ -39,7 +49,6 @@ impl Engine {
         }
         let answer = decode_answer(frame).map_err(|_| FrameError::BadAnswer("answer_form"))?;
         let (_, request) = round.request.as_mut().ok_or(FrameError::NoAnswer)?;
-        // A pattern such as `is_answered @ false` matches only while the request is open, and lets the arm close it.
         match (request, answer) {
             (_, Answer::Refused(_)) => {
                 // The peer does not know us as a member yet, or no longer. A later round will tell.
@@ -47,27 +56,24 @@ impl Engine {
                 self.add_to_counter("asked_in_vain", 1);
                 return Err(FrameError::NoAnswer);
             }
-            // The roots of the peer's hash trees.
-            (Request::Hello { is_answered: is_answered @ false }, Answer::Roots { heads, facts }) => {
+            (Request::Hello { is_answered }, Answer::Roots { heads, facts }) if !*is_answered => {
                 *is_answered = true;
                 round.their_roots = Some(Roots { heads, facts });
             }
-            // The hashes of the 64 nodes below the root.
-            (Request::Tree { differing_nodes: differing_nodes @ None }, Answer::Hashes(theirs)) => {
+            (Request::Tree { differing_nodes }, Answer::Hashes(theirs)) if differing_nodes.is_none() => {
                 *differing_nodes = Some(differing_indices(&our_album.tree_hashes(None), &theirs));
             }
-            // The hashes of one node's 64 leaves. Leaves are numbered through the whole tree.
-            (
-                Request::Node { node, is_answered: is_answered @ false, differing_leaves, .. },
-                Answer::Hashes(theirs),
-            ) => {
+            (Request::Node { node, is_answered, differing_leaves, .. }, Answer::Hashes(theirs))
+                if !*is_answered =>
+            {
                 *is_answered = true;
+                // Leaves are numbered through the whole tree.
                 let first_leaf = u16::from(*node) * 64;
                 let indices = differing_indices(&our_album.tree_hashes(Some(*node)), &theirs);
                 differing_leaves.extend(indices.into_iter().map(|index| first_leaf + u16::from(index)));
             }
-            // The *heads* in differing leaves: the last op of each author there. They may take several frames.
             (Request::Heads { unknown_heads, differing_seqs, .. }, Answer::Heads(heads)) => {
+                // A head is (author, sequence number, hash). The numbers tell how far the two sides are apart.
                 for (actor, seq, _) in &heads {
                     differing_seqs.add_theirs(*actor, *seq);
                 }
@@ -75,23 +81,22 @@ impl Engine {
                 let unknown = heads.into_iter().filter(|(_, _, hash)| !our_album.knows(hash));
                 unknown_heads.extend(unknown.take(room));
             }
-            // Any number of frames with ops, then one that ends them.
+            // Ops are welcome until `End` has come, which sets `is_cut` or `is_answered` below.
             (
                 Request::Ops { is_cut: None, .. } | Request::Refs { is_answered: false, .. },
                 Answer::Ops(ops),
             ) => {
                 self.on_pulled_ops(now, peer, album, ops);
             }
-            (Request::Ops { is_cut: is_cut @ None, .. }, Answer::End { more }) => *is_cut = Some(more),
-            (Request::Refs { is_answered: is_answered @ false, .. }, Answer::End { .. }) => {
-                *is_answered = true
-            }
+            // `more` says that the answer was cut at its size limit.
+            (Request::Ops { is_cut, .. }, Answer::End { more }) if is_cut.is_none() => *is_cut = Some(more),
+            (Request::Refs { is_answered, .. }, Answer::End { .. }) if !*is_answered => *is_answered = true,
             _ => return Err(FrameError::BadAnswer("answer_misplaced")),
         }
         Ok(())
     }
 
-    /// Hands ops to the album, and notes how far the ops of each author that was asked for have come.
+    /// Hands ops to the album. For each author whose ops were asked for, it notes in `reached` which of them have come.
     fn on_pulled_ops(&mut self, now: u64, peer: PublicKey, album: AlbumId, ops: Vec<Box<RawValue>>) {
         let received = self.receive_ops(now, album, peer, ops, OpsFrom::AntiEntropy);
         // There is no round any more if these ops say that the peer is no longer a member.

@@ -45,6 +45,7 @@ impl Engine {
         }
         if let Some(want) = self.transfer.wants.get(&blob) {
             for album in want.albums.iter() {
+                // *Fenced*: the action waits for the writes under way, which may hold the edit that names the blob.
                 self.outbox.push_fenced(Action::Arrived { album: *album, blob });
             }
         }
@@ -58,16 +59,19 @@ impl Transfer {
     fn start_next_fetch(&mut self, peer: PublicKey) -> Option<Action> {
         let holder = self.holders.get_mut(&peer)?;
         let is_unfetched = |blob: &BlobHash| self.wants.get(blob).is_some_and(|want| want.fetch.is_none());
+        // `held_blobs` lists all previews before the originals.
         let blob = holder.held_blobs().find(is_unfetched)?;
         let want = self.wants.get_mut(&blob)?;
+        // There always is one: a holder forgets a blob when no album that the peer may read names it (`Holder::recheck`).
         let album = holder.common_album(want)?;
+        // The size that the album states, unless this peer has left the blob out before (see `plan_after_fetch`).
         let size = holder.size_to_fetch(&blob, want.size);
         let (max_from_peer, max_in_all) = match size <= SMALL_BYTES {
             true => (SMALL_FETCHES_PER_PEER, SMALL_FETCHES_MAX),
             false => (FETCHES_PER_PEER, FETCHES_MAX),
         };
-        let from_peer = holder.fetches.count_of(size);
-        let in_all = self.fetch_counts.count_of(size);
+        let from_peer = holder.fetches.counter_for_size(size);
+        let in_all = self.fetch_counts.counter_for_size(size);
         // If this blob must wait for others to arrive, those behind it wait too, so that previews come first.
         if *from_peer >= max_from_peer || *in_all >= max_in_all {
             return None;
@@ -85,13 +89,13 @@ impl Transfer {
     /// Takes a fetch out of the books, and notes what its outcome says of the peer. Returns its blob.
     fn end_fetch(&mut self, now: u64, id: FetchId, outcome: Outcome) -> Option<BlobHash> {
         let Fetch { peer, blob, size, is_link_lost } = self.fetches.remove(&id)?;
-        *self.fetch_counts.count_of(size) -= 1;
+        *self.fetch_counts.counter_for_size(size) -= 1;
         if outcome == Outcome::NoRoom {
             self.paused_until = now + FETCH_RETRY_MS;
         }
         // If the link was lost and the peer is back, its new holder knows nothing of this fetch.
         if !is_link_lost && let Some(holder) = self.holders.get_mut(&peer) {
-            *holder.fetches.count_of(size) -= 1;
+            *holder.fetches.counter_for_size(size) -= 1;
             if outcome == Outcome::Done {
                 self.copies.entry(blob).or_default().insert(peer);
             }
@@ -126,7 +130,9 @@ fn plan_after_fetch(
     match outcome {
         Outcome::Done => {}
         Outcome::NotThere => {
+            // Either the peer lacks the blob, so it is asked again later.
             holder.note_missing(now, blob, want);
+            // Or the blob is larger than stated and was left out of an answer with small ones, so it is next fetched by itself.
             holder.note_left_out(&blob, size);
         }
         Outcome::Wrong => holder.set_state(blob, State::Banned),

@@ -52,6 +52,6 @@ impl Transfer {
 
 fn count_by_size<'a>(fetches: impl Iterator<Item = &'a Fetch>) -> FetchCounts {
     let mut counts = FetchCounts::default();
-    fetches.for_each(|fetch| *counts.count_of(fetch.size) += 1);
+    fetches.for_each(|fetch| *counts.counter_for_size(fetch.size) += 1);
     counts
 }

@@ -76,7 +76,7 @@ pub(crate) struct FetchCounts {
 
 impl FetchCounts {
     /// The count in which a blob of this size is included.
-    pub(crate) fn count_of(&mut self, size: u64) -> &mut usize {
+    pub(crate) fn counter_for_size(&mut self, size: u64) -> &mut usize {
         if size <= SMALL_BYTES { &mut self.small } else { &mut self.large }
     }
 }
