@@ -1,5 +1,5 @@
-//! Decodes a PNG some rows at a time, so that it is never whole in memory. [`crate::open_rows`] uses it for files that have at
-//! most 8 bits a sample and are stored from the top down.
+//! Decodes a PNG some rows at a time, so that its pixels are never all in memory (the file is). [`crate::open_rows`] uses it
+//! for files that have at most 8 bits a sample and are stored from the top down.
 //!
 //! Whole PNGs are decoded by the crate `image`, which uses the crate `png` with the same settings as here; so the pixels are the
 //! same.
@@ -7,20 +7,23 @@
 use std::io::{self, Cursor};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use crate::decode::PNG_CHUNKS_MAX;
+use crate::decode::PNG_CHUNK_BYTES_MAX;
 
 /// Bytes of the rows that are handed on together, unless a single row has more.
 const PIECE_BYTES: usize = 128 << 10;
 
 pub(crate) struct PngRows<'a> {
     reader: png::Reader<Cursor<&'a [u8]>>,
+    /// Never 0: the crate `png` refuses a picture without width.
     row_bytes: usize,
 }
 
 impl PngRows<'_> {
     /// `None` if the file is of another kind: interlaced, animated, with 16 bits, or damaged.
+    ///
+    /// No panic is caught here: `open_rows` has already had the same header read, and catches panics there.
     pub fn new(bytes: &[u8]) -> Option<PngRows<'_>> {
-        let limits = png::Limits { bytes: PNG_CHUNKS_MAX as usize };
+        let limits = png::Limits { bytes: PNG_CHUNK_BYTES_MAX as usize };
         let mut decoder = png::Decoder::new_with_limits(Cursor::new(bytes), limits);
         // Palettes and samples of fewer than 8 bits become samples of 8 bits.
         decoder.set_transformations(png::Transformations::EXPAND);

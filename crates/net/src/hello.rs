@@ -17,8 +17,9 @@ pub(crate) struct Hello {
     v: u32,
     /// The certificate in which the user's root key vouches for the device. TLS has proved the device's key.
     pub(crate) cert: Certificate,
-    /// The caller's bytes for the peer ([`crate::Config::hello`]), in base64.
-    hello: String,
+    /// Bytes that the program which uses this crate sends along ([`crate::Config::hello`]), in base64.
+    #[serde(rename = "hello")]
+    extra: String,
     /// A random number that the peer chose when its program started. If it changes, a link from the earlier run is dead,
     /// even if TCP has not noticed that yet.
     #[serde(rename = "run")]
@@ -27,12 +28,13 @@ pub(crate) struct Hello {
 
 impl Hello {
     pub(crate) fn new(cert: Certificate, extra: &[u8], run_id: u32) -> Self {
-        Self { v: VERSION, cert, hello: URL_SAFE_NO_PAD.encode(extra), run_id }
+        Self { v: VERSION, cert, extra: URL_SAFE_NO_PAD.encode(extra), run_id }
     }
 
-    /// The caller's bytes. `None` if this hello is of another version, or the bytes are too many or no base64.
-    pub(crate) fn valid_extra(&self) -> Option<Vec<u8>> {
-        let extra = URL_SAFE_NO_PAD.decode(&self.hello).ok()?;
+    /// Checks the form of the whole hello, and returns its extra bytes. `None` if it is of another version, or the bytes are too
+    /// many or no base64.
+    pub(crate) fn check_and_read_extra(&self) -> Option<Vec<u8>> {
+        let extra = URL_SAFE_NO_PAD.decode(&self.extra).ok()?;
         (self.v == VERSION && extra.len() <= limits::HELLO_EXTRA_BYTES_MAX).then_some(extra)
     }
 }
@@ -47,7 +49,7 @@ pub(crate) enum ControlMessage {
     Bye(String),
 }
 
-/// What may come as the first message: a hello, or a goodbye instead.
+/// What may come as the first message: a hello, or a goodbye instead. A heartbeat parses too, but the handshake refuses it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(crate) enum FirstMessage {
@@ -70,7 +72,7 @@ pub(crate) fn clean_reason(text: &str) -> String {
     text[..end].chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
-/// The JSON of a message. Every message of ours fits into a control frame.
+/// The JSON of a message. The types here always serialise, so the empty default is never used. Each fits into a control frame.
 pub(crate) fn encode(message: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(message).unwrap_or_default()
 }
@@ -92,9 +94,9 @@ mod tests {
         assert!(bytes.len() <= limits::CONTROL_FRAME_BYTES_MAX, "{}", bytes.len());
         let read: FirstMessage = serde_json::from_slice(&bytes).unwrap();
         assert_eq!(read, FirstMessage::Hello(Box::new(most.clone())));
-        assert_eq!(most.valid_extra().unwrap().len(), limits::HELLO_EXTRA_BYTES_MAX);
-        assert_eq!(hello(limits::HELLO_EXTRA_BYTES_MAX + 1).valid_extra(), None);
-        assert_eq!(Hello { v: 2, ..hello(0) }.valid_extra(), None);
+        assert_eq!(most.check_and_read_extra().unwrap().len(), limits::HELLO_EXTRA_BYTES_MAX);
+        assert_eq!(hello(limits::HELLO_EXTRA_BYTES_MAX + 1).check_and_read_extra(), None);
+        assert_eq!(Hello { v: 2, ..hello(0) }.check_and_read_extra(), None);
     }
 
     #[test]

@@ -27,9 +27,9 @@ pub fn qr(text: &str, paint: Paint, columns: Option<usize>) -> Option<String> {
     };
     // With colours the ink is black, so it draws the dark modules. Without them it is the colour of the terminal's
     // text, which draws the light ones.
-    let has_ink = |x: usize, y: usize| is_dark(x, y) == paint.has_color();
+    let has_ink = |x: usize, y: usize| if paint.has_color() { is_dark(x, y) } else { !is_dark(x, y) };
     let mut out = String::new();
-    // A character shows two modules, one above the other.
+    // A character shows two modules, one above the other. `width` is odd, so the last `y + 1` is one more row of margin.
     for y in (0..width).step_by(2) {
         let line = (0..width).map(|x| match (has_ink(x, y), has_ink(x, y + 1)) {
             (true, true) => '█',
@@ -62,7 +62,8 @@ mod tests {
         assert!(width <= 41 && lines.len() == width.div_ceil(2) && lines.iter().all(|it| it.len() == width));
         assert!(lines[0].iter().chain(&lines[1]).all(|c| *c == '█'));
         let mark: [String; 4] = ["█ ▄▄▄▄▄ █", "█ █   █ █", "█ █▄▄▄█ █", "█▄▄▄▄▄▄▄█"].map(str::to_owned);
-        for left in [MARGIN - 1, width - MARGIN - 8] {
+        // A mark is 7 modules wide, and is compared together with one light module on each side.
+        for left in [MARGIN - 1, width - MARGIN - 7 - 1] {
             let found: Vec<String> = (2..6).map(|y| lines[y][left..left + 9].iter().collect()).collect();
             assert_eq!(found, mark, "{drawn}");
         }

@@ -19,7 +19,7 @@ thread_local! {
 }
 
 /// Calls `make_page`, and shrinks the tables that it lays out to a screen of `columns` columns. With `None` there is no
-/// screen, and no table is shrunk.
+/// screen, and no table is shrunk. If `make_page` panics, this thread keeps the width; that affects only the layout.
 pub fn with_screen_width<T>(columns: Option<usize>, make_page: impl FnOnce() -> T) -> T {
     let previous = SCREEN_WIDTH.replace(columns);
     let page = make_page();
@@ -52,6 +52,7 @@ impl Cell {
             return None;
         }
         let plain = crate::shorten(&self.plain, width);
+        // Only texts wider than `SHRUNK_MIN` are cut, so the text is too long to be found inside a colour's escape sequence.
         let painted = self.painted.replacen(&self.plain, &plain, 1);
         Some(Cell { painted, plain, is_right_aligned: self.is_right_aligned })
     }
@@ -93,8 +94,8 @@ fn column_widths(indent: &str, rows: &[Vec<Cell>]) -> Vec<usize> {
 }
 
 /// Narrows the widest columns of text until the table is at most `width_max` wide. If that is not possible, `widths`
-/// stays as it is: lines are then folded, which is better than cutting names without need. `text_columns` has the
-/// indices of the columns of text.
+/// stays as it is: whoever prints the page then folds its lines (`fold.rs`), which is better than cutting names without need.
+/// `text_columns` has the indices of the columns of text.
 fn shrink(widths: &mut [usize], text_columns: &[usize], width_max: usize) {
     let table_width = |widths: &[usize]| widths.iter().sum::<usize>() + 2 * widths.len().saturating_sub(1);
     let mut shrunk = widths.to_vec();

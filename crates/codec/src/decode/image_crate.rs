@@ -22,7 +22,7 @@ use crate::tiff as tiff_directory;
 use crate::{frames, jpeg_metadata, png_late_metadata};
 
 /// Most bytes that a PNG's texts and profiles may take.
-pub(crate) const PNG_CHUNKS_MAX: u64 = 64 << 20;
+pub(crate) const PNG_CHUNK_BYTES_MAX: u64 = 64 << 20;
 
 impl<'a> Opened<'a> {
     /// Opens a PNG, GIF, WebP, BMP or TIFF.
@@ -156,7 +156,7 @@ fn image_decoder<'a>(
     Ok(match media {
         Media::Png => {
             let mut limits = image::Limits::no_limits();
-            limits.max_alloc = Some(PNG_CHUNKS_MAX);
+            limits.max_alloc = Some(PNG_CHUNK_BYTES_MAX);
             let decoder = png::PngDecoder::with_limits(reader, limits)?;
             let animated = decoder.is_apng()?;
             (Box::new(decoder), animated)

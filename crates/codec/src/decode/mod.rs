@@ -23,7 +23,7 @@ use crate::media::Media;
 use crate::{CodecError, jpeg, orient};
 pub use ids::{DECODERS, pixel_engine, pixel_engines};
 pub(crate) use ids::{GIF_CLIP_DECODER, WEBP_CLIP_DECODER};
-pub(crate) use image_crate::PNG_CHUNKS_MAX;
+pub(crate) use image_crate::PNG_CHUNK_BYTES_MAX;
 use opened::{Opened, Purpose, Reader};
 pub use rows::{PictureRows, open_rows};
 pub use types::{Decoded, Limits, Metadata, Probe};

@@ -79,8 +79,8 @@ impl<'a> Opened<'a> {
         if only_small {
             let pixels_max = limits.pixels_max.saturating_mul(PREVIEW_PIXELS_FACTOR);
             // The whole picture is never in memory, so only its pixels are counted here, not its bytes.
-            let no_bytes = 0;
-            CodecError::check_size(&Limits { pixels_max, ..*limits }, headers.size, no_bytes)?;
+            let bytes_per_pixel = 0;
+            CodecError::check_size(&Limits { pixels_max, ..*limits }, headers.size, bytes_per_pixel)?;
             CodecError::check_size(limits, reduced_size, components)?;
         } else {
             size_check?;
@@ -89,6 +89,7 @@ impl<'a> Opened<'a> {
         let (xmp, iptc) = jpeg_metadata::xmp_and_iptc_of_jpeg(bytes);
         let mut metadata = Metadata { exif: headers.exif.clone(), icc: headers.icc.clone(), xmp, iptc };
         if headers.cmyk {
+            // The profile describes CMYK, and so does not fit the RGB pixels that come out.
             metadata.icc = None;
             notes.push(CMYK_NOTE.to_owned());
         }
@@ -124,6 +125,7 @@ impl<'a> Opened<'a> {
         (probe.media, probe.decoder) = (media, RAW_DECODER);
         // What the RAW says counts more than what its JPEG says.
         if let Some((orientation, taken)) = raw::orientation_and_time(media, bytes) {
+            // `turn_size` only swaps the sides or not, so it also undoes the turn by the JPEG's orientation.
             let stored_size = orient::turn_size((probe.width, probe.height), probe.orientation);
             (probe.width, probe.height) = orient::turn_size(stored_size, orientation);
             probe.orientation = orientation;
@@ -154,7 +156,7 @@ impl<'a> Opened<'a> {
         Ok(Opened { probe, metadata: headers.metadata, notes: Vec::new(), reader: Reader::Heic(bytes) })
     }
 
-    /// Opens a TIFF whose colours the crate `image` does not know.
+    /// Opens a TIFF whose colours the crate `image` does not know. `by_crate_image` passes such files on to here.
     pub fn scanned_tiff(
         bytes: &'a [u8],
         scanned: ScannedTiff,
@@ -169,6 +171,7 @@ impl<'a> Opened<'a> {
             media: Media::Tiff,
             size: scanned.size,
             bytes_per_pixel,
+            // EXIF has the structure of a TIFF, so the file itself is read as EXIF.
             exif: Some(bytes),
             xmp,
             frames_ignored,
@@ -176,6 +179,7 @@ impl<'a> Opened<'a> {
         .probe();
         let metadata = Metadata {
             icc: tiff_directory::profile(bytes).map(<[u8]>::to_vec),
+            // A filtered picture may be saved as a JPEG, so its XMP must fit into one.
             xmp: xmp.filter(|xmp| xmp.len() <= jpeg_metadata::XMP_BYTES_MAX).map(<[u8]>::to_vec),
             ..Metadata::default()
         };
@@ -197,7 +201,9 @@ impl<'a> Opened<'a> {
             Reader::Jpeg(bytes, headers) if probe.only_small => {
                 let reduced = jpeg::reduced(bytes, &headers, REDUCED_SIDE_MIN);
                 let refused = || CodecError::damaged("JPEG", "no smaller picture can be made of it");
-                (reduced.ok_or_else(refused)?, jpeg::damage(bytes, None))
+                // No strict decoder has run whose error could describe the damage.
+                let strict_error = None;
+                (reduced.ok_or_else(refused)?, jpeg::damage(bytes, strict_error))
             }
             Reader::Jpeg(bytes, headers) => {
                 let pixels = jpeg::pixels(bytes, &headers)?;

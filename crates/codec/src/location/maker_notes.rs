@@ -33,7 +33,7 @@ struct NoteFormat {
     tags: &'static [u16],
 }
 
-/// Location, country, state, city and landmark, and the tags between them, which the same cameras write.
+/// Location, country, state, city and landmark (0x67 to 0x6f), and further tags that the same cameras write.
 const PANASONIC_TAGS: &[u16] = &[0x67, 0x69, 0x6b, 0x6d, 0x6f, 0x80, 0x81, 0x82, 0x83, 0x84];
 const NOTE_FORMATS: [NoteFormat; 3] = [
     NoteFormat { maker: "", head: b"Panasonic\0", directory: 12, tags: PANASONIC_TAGS },
@@ -56,7 +56,7 @@ const ADOBE_NOTES_STARTS: [usize; 2] = [6, 18];
 
 impl Stripper {
     /// Strips the notes of a camera. In known formats the location is overwritten, and nothing moves. `original_start` is where the
-    /// notes began in the EXIF block that the camera wrote.
+    /// notes began in the camera's file, in bytes from the TIFF header of its EXIF.
     pub(super) fn strip_maker_notes(
         &mut self,
         notes: &Exif<'_>,
@@ -72,9 +72,10 @@ impl Stripper {
             && let Some(tiff) = bytes.get(NIKON_TIFF_START..).and_then(Exif::new)
             && has_entries(&tiff, tiff.first_ifd())
         {
-            let offsets_origin = 0;
+            // Nikon's offsets count from the beginning of `tiff`.
+            let notes_start = 0;
             let tiff_out = &mut out[NIKON_TIFF_START..];
-            wipe_values(&tiff, tiff.first_ifd(), &NIKON_TAGS, offsets_origin, tiff_out);
+            wipe_values(&tiff, tiff.first_ifd(), &NIKON_TAGS, notes_start, tiff_out);
             return;
         }
         let is_format =
@@ -86,6 +87,7 @@ impl Stripper {
             // them.
             let fits = |notes_start: usize| {
                 let entries = notes.entries(format.directory);
+                // Values of up to 4 bytes stand in their entry and have no offset, so they are left out.
                 let mut values = entries.filter_map(|entry| notes.claimed_value_range(&entry));
                 values.all(|value| value.start >= notes_start && value.end - notes_start <= bytes.len())
             };
@@ -103,8 +105,9 @@ impl Stripper {
             true => "notes of the camera".to_owned(),
             false => format!("notes of the camera ({maker})"),
         };
-        // Removes all of the notes if they mention a location. Otherwise they stay, and are reported unless they are known.
-        self.strip_unknown(bytes, out, (!is_known).then_some(name));
+        // Removes all of the notes if they mention a location. Otherwise they stay, and the user is told if a name is given.
+        let name_to_report = if is_known { None } else { Some(name) };
+        self.strip_unknown(bytes, out, name_to_report);
     }
 
     /// Strips the private data of Adobe's converter, which has the notes of the camera and other data of the original file.
@@ -153,6 +156,7 @@ fn wipe_values(notes: &Exif<'_>, directory: usize, tags: &[u16], notes_start: us
     for entry in notes.entries(directory).filter(|entry| tags.contains(&entry.tag)) {
         let value = match notes.claimed_value_range(&entry) {
             Some(value) => value.start.saturating_sub(notes_start)..value.end.saturating_sub(notes_start),
+            // The value has at most 4 bytes, and stands in the entry itself.
             None => entry.value_field..entry.value_field + 4,
         };
         if let Some(value) = out.get_mut(value) {

@@ -19,15 +19,18 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
         // If the codestream is split over several boxes, each has a number of 4 bytes before its share.
         let first_share = || find_box(bytes, b"jxlp")?.get(4..);
         codestream = whole.or_else(first_share).ok_or("it has no picture")?;
+        // The box begins with 4 bytes that give the offset of the EXIF data behind them. They are skipped unread, so the date is
+        // found only if the data follows at once or after the usual `Exif\0\0`.
         let exif_time = find_box(bytes, b"Exif").and_then(|block| Exif::new(block.get(4..)?)?.capture_time());
         taken = exif_time.or_else(|| xmp::capture_time(find_box(bytes, b"xml ")?));
+        // Only boxes state their lengths, so a bare codestream that was cut off goes unnoticed.
         damaged = cut_off_message(bytes);
     }
     let (width, height) = jpeg_xl_size(codestream).ok_or("its header ends early")?;
     Ok(UndecodedFile { kind: UndecodedMedia::JpegXl, width, height, taken, damaged })
 }
 
-/// Width and height from the header of a codestream, as the picture is shown.
+/// Width and height from the header of a codestream, as the picture is shown. `None` if the header ends early, or is none.
 fn jpeg_xl_size(codestream: &[u8]) -> Option<(u32, u32)> {
     /// Ratios of width to height that the header can name instead of the width.
     const RATIOS: [(u64, u64); 7] = [(1, 1), (12, 10), (4, 3), (3, 2), (16, 9), (5, 4), (2, 1)];
@@ -47,11 +50,17 @@ fn jpeg_xl_size(codestream: &[u8]) -> Option<(u32, u32)> {
         0 => read_side(&mut bits)?,
         ratio => height * RATIOS[ratio - 1].0 / RATIOS[ratio - 1].1,
     };
-    // A bit says whether all further fields have their defaults. If not, a bit says whether there are extra fields. The first of
-    // these is the orientation of EXIF less 1; from orientation 5 on, the picture lies on its side.
-    let is_on_its_side = bits.read(1)? == 0 && bits.read(1)? == 1 && bits.read(3)? >= 4;
+    let is_on_its_side = read_orientation(&mut bits)? >= 5;
     let (width, height) = (u32::try_from(width).ok()?, u32::try_from(height).ok()?);
     Some(if is_on_its_side { (height, width) } else { (width, height) })
+}
+
+/// Reads the orientation, which follows the size. It is numbered as in EXIF: 1 is upright, and 5 to 8 lie on their side.
+fn read_orientation(bits: &mut BitReader) -> Option<u64> {
+    let has_only_defaults = bits.read(1)? == 1;
+    let has_extra_fields = !has_only_defaults && bits.read(1)? == 1;
+    // The first extra field is the orientation less 1.
+    Some(if has_extra_fields { bits.read(3)? + 1 } else { 1 })
 }
 
 /// Reads bits, beginning with the lowest bit of each byte.

@@ -42,7 +42,7 @@ pub fn control(json: &[u8]) -> Option<Vec<u8>> {
         FirstMessage::Hello(hello) => {
             // Either answer is right, but this must not panic.
             let _ = hello.cert.is_valid();
-            hello.valid_extra()
+            hello.check_and_read_extra()
         }
         FirstMessage::Other(hello::ControlMessage::Bye(reason)) => {
             let shown = hello::clean_reason(&reason);

@@ -13,9 +13,10 @@ use tokio::time::Instant;
 
 use super::GossipEnd;
 
-/// Memory that an empty outbox keeps. One that is not empty drops its sent bytes when there are this many, and at least as many
-/// as unsent ones.
+/// Memory that an empty outbox keeps for the next bytes.
 const OUTBOX_KEEP_BYTES: usize = 64 * 1024;
+/// While unsent bytes remain, sent ones are dropped only when there are at least this many.
+const DROP_SENT_BYTES_MIN: usize = 64 * 1024;
 
 /// Bytes on their way to one side.
 #[derive(Debug)]
@@ -54,7 +55,7 @@ impl Outbox {
         self.bytes.len() - self.sent
     }
 
-    /// The buffer to which bytes are appended. If nothing waits in it yet, the time since `last_progress` begins anew.
+    /// The whole buffer. Callers may only append to it. If nothing waits in it yet, the time since `last_progress` begins anew.
     pub(super) fn buffer(&mut self) -> &mut Vec<u8> {
         if self.is_empty() {
             self.last_progress = Instant::now();
@@ -62,12 +63,13 @@ impl Outbox {
         &mut self.bytes
     }
 
-    /// What `total_sent` will be once `bytes` is sent up to this length.
+    /// What `total_sent` will be once `bytes` is sent up to this length. By it `serve.rs` later tells whether a certain place in
+    /// the buffer has been sent.
     pub(super) fn total_sent_at(&self, length: usize) -> u64 {
         self.total_sent + (length - self.sent) as u64
     }
 
-    /// Notes that the next `n` bytes were sent.
+    /// Notes that the next `n` bytes were sent. `n` is never 0: the loops take a write of nothing as an error.
     pub(super) fn on_sent(&mut self, n: usize) {
         self.sent += n;
         self.total_sent += n as u64;
@@ -76,7 +78,7 @@ impl Outbox {
             self.bytes.clear();
             self.bytes.shrink_to(OUTBOX_KEEP_BYTES);
             self.sent = 0;
-        } else if self.sent >= OUTBOX_KEEP_BYTES && self.sent * 2 >= self.bytes.len() {
+        } else if self.sent >= DROP_SENT_BYTES_MIN && self.sent * 2 >= self.bytes.len() {
             // This moves the unsent bytes to the front. They are at most as many as were sent, so it stays cheap.
             self.bytes.drain(..self.sent);
             self.sent = 0;

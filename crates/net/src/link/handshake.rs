@@ -104,7 +104,7 @@ fn accept_peer(
     route: Route,
     dialled: bool,
 ) -> Result<AcceptedPeer, HelloError> {
-    let extra = hello.valid_extra().ok_or(HelloError::Form)?;
+    let extra = hello.check_and_read_extra().ok_or(HelloError::Form)?;
     let peer = link.remote;
     if hello.cert.device != peer || !hello.cert.is_valid() {
         return Err(HelloError::Certificate);

@@ -134,7 +134,7 @@ impl Opener {
 }
 
 impl Link {
-    /// The answering side of a link, over any byte stream: fuzzing does without TLS.
+    /// [`Link::new`] for the side that was dialled. It is visible in the whole crate for the fuzzer, which does without TLS.
     pub(crate) fn answering(
         io: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         remote: PublicKey,
@@ -152,8 +152,8 @@ impl Link {
         let meter = Arc::new(Meter::default());
         let carrier = BufWriter::with_capacity(WRITE_BUFFER_BYTES, Metered::new(io, meter.clone()));
         let mut config = yamux::Config::default();
-        // The total must be exactly streams × window. With less, stalled streams could freeze the whole link; with more, yamux
-        // would let windows grow.
+        // yamux gives each stream a fixed first window, which `WINDOW_BYTES` must equal, and lets windows grow into what the
+        // total has beyond these. A total of exactly streams × window leaves nothing to grow into, so `WindowBudget` holds.
         config.set_max_num_streams(limits::STREAMS_MAX);
         config.set_max_connection_receive_window(Some(limits::STREAMS_MAX * limits::WINDOW_BYTES));
         let mode = match role {
@@ -205,7 +205,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Driver<T> {
         loop {
             let stream = tokio::select! {
                 () = close_request.cancelled() => break,
-                stream = poll_fn(|cx| self.poll_incoming(cx)) => stream,
+                stream = poll_fn(|cx| self.poll_open_and_accept(cx)) => stream,
             };
             let Some(stream) = stream else { return };
             // Where one of these three steps fails, the stream is dropped, which resets it.
@@ -219,7 +219,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Driver<T> {
 
     /// Opens the streams that were requested, and drives the connection. Returns the next stream that the peer has opened, or
     /// `None` if the connection has ended.
-    fn poll_incoming(&mut self, cx: &mut Context<'_>) -> Poll<Option<yamux::Stream>> {
+    fn poll_open_and_accept(&mut self, cx: &mut Context<'_>) -> Poll<Option<yamux::Stream>> {
         loop {
             let request = match self.postponed_request.take() {
                 Some(request) => request,
@@ -232,12 +232,13 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Driver<T> {
             let Some(window) = self.window_budget.take_window() else { continue };
             match self.connection.poll_new_outbound(cx) {
                 Poll::Ready(Ok(stream)) => {
+                    // The meter checks incoming frames. It sees the peer's streams open there, but must be told of ours.
                     self.meter.on_stream_opened();
                     let stream = Stream { io: stream.compat(), _window: window, _incoming_permit: None };
                     let _ = request.send(stream);
                 }
-                // yamux ends the connection here, also for one stream too many, which cannot happen: the
-                // peer has at most half of the streams, and we open only a control stream, a gossip stream and a few requests.
+                // yamux has ended the connection. One stream too many would do that too. Nothing here counts our streams, but they
+                // stay below their half of `STREAMS_MAX`: a control stream, a gossip stream and a few requests.
                 Poll::Ready(Err(_)) => return Poll::Ready(None),
                 Poll::Pending => {
                     self.postponed_request = Some(request);
