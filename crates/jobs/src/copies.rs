@@ -5,11 +5,17 @@
 //! that has been running on another machine for some time. A copy is a second lease of the same attempt, and a row of the
 //! table `copy`.
 //!
-//! The first result counts, and the other worker is told to stop when it renews its lease. If either of the two fails or
-//! dies, the other one has the job alone. The rules in [`queue`](crate::queue) call the other functions here for that.
+//! ```text
+//! job    id 7    attempt 1   worker slow   begun (when it was taken)   due (both workers renew it)
+//! copy   job 7   attempt 1   worker idle
+//! ```
 //!
-//! In the statements, `state = 0` is a job that has not ended, and `$1`, `$2` and `$3` are mostly the job's id, the number
-//! of the attempt and the worker's name. All run in the caller's transaction.
+//! The first result counts, and the other worker is told to stop when it renews its lease. If either of the two fails or
+//! dies, the other one has the job alone: the row in `copy` is deleted, and if it was `slow` that dropped out, `idle` takes its
+//! place in `job`. The rules in [`queue`](crate::queue) call the other functions here for that.
+//!
+//! In the statements, `state = 0` is a job that has not ended, and `lease_key` gives `$1`, `$2` and `$3`: the job's id, the
+//! number of the attempt and the worker's name. All run in the caller's transaction.
 
 use crate::db::{DbError, Sql, Value};
 use crate::queue::{LEASE_MS, Lease, OPEN_JOB_COLUMNS, OpenJob, Worker, can_run, lease_key};
@@ -25,15 +31,17 @@ pub fn copy_slow_job(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<Lease>
     let delete_finished = "DELETE FROM copy WHERE NOT EXISTS
         (SELECT 1 FROM job WHERE job.id = copy.job AND job.attempt = copy.attempt AND job.state = 0)";
     sql.execute(delete_finished, &[])?;
+    // Jobs that have been running on another machine ($2) for `SLOW_MS` ($1), and have no copy yet.
     let select_slow = format!(
         "SELECT {OPEN_JOB_COLUMNS} FROM job
         WHERE state = 0 AND worker IS NOT NULL AND due > now_ms() AND begun <= now_ms() - $1 AND machine <> $2
             AND NOT EXISTS (SELECT 1 FROM copy WHERE copy.job = job.id)
         ORDER BY begun LIMIT $3"
     );
-    let limits: [Value; 3] = [SLOW_MS.into(), Value::from(&worker.machine), CANDIDATES_MAX.into()];
-    for row in sql.query(&select_slow, &limits)? {
+    let parameters: [Value; 3] = [SLOW_MS.into(), Value::from(&worker.machine), CANDIDATES_MAX.into()];
+    for row in sql.query(&select_slow, &parameters)? {
         let job = OpenJob::from_row(&row)?;
+        // A job's *lane* says what a worker needs for it.
         if can_run(worker, &job.lane) {
             let attempt = job.attempt;
             let lease = job.into_lease(attempt, worker);
@@ -55,6 +63,7 @@ pub(crate) fn is_copy(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError>
 }
 
 /// Renews the job's lease for the worker that has the copy. So the job stays leased as long as one of the two is alive.
+/// Returns `false` if this worker has no copy of an open job.
 pub(crate) fn renew_copy(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
     let renew = "UPDATE job SET due = now_ms() + $4 WHERE id = $1 AND attempt = $2 AND state = 0
         AND EXISTS (SELECT 1 FROM copy WHERE job = $1 AND attempt = $2 AND worker = $3)";
@@ -66,12 +75,11 @@ pub(crate) fn renew_copy(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbErr
 /// returns `true`.
 pub(crate) fn leave_to_other(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
     let key = lease_key(lease);
-    // The next copy is made after `SLOW_MS` at the earliest. Otherwise a worker that cannot do the job would get it
-    // again at once.
+    // If this worker has the copy, the job counts as just begun, and the copy is removed. So the next copy is made after `SLOW_MS`
+    // at the earliest. Otherwise a worker that cannot do the job would get it again at once.
     let restart_time = "UPDATE job SET begun = now_ms() WHERE id = $1 AND attempt = $2 AND state = 0
         AND EXISTS (SELECT 1 FROM copy WHERE job = $1 AND attempt = $2 AND worker = $3)";
     sql.execute(restart_time, &key)?;
-    // If this worker has the copy, the copy is removed.
     if sql.execute("DELETE FROM copy WHERE job = $1 AND attempt = $2 AND worker = $3", &key)? == 1 {
         return Ok(true);
     }

@@ -1,9 +1,9 @@
 //! What can happen to a job after a worker has taken it: the worker renews its *lease* (its right to the job for a limited
 //! time), delivers a result, reports a failure, gives the job back, or is gone.
 //!
-//! A lease is known by the job's id, the number of the attempt and the worker's name: `$1`, `$2` and `$3` in most
-//! statements here. A message under an older lease matches no row, and so has no effect. `state = 0` means that the job has
-//! not ended, and `due` is the time from which another worker may take it.
+//! A lease is known by the job's id, the number of the attempt and the worker's name. `lease_key` gives these as
+//! `$1`, `$2` and `$3`, so a message under an older lease matches no row and has no effect. `state = 0` is `OPEN`: the job has
+//! not ended. `due` is the time from which another worker may take it.
 //!
 //! A slow job may have a second worker, which runs a *copy* (`copies.rs`). Then the first result counts, and if one of the
 //! two drops out, the other keeps the job.
@@ -18,33 +18,36 @@ pub fn renew_lease(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
     let renew =
         "UPDATE job SET due = now_ms() + $4 WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
     let [id, attempt, worker] = lease_key(lease);
-    Ok(sql.execute(renew, &[id, attempt, worker, LEASE_MS.into()])? == 1 || copies::renew_copy(sql, lease)?)
+    let is_renewed = sql.execute(renew, &[id, attempt, worker, LEASE_MS.into()])? == 1;
+    // If the job's row names another worker, this one may still have the copy.
+    Ok(is_renewed || copies::renew_copy(sql, lease)?)
 }
 
-/// Stores the result of a job. A *stage* is the jobs of a task that can run at the same time. If this was the last result of
-/// its stage, returns the outputs of the stage, in the order of its jobs.
+/// Stores the result of a job. A *task* is all jobs for one request, and a *stage* is those of them that can run at the same
+/// time. If this was the last result of its stage, returns the outputs of the stage, in the order of its jobs.
 ///
 /// A lease that ran out still counts as long as no other worker has taken the job.
 pub fn finish_job(sql: &mut dyn Sql, lease: &Lease, output: &str) -> Result<Option<Vec<String>>, LeaseError> {
-    // If two workers finish the last two jobs at the same time, each must not see the other's job as open. So the rows
-    // of the stage are locked, and one worker waits here for the other.
+    // If two workers finish the last two jobs at once, each could see the other's job as open, and nobody would end the stage.
+    // So one must wait here for the other: on PostgreSQL, `/*for update*/` becomes a lock on the rows of the stage.
     let select_stage = "SELECT id, state, attempt, worker, output FROM job WHERE task = $1 AND stage = $2
         ORDER BY place /*for update*/";
     let jobs = sql.query(select_stage, &[Value::from(&lease.task), lease.stage.into()])?;
+    let [id_column, state_column, attempt_column, worker_column, output_column] = [0, 1, 2, 3, 4];
     let mut outputs = Vec::new();
     let mut all_others_done = true;
     let mut is_lease_valid = false;
     for job in &jobs {
-        let (id, state) = (job.text(0)?, job.int(1)?);
+        let (id, state) = (job.text(id_column)?, job.int(state_column)?);
         if id == lease.id {
-            let (attempt, worker) = (job.int(2)?, job.text(3)?);
+            let (attempt, worker) = (job.int(attempt_column)?, job.text(worker_column)?);
             is_lease_valid = state == OPEN
                 && attempt == lease.attempt
                 && (worker == lease.worker || copies::is_copy(sql, lease)?);
             outputs.push(output.to_owned());
         } else {
             all_others_done &= state == DONE;
-            outputs.push(job.text(4)?);
+            outputs.push(job.text(output_column)?);
         }
     }
     if !is_lease_valid {
@@ -66,9 +69,9 @@ pub fn fail_job(
         return Ok(FailureOutcome::WillRetry);
     }
     let [id, attempt, worker] = lease_key(lease);
-    // The pause doubles with each attempt.
+    // The pause before the next attempt doubles each time, at most 8 times.
     let pause_ms = PAUSE_MS << (lease.attempt - 1).clamp(0, 8);
-    // This also checks that the worker still has the lease. So it comes first, even if there is no further attempt.
+    // The job is put back even if it gets no further attempt, as this statement also checks that the worker still has the lease.
     let put_back = "UPDATE job SET due = now_ms() + $4, worker = NULL, error = $5
         WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
     if sql.execute(put_back, &[id, attempt, worker, pause_ms.into(), error.into()])? == 0 {

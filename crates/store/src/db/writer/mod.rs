@@ -13,7 +13,10 @@
 //! |---|---|
 //! | the disk is full | stores the tasks one by one; refuses the first that does not fit, and all behind it |
 //! | another program has locked the database | refuses the group, and all tasks behind it |
-//! | anything else | never writes again, and answers every task with an error |
+//! | anything else | never writes again (`WriteConnection::store` sees to that), and answers every task with an error |
+//!
+//! Later edits of an album may build on refused ones. So after a refusal the album is *blocked*: the queue refuses its edits until
+//! the node has read the album again and calls `Db::readmit`.
 //!
 //! This file decides which caller gets which answer. `connection.rs` talks to SQLite.
 
@@ -38,7 +41,7 @@ pub(super) struct Writer {
     pub _home: Home,
     pub connection: WriteConnection,
     pub queue: Arc<Queue>,
-    /// A file that reserves disk space. It is deleted to make room for an urgent task, such as deleting an album.
+    /// A file whose only job is to take up disk space. It is deleted to make room for an urgent task, such as deleting an album.
     pub ballast: Ballast,
 }
 
@@ -55,7 +58,7 @@ impl Writer {
             self.store_and_answer(group);
             let was_log_copied = self.connection.copy_log_if_due(&self.queue);
             if was_log_copied {
-                // The copy has succeeded, so the disk may have room for a reserve that was used up.
+                // The copy has succeeded, so the disk may have room for the ballast again, if that was deleted.
                 self.ballast.restore();
             }
         }
@@ -87,7 +90,7 @@ impl Writer {
         }
     }
 
-    /// Stores one task. If an urgent one does not fit, frees the reserved disk space and tries once more.
+    /// Stores one task. If an urgent one does not fit, deletes the ballast and tries once more.
     fn store_alone(&mut self, task: &Task) -> Result<(), CommitError> {
         let group = std::slice::from_ref(task);
         match self.store(group) {
@@ -101,15 +104,14 @@ impl Writer {
     /// Stores a group, wholly or not at all.
     fn store(&mut self, group: &[Task]) -> Result<(), CommitError> {
         self.connection.store(group)?;
-        // An album that was deleted starts from nothing, so its edits need not be blocked any more (see `refuse`).
+        // An album that was deleted starts from nothing, so it need not be blocked any more.
         group.iter().flat_map(Task::dropped_albums).for_each(|album| self.queue.readmit(album));
         Ok(())
     }
 
     /// Answers these tasks with an error, and also all that wait in the queue, because those may build on them.
     ///
-    /// For the same reason the queue blocks new edits of the albums that these tasks edit, until [`Queue::readmit`]. It
-    /// begins to do so before the first caller is answered.
+    /// For the same reason the queue blocks the albums that these tasks edit, before the first caller is answered.
     fn refuse(&self, mut refused_tasks: Vec<Task>, trouble: Trouble) {
         let waiting_tasks = self.queue.fail(&refused_tasks, trouble);
         refused_tasks.extend(waiting_tasks);
@@ -144,8 +146,10 @@ impl Drop for AnswerOnExit {
 pub(super) fn refusal(path: &Path, bytes: usize, trouble: Trouble) -> CommitError {
     match trouble {
         Trouble::Busy => CommitError::Busy { path: path.into() },
-        // It is never `Other`: that stops the writer.
-        _ => CommitError::DiskFull { path: path.into(), needed: bytes.max(PAGE_BYTES) as u64 },
+        // No caller passes `Other`: for that trouble the connection stops, and returns `CommitError::Stopped`.
+        Trouble::NoRoom | Trouble::Other => {
+            CommitError::DiskFull { path: path.into(), needed: bytes.max(PAGE_BYTES) as u64 }
+        }
     }
 }
 

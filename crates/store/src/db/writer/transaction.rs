@@ -7,8 +7,9 @@
 //! 2. It notes the new pages in the *log's index* (`calotype.db-shm`), which may have to grow for that.
 //!
 //! If the disk has no room for step 2, SQLite reports a failure, although the transaction is complete in the log. After a
-//! crash the next start would find it there and accept it, while its callers were told that it is not stored. So such a
-//! transaction is tried once more, and overwritten in the log if it fails again.
+//! crash the next start would find it there and accept it, while its callers were told that it is not stored. So
+//! [`write_group`] empties the log into the database and tries once more. If the transaction still is not stored, it is
+//! overwritten in the log.
 
 use rusqlite::{Connection, TransactionBehavior};
 
@@ -17,7 +18,7 @@ use crate::db::queue::{Task, Work};
 use crate::db::sqlite::is_failure_of_log_index;
 use crate::db::{Trouble, rows};
 
-/// Writes a group. Returns the number of its writes, or SQLite's error with the kind of trouble that it means.
+/// Writes a group. Returns the number of its writes, or SQLite's error with what it means: no room, a lock, or anything else.
 pub(super) fn write_group(db: &mut Connection, group: &[Task]) -> Result<usize, (Trouble, rusqlite::Error)> {
     let mut outcome = run_transaction(db, group);
     let lacks_room_for_index =
@@ -26,16 +27,19 @@ pub(super) fn write_group(db: &mut Connection, group: &[Task]) -> Result<usize, 
     if lacks_room_for_index && log::copy_without_waiting(db).is_ok() {
         outcome = run_transaction(db, group);
     }
-    outcome.map_err(|e| {
-        // `Trouble::of` also asks for the system's last error on this connection. If the copy above has failed, that is the
-        // copy's error. This is wanted: a failed sync during the copy must not pass for a full disk.
-        let trouble = Trouble::of(db, &e);
-        if is_failure_of_log_index(&e) {
-            // This fails in step 2 as well, but by then it has done its job.
-            let _ = overwrite_failed_transaction(db);
-        }
-        (trouble, e)
-    })
+    outcome.map_err(|error| (clean_up_after(db, &error), error))
+}
+
+/// Makes sure that a failed transaction does not stay valid in the log. Returns what its error means.
+fn clean_up_after(db: &mut Connection, error: &rusqlite::Error) -> Trouble {
+    // `Trouble::of` also looks at the operating system's last error on this connection. If copying the log has failed, it finds
+    // the error of the copy. This is wanted: a failed sync during the copy must not pass for a full disk.
+    let trouble = Trouble::of(db, error);
+    if is_failure_of_log_index(error) {
+        // The error is ignored: this commit fails in step 2 as well, but its step 1 has overwritten the log by then.
+        let _ = overwrite_failed_transaction(db);
+    }
+    trouble
 }
 
 /// Stores a group in one transaction. Returns the number of its writes. After an error the transaction is dropped,
@@ -49,6 +53,7 @@ fn run_transaction(db: &mut Connection, group: &[Task]) -> rusqlite::Result<usiz
                 batch.iter().try_for_each(|write| rows::apply(&change, write))?;
                 write_count += batch.len();
             }
+            // Upkeep: deletes rows that were found damaged.
             Work::DeleteBad { op_numbers, values } => {
                 for &number in op_numbers {
                     write_count += usize::from(rows::delete_bad_op(&change, number)?);
@@ -57,6 +62,7 @@ fn run_transaction(db: &mut Connection, group: &[Task]) -> rusqlite::Result<usiz
                     write_count += usize::from(rows::delete_bad_value(&change, value)?);
                 }
             }
+            // Limits the size of the database file. Tests imitate a full disk with it.
             &Work::LimitPages(pages) => {
                 change.query_row(&format!("PRAGMA max_page_count({pages})"), [], |_| Ok(()))?;
             }
