@@ -4,7 +4,7 @@
 //! *boxes*, each named by four letters: these hold the codestream, and EXIF or XMP with the date.
 
 use super::{UndecodedFile, UndecodedMedia, cut_off_message};
-use crate::boxes::find_box;
+use crate::boxes::{find_box, read_number};
 use crate::exif::Exif;
 use crate::xmp;
 
@@ -19,15 +19,19 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
         // If the codestream is split over several boxes, each has a number of 4 bytes before its share.
         let first_share = || find_box(bytes, b"jxlp")?.get(4..);
         codestream = whole.or_else(first_share).ok_or("it has no picture")?;
-        // The box begins with 4 bytes that give the offset of the EXIF data behind them. They are skipped unread, so the date is
-        // found only if the data follows at once or after the usual `Exif\0\0`.
-        let exif_time = find_box(bytes, b"Exif").and_then(|block| Exif::new(block.get(4..)?)?.capture_time());
+        let exif_time = find_box(bytes, b"Exif").and_then(|content| read_exif_box(content)?.capture_time());
         taken = exif_time.or_else(|| xmp::capture_time(find_box(bytes, b"xml ")?));
         // Only boxes state their lengths, so a bare codestream that was cut off goes unnoticed.
         damaged = cut_off_message(bytes);
     }
-    let (width, height) = jpeg_xl_size(codestream).ok_or("its header ends early")?;
+    let (width, height) = jpeg_xl_size(codestream).ok_or("its header is damaged")?;
     Ok(UndecodedFile { kind: UndecodedMedia::JpegXl, width, height, taken, damaged })
+}
+
+/// The content of the box `Exif` begins with a number of 4 bytes: how many further bytes stand before the EXIF data.
+fn read_exif_box(content: &[u8]) -> Option<Exif<'_>> {
+    let offset = usize::try_from(read_number(content, 0, 4)?).ok()?;
+    Exif::new(content.get(4..)?.get(offset..)?)
 }
 
 /// Width and height from the header of a codestream, as the picture is shown. `None` if the header ends early, or is none.
@@ -79,5 +83,24 @@ impl BitReader<'_> {
             self.position += 1;
             Some(number | bit << n)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_date_is_found_behind_any_offset() {
+        // One directory with one entry, DateTimeOriginal, whose 20 bytes follow at offset 26.
+        let exif = b"MM\0*\0\0\0\x08\0\x01\x90\x03\0\x02\0\0\0\x14\0\0\0\x1a\0\0\0\x002020:01:02 03:04:05\0";
+        let boxed =
+            |name: &[u8], content: &[u8]| [&(content.len() as u32 + 8).to_be_bytes(), name, content].concat();
+        let eight_by_eight = boxed(b"jxlc", &[0xff, 0x0a, 0x41, 0x02]);
+        for (offset, between) in [(0_u32, &b""[..]), (0, b"Exif\0\0"), (6, b"Exif\0\0"), (3, b"abc")] {
+            let exif_box = boxed(b"Exif", &[&offset.to_be_bytes(), between, exif].concat());
+            let file = probe_jpeg_xl(&[exif_box, eight_by_eight.clone()].concat()).unwrap();
+            assert_eq!((file.width, file.height, file.taken.is_some()), (8, 8, true), "{offset}");
+        }
     }
 }
