@@ -11,8 +11,8 @@
 use crdt::id::PublicKey;
 
 use crate::Stage;
-use crate::election::Role;
 use crate::limits::{CLAIMS_MAX, JUMP_MAX, PASSED_MS};
+use crate::role::Role;
 use crate::wire::{Leadership, Standing};
 
 impl Stage {

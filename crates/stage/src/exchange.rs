@@ -13,11 +13,11 @@
 
 use crdt::id::{Digest, PublicKey, UserId};
 
-use crate::election::Role;
 use crate::event::{EventKind, StageEvent};
 use crate::limits::*;
 use crate::log::{EventFault, Page};
 use crate::peer::Peer;
+use crate::role::Role;
 use crate::wire::{Message, Standing, decode};
 use crate::{Action, Stage};
 

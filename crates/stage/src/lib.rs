@@ -26,7 +26,9 @@
 //! |---|---|
 //! | `own_acts.rs` | [`Stage::act`]: sends the acts of this device's user until they count |
 //! | `exchange.rs` | receives messages, and fetches missed events |
+//! | `role.rs` | this device's role, and its changes with time |
 //! | `election.rs`, `claims.rs`, `takeover.rs` | choose the coordinator, follow one, become one |
+//! | `penalties.rs` | goes on without a device that should coordinate and does not |
 //! | `coordinator.rs` | judges acts, and ends turns and votes |
 
 mod act;
@@ -39,6 +41,8 @@ pub mod limits;
 mod log;
 mod own_acts;
 mod peer;
+mod penalties;
+mod role;
 mod show;
 mod takeover;
 mod wire;
@@ -49,11 +53,11 @@ use crdt::Author;
 use crdt::id::{AlbumId, PublicKey, UserId};
 
 use coordinator::Phase;
-use election::Role;
 use limits::*;
 use log::Log;
 use own_acts::PendingAct;
 use peer::Peer;
+use role::Role;
 use wire::{Leadership, Message, Standing};
 
 pub use act::{MemberAct, SignedAct, VerifiedAct};

@@ -8,8 +8,8 @@
 
 use crate::act::{MemberAct, SignedAct};
 use crate::coordinator::Verdict;
-use crate::election::Role;
 use crate::limits::{GIVE_UP_MS, NUMBER_MAX, PENDING_MAX, RESEND_MS};
+use crate::role::Role;
 use crate::show::Refusal;
 use crate::wire::Message;
 use crate::{Action, Stage};

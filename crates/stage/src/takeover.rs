@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crdt::id::{PublicKey, UserId};
 
 use crate::Stage;
-use crate::election::Role;
 use crate::event::{Entry, EntryKind};
 use crate::limits::{GATHER_MS, JUMP_MAX, SILENT_MS};
+use crate::role::Role;
 use crate::wire::{Leadership, Message, Standing};
 
 /// A device that has events, and so a list that could be continued.
