@@ -1,0 +1,103 @@
+//! Chooses which device makes which part of a result. The [`Crew`] calls `assign_parts` after each event.
+//!
+//! A device that can take more gets the first part that nobody makes (`unassigned_part`). If there is none and the device is idle,
+//! it makes a part that a slower device still works on (`slow_part`); the first result counts.
+//!
+//! In a *shared* crew, several devices want the same result and each runs a crew of its own. There every part has a *designated*
+//! device, on which all crews agree without talking to each other. Other devices step in only after a while.
+
+use crdt::id::PublicKey;
+
+use super::{Assignment, Crew, Device, OpenPart};
+use crate::limits::{DESIGNATED_WAIT_MS, LOSSES_MAX};
+use crate::{Action, PartId};
+
+impl Crew {
+    /// Gives parts to the devices that can take more, first to those that have fewest.
+    pub(super) fn assign_parts(&mut self, now_ms: u64) {
+        while let Some((device, part)) = self.next_assignment(now_ms) {
+            let assignment = Assignment {
+                device,
+                began_ms: now_ms,
+                last_sign_ms: now_ms,
+                thousandths: 0,
+                first_progress: None,
+            };
+            self.open_parts.entry(part).and_modify(|open_part| open_part.assignments.push(assignment));
+            if let Some(device) = self.devices.get_mut(&device) {
+                device.works_since_ms.get_or_insert(now_ms);
+            }
+            self.actions.push_back(Action::Assign { device, part });
+        }
+    }
+
+    /// The next device that gets a part, and which part; `None` if no device can take one, or no part is left for it.
+    fn next_assignment(&self, now_ms: u64) -> Option<(PublicKey, PartId)> {
+        let mut candidates: Vec<(usize, PublicKey)> = Vec::new();
+        for (key, device) in self.devices.iter().filter(|(_, device)| device.may_take_parts(now_ms)) {
+            let parts = self.assignments_of(key).count();
+            if parts < device.parts_at_once {
+                candidates.push((parts, *key));
+            }
+        }
+        // Devices with the same number of parts come in the order of their keys.
+        candidates.sort();
+        candidates.into_iter().find_map(|(parts, device)| {
+            let is_idle = parts == 0;
+            let unassigned = self.unassigned_part(now_ms, &device, is_idle);
+            let part = unassigned.or_else(|| if is_idle { self.slow_part(now_ms, &device) } else { None })?;
+            Some((device, part))
+        })
+    }
+
+    /// The next part that nobody makes and this device may make. In a shared crew these are the parts for which it is designated. An
+    /// idle device also gets those that their designated devices have not begun for a while.
+    fn unassigned_part(&self, now_ms: u64, device: &PublicKey, is_idle: bool) -> Option<PartId> {
+        let may_make = |part: PartId, open_part: &OpenPart| {
+            let may_step_in = is_idle && now_ms >= open_part.added_ms + DESIGNATED_WAIT_MS;
+            !self.is_shared || may_step_in || self.designated_device(part) == Some(*device)
+        };
+        let mut unassigned = self.open_parts.iter().filter(|(_, open_part)| open_part.assignments.is_empty());
+        unassigned.find(|(part, open_part)| may_make(**part, open_part)).map(|(part, _)| *part)
+    }
+
+    /// The device that makes a part for all who want it: of the connected ones that never failed, that with the lowest hash of its key
+    /// and the part (rendezvous hashing: Thaler and Ravishankar, 1998).
+    fn designated_device(&self, part: PartId) -> Option<PublicKey> {
+        let is_reliable = |device: &Device| device.is_connected && !device.has_lied && device.losses == 0;
+        let reliable = self.devices.iter().filter(|(_, device)| is_reliable(device)).map(|(key, _)| *key);
+        reliable.min_by_key(|device| {
+            let mut hasher = blake3::Hasher::new();
+            hasher.update(&device.0).update(&part.to_le_bytes());
+            *hasher.finalize().as_bytes()
+        })
+    }
+
+    /// A part that this idle device would finish sooner than the device that makes it now. Of several, the one that would be
+    /// finished last.
+    fn slow_part(&self, now_ms: u64, device: &PublicKey) -> Option<PartId> {
+        let mut slowest: Option<(u64, PartId)> = None;
+        for (part, open_part) in &self.open_parts {
+            // At most two devices make the same part.
+            let [assignment] = &open_part.assignments[..] else { continue };
+            // The designated device makes the part for all who want it. So it gets some time before anybody makes it again.
+            let must_wait = self.is_shared && now_ms < assignment.began_ms + DESIGNATED_WAIT_MS;
+            if assignment.device == *device || must_wait {
+                continue;
+            }
+            let theirs_ms = self.remaining_ms(now_ms, open_part, assignment);
+            let ours_ms = self.expected_ms(now_ms, device, open_part.pixels);
+            // Making a part twice costs twice, so it must save a good deal of time.
+            if theirs_ms > ours_ms + ours_ms / 2 {
+                slowest = slowest.max(Some((theirs_ms, *part)));
+            }
+        }
+        slowest.map(|(_, part)| part)
+    }
+}
+
+impl Device {
+    fn may_take_parts(&self, now_ms: u64) -> bool {
+        self.is_connected && !self.has_lied && self.losses < LOSSES_MAX && now_ms >= self.paused_until_ms
+    }
+}

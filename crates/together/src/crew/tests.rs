@@ -1,0 +1,98 @@
+//! Tests of the rules by which a crew hands out parts.
+
+use super::*;
+
+const A: PublicKey = PublicKey([1; 32]);
+const B: PublicKey = PublicKey([2; 32]);
+
+fn crew(parts: u64, devices: &[PublicKey]) -> Crew {
+    let mut crew = Crew::new();
+    for part in 0..parts {
+        crew.handle(0, Event::PartAdded { part, pixels: 1000 });
+    }
+    for device in devices {
+        crew.handle(0, Event::DeviceJoined { device: *device, parts_at_once: 1, is_own: false });
+    }
+    crew
+}
+
+fn actions(crew: &mut Crew) -> Vec<Action> {
+    std::iter::from_fn(|| crew.poll()).collect()
+}
+
+#[test]
+fn a_silent_device_is_replaced_and_its_late_result_does_not_count() {
+    let mut crew = crew(2, &[A, B]);
+    let given = [Action::Assign { device: A, part: 0 }, Action::Assign { device: B, part: 1 }];
+    assert_eq!(actions(&mut crew), given);
+    crew.handle(2_000, Event::PartMade { device: B, part: 1 });
+    crew.handle(2_999, Event::Tick);
+    assert_eq!(actions(&mut crew), [Action::Accept { device: B, part: 1 }]);
+    crew.handle(3_000, Event::Tick);
+    let lost = [Action::Withdraw { device: A, part: 0 }, Action::Assign { device: B, part: 0 }];
+    assert_eq!(actions(&mut crew), lost);
+    crew.handle(3_100, Event::PartMade { device: A, part: 0 });
+    assert_eq!((actions(&mut crew), crew.is_done()), (vec![], false));
+    crew.handle(3_200, Event::PartMade { device: B, part: 0 });
+    assert_eq!((actions(&mut crew), crew.is_done()), (vec![Action::Accept { device: B, part: 0 }], true));
+}
+
+#[test]
+fn a_device_that_sent_a_wrong_result_gets_no_more_parts() {
+    let mut crew = crew(3, &[A]);
+    actions(&mut crew);
+    assert!(crew.must_check(&A, 1), "the first result");
+    crew.handle(1, Event::PartMade { device: A, part: 0 });
+    assert!(!crew.must_check(&A, 1) && crew.must_check(&A, CHECK_ONE_IN));
+    crew.handle(2, Event::WrongResult { device: A });
+    actions(&mut crew);
+    crew.handle(3, Event::DeviceLeft { device: A });
+    crew.handle(4, Event::DeviceJoined { device: A, parts_at_once: 1, is_own: false });
+    crew.handle(1 << 40, Event::Tick);
+    assert_eq!((actions(&mut crew), crew.has_lied(&A)), (vec![], true));
+    crew.handle(1 << 40, Event::DeviceJoined { device: B, parts_at_once: 1, is_own: false });
+    assert_eq!(actions(&mut crew), [Action::Assign { device: B, part: 1 }]);
+}
+
+/// A quick idle device makes the part of a slow one again. The first result counts, and the other device is told to stop.
+#[test]
+fn an_idle_device_also_makes_the_part_of_a_slow_one() {
+    let last_action_when_idle = |thousandths: u64| {
+        let mut crew = crew(3, &[A, B]);
+        crew.handle(50, Event::Progress { device: A, part: 0, thousandths: 1 });
+        crew.handle(100, Event::Progress { device: A, part: 0, thousandths });
+        crew.handle(100, Event::PartMade { device: B, part: 1 });
+        crew.handle(200, Event::PartMade { device: B, part: 2 });
+        let last = actions(&mut crew).pop().unwrap();
+        (crew, last)
+    };
+    let (_, last) = last_action_when_idle(900);
+    assert_eq!(last, Action::Accept { device: B, part: 2 }, "the slow device is nearly done");
+    let (mut crew, last) = last_action_when_idle(20);
+    assert_eq!(last, Action::Assign { device: B, part: 0 });
+    crew.handle(300, Event::PartMade { device: B, part: 0 });
+    let end = [Action::Accept { device: B, part: 0 }, Action::Withdraw { device: A, part: 0 }];
+    assert_eq!(actions(&mut crew), end);
+}
+
+/// Two crews that want the same result ask the same device for the same part.
+#[test]
+fn each_part_of_a_shared_result_is_made_once() {
+    let given = |order: [PublicKey; 2]| {
+        let mut crew = Crew::shared();
+        for device in order {
+            crew.handle(0, Event::DeviceJoined { device, parts_at_once: 9, is_own: false });
+        }
+        for part in 0..8 {
+            crew.handle(0, Event::PartAdded { part, pixels: 1000 });
+        }
+        let mut given = actions(&mut crew);
+        given.sort_by_key(|action| match action {
+            Action::Assign { part, .. } => *part,
+            other => panic!("{other:?}"),
+        });
+        given
+    };
+    let one = given([A, B]);
+    assert_eq!((one.len(), given([B, A])), (8, one));
+}
