@@ -1,5 +1,8 @@
 //! Notices when this machine has moved to another network or has slept. Then members are looked for at once, and whatever was
 //! true only for the old network is forgotten.
+//!
+//! Both are guesses. Any change of the outward addresses counts as another network, also a new temporary IPv6 address or a new
+//! virtual interface. And a process that was stopped for long looks like a machine that slept.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -57,6 +60,7 @@ pub async fn watch(handle: Handle) {
 fn read_state() -> NetworkState {
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let addresses = interfaces.iter().map(if_addrs::Interface::ip).collect();
+    // Every IPv6 interface has a link-local address, whatever network it is in. An IPv4 interface has one only if it got no other.
     let leads_out = |ip: &IpAddr| match ip {
         IpAddr::V4(ip) => !ip.is_loopback(),
         IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
@@ -93,8 +97,8 @@ impl Node {
         if let Some(dht) = self.internet.opened_dht() {
             dht.on_network_change();
         }
-        let choice = self.config.central.clone();
-        self.central.on_network_change(&choice);
+        // The connection to the central server is made anew, unless the settings choose one on this machine.
+        self.central.on_network_change(&self.config.central);
     }
 }
 

@@ -1,5 +1,9 @@
-//! The four messages of a code (docs/protocol.md §11), both sides. SPAKE2 turns the code into a key that both sides
-//! share only if they have the same code. Everything after that is sealed under this key.
+//! The four messages by which somebody uses a *code*: a number and some words that let a person into an album, or a new machine
+//! into an account (docs/protocol.md §11). The *joiner* has typed the code; the *responder* is a device that knows it.
+//!
+//! SPAKE2, a password-authenticated key exchange, turns the code into a key that both sides share only if they have the same code.
+//! Everything after that is *sealed*: encrypted and authenticated under this key (`secret.rs`). `texts.rs` has the contents. This
+//! file makes and checks the messages of both sides; the callers send them, usually through the *central*, the server for accounts.
 //!
 //! | | from | content |
 //! |---|---|---|
@@ -11,70 +15,22 @@
 //! The joiner's first message stands for one guess, no matter who answers it and how often. It can be repeated after a
 //! lost connection, so it is made from a seed that the joiner keeps.
 
+mod secret;
+mod texts;
+
 use central::proto::{Bytes, MailboxKind};
-use chacha20poly1305::aead::{Aead as _, KeyInit as _};
-use chacha20poly1305::{XChaCha20Poly1305, XNonce};
-use crdt::fact::Role;
-use crdt::id::{AlbumId, Digest, PublicKey, Signature};
-use crdt::keys::{Certificate, Domain, KeyPair, verify};
+use crdt::id::Digest;
+use crdt::keys::{Certificate, KeyPair};
 use rand::{CryptoRng, RngCore, SeedableRng as _};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use spake2::{Ed25519Group, Identity, Password, Spake2};
 use zeroize::Zeroizing;
 
+use self::secret::{ANSWER_CONTEXT, CLAIM_CONTEXT, JOINER_NAME, OFFER_CONTEXT, RESPONDER_NAME, SharedSecret};
+use self::texts::{FORMAT_VERSION, SealedMessage, SecondMessage, from_json, to_json};
 use super::MessageError;
 use super::invite_words::SpokenCode;
 
-/// Version of the sealed texts.
-const FORMAT_VERSION: u64 = 1;
-/// The names of the two sides, in SPAKE2 and in front of the text that each signs.
-const JOINER_NAME: &str = "calotype 1 joiner";
-const RESPONDER_NAME: &str = "calotype 1 responder";
-/// The first bytes that go into the transcript's hash.
-const TRANSCRIPT_PREFIX: &[u8] = b"calotype 1 transcript\n";
-/// The contexts from which the keys of the three sealed texts are derived.
-const OFFER_CONTEXT: &str = "calotype 1 code offer";
-const CLAIM_CONTEXT: &str = "calotype 1 code claim";
-const ANSWER_CONTEXT: &str = "calotype 1 code answer";
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Person {
-    /// Any text: only the key says who it is.
-    pub name: String,
-    /// The root key.
-    pub root: PublicKey,
-}
-
-/// The album that a code leads into.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AlbumOffer {
-    pub id: AlbumId,
-    pub name: String,
-    pub owner: Person,
-    /// The joiner's role in it.
-    pub role: Role,
-    /// Who invited.
-    pub by: Person,
-}
-
-/// The sealed text of the second message: whoever answers says what the code is for.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Offer {
-    v: u64,
-    /// The central's key, as the device that answers sees it. All zeros if that device has reached no central, as is possible
-    /// when a guest comes across the internet.
-    pub central: Digest,
-    /// Who answers.
-    pub cert: Certificate,
-    sig: Signature,
-    /// For kind `album`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub album: Option<AlbumOffer>,
-    /// For kind `device`: whose account it is.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub account: Option<Person>,
-}
+pub use self::texts::{AlbumOffer, Answer, Claim, Offer, Person, Refusal};
 
 /// What a code leads to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,142 +39,6 @@ pub enum CodeTarget {
     Album(AlbumOffer),
     /// The joiner's machine becomes a device of this person's account.
     Account(Person),
-}
-
-/// The sealed text of the third message: who joins.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Claim {
-    v: u64,
-    /// The central's key as the joiner sees it.
-    pub central: Digest,
-    /// For kind `album`: the joiner's device.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cert: Option<Certificate>,
-    /// For kind `device`: the key to be certified.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub device: Option<PublicKey>,
-    /// Name of the account; for kind `device`, of the new machine.
-    pub name: String,
-    sig: Signature,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Refusal {
-    /// A word of docs/errors.md.
-    pub code: String,
-    pub message: String,
-}
-
-/// The sealed text of the fourth message.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
-    v: u64,
-    /// For kind `album`: the addresses of the device that answers. The joiner's membership is durable by then.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub addresses: Option<Vec<String>>,
-    /// For kind `device`: the new device's certificate.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cert: Option<Certificate>,
-    /// For kind `device`: the root's seed, sealed under the password. It comes with every certificate; the new machine refuses
-    /// an answer without it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sealed_root: Option<Bytes>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refused: Option<Refusal>,
-}
-
-impl Answer {
-    /// The answer to a joiner whose membership is durable.
-    pub fn granted(addresses: Vec<String>) -> Self {
-        Self { v: FORMAT_VERSION, addresses: Some(addresses), ..Self::default() }
-    }
-
-    /// The answer to a new machine of the account.
-    pub fn certified(cert: Certificate, sealed_root: Option<Bytes>) -> Self {
-        Self { v: FORMAT_VERSION, cert: Some(cert), sealed_root, ..Self::default() }
-    }
-
-    pub fn refused(code: &str, message: &str) -> Self {
-        let refused = Refusal { code: code.to_owned(), message: message.to_owned() };
-        Self { v: FORMAT_VERSION, refused: Some(refused), ..Self::default() }
-    }
-}
-
-/// The second message as JSON: the responder's SPAKE2 message, and the sealed [`Offer`].
-#[derive(Serialize, Deserialize)]
-struct SecondMessage {
-    pake: Bytes,
-    #[serde(rename = "box")]
-    sealed: Bytes,
-}
-
-/// The third or fourth message as JSON: a sealed [`Claim`] or [`Answer`].
-#[derive(Serialize, Deserialize)]
-struct SealedMessage {
-    #[serde(rename = "box")]
-    sealed: Bytes,
-}
-
-/// What both sides share after the first two messages, if they began with the same code.
-struct SharedSecret {
-    /// The key that SPAKE2 gives.
-    key: Zeroizing<Vec<u8>>,
-    /// A hash of the code and both SPAKE2 messages.
-    transcript: [u8; 32],
-}
-
-impl SharedSecret {
-    fn new(code: &SpokenCode, key: Vec<u8>, joiner_message: &[u8], responder_message: &[u8]) -> Self {
-        let mut hasher = blake3::Hasher::new();
-        for part in [TRANSCRIPT_PREFIX, code.to_string().as_bytes(), joiner_message, responder_message] {
-            hasher.update(part);
-        }
-        Self { key: Zeroizing::new(key), transcript: *hasher.finalize().as_bytes() }
-    }
-
-    /// Each context has its own key, which seals one message only, so the nonce may be the same.
-    fn cipher(&self, context: &str) -> XChaCha20Poly1305 {
-        let material = Zeroizing::new([&self.key[..], &self.transcript].concat());
-        XChaCha20Poly1305::new(&blake3::derive_key(context, &material).into())
-    }
-
-    fn seal<T: Serialize>(&self, context: &str, value: &T) -> Bytes {
-        let sealed = self.cipher(context).encrypt(&XNonce::default(), &to_json(value)[..]);
-        Bytes(sealed.expect("a message far below the cipher's limit"))
-    }
-
-    fn open<T: DeserializeOwned>(&self, context: &str, sealed: &Bytes) -> Result<T, MessageError> {
-        let text = self.cipher(context).decrypt(&XNonce::default(), &sealed.0[..]);
-        from_json(&text.map_err(|_| MessageError::WrongWords)?)
-    }
-
-    /// The text that a side signs. It begins with the side's name, so that neither can pass off the other's signature
-    /// as its own.
-    fn signed_text(&self, side: &str) -> Vec<u8> {
-        [side.as_bytes(), &self.transcript].concat()
-    }
-
-    fn sign(&self, side: &str, device: &KeyPair) -> Signature {
-        device.sign(Domain::Code, &self.signed_text(side))
-    }
-
-    fn check(&self, side: &str, device: &PublicKey, sig: &Signature) -> Result<(), MessageError> {
-        let is_valid = verify(device, Domain::Code, &self.signed_text(side), sig);
-        if is_valid { Ok(()) } else { Err(MessageError::BadSignature) }
-    }
-}
-
-/// The identities of the joiner and the responder in SPAKE2.
-fn identities() -> (Identity, Identity) {
-    (Identity::new(JOINER_NAME.as_bytes()), Identity::new(RESPONDER_NAME.as_bytes()))
-}
-
-fn to_json<T: Serialize>(value: &T) -> Vec<u8> {
-    serde_json::to_vec(value).expect("plain data has a JSON text")
-}
-
-fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, MessageError> {
-    serde_json::from_slice(bytes).map_err(|_| MessageError::Malformed)
 }
 
 /// The side that typed a code, before the second message.
@@ -230,6 +50,7 @@ pub struct Joiner {
 /// The joiner's side after the second message.
 pub struct OpenedOffer {
     shared_secret: SharedSecret,
+    /// Whether the code leads to an album or to an account.
     kind: MailboxKind,
     /// Who answers.
     pub cert: Certificate,
@@ -372,6 +193,11 @@ impl Responder {
     pub fn make_answer(self, answer: &Answer) -> Vec<u8> {
         to_json(&SealedMessage { sealed: self.shared_secret.seal(ANSWER_CONTEXT, answer) })
     }
+}
+
+/// The identities of the joiner and the responder in SPAKE2.
+fn identities() -> (Identity, Identity) {
+    (Identity::new(JOINER_NAME.as_bytes()), Identity::new(RESPONDER_NAME.as_bytes()))
 }
 
 #[cfg(test)]

@@ -2,7 +2,8 @@
 //! [`Facts`], and `diagnose` draws the conclusions. This file has data only.
 //!
 //! The *central* is the server that has the accounts and tells members each other's addresses. A *link* is a connection with
-//! a member's device, and to *dial* is to try to open one. The *home* is the folder in which this node runs.
+//! a member's device, and to *dial* is to try to open one. The *home* is the folder in which this node runs. A *code* is a
+//! number and some words that let a guest into an album; it is *open* while it can still be used.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -44,7 +45,9 @@ pub struct Facts {
 pub enum AccountState {
     #[default]
     NoAccount,
+    /// With the account's name.
     LoggedOut(String),
+    /// With the account's name.
     LoggedIn(String),
 }
 
@@ -106,13 +109,16 @@ pub struct Member {
 #[derive(Debug)]
 pub enum Contact {
     Linked,
+    /// This node blocks the member, or all of their devices.
     Blocked,
     /// No device of the member is known.
     NoDevice,
     /// A device is known, but no address.
     NoAddress,
-    /// No address led to the member. Each that was tried has its error. Empty if there were too many addresses to try any
-    /// of this member: then the diagnosis says nothing of the member.
+    /// No address led to the member. Each that was tried has its error.
+    ///
+    /// An empty list means that none was tried, because `doctor` tries only a limited number for all members together. The
+    /// diagnosis then says nothing of the member.
     DialsFailed(Vec<(SocketAddr, DialError)>),
 }
 
@@ -143,7 +149,7 @@ pub struct GuestCheck {
 #[derive(Debug, Default)]
 pub struct RelayCheck {
     pub in_use: Vec<String>,
-    /// The address of each further central of the settings that does not help now, with the reason.
+    /// The further centrals that the settings name and that cannot be used now: each one's address, and the reason.
     pub unavailable: Vec<(String, String)>,
 }
 

@@ -1,38 +1,138 @@
 //! The result of a stage. On a stage, members look at one image together and vote on how to filter it (docs/protocol.md §17). The
 //! result is that image, filtered by the recipe that won. Members who share work make it together, and screens show its rows as they
 //! arrive. It is in no album until somebody keeps it.
+//!
+//! `stage_results.rs` creates a [`StageResult`] and runs [`StageResult::run`] as a task. Screens and commands read the result's
+//! progress and its strips meanwhile, or wait for the whole file (the *version*).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use crdt::id::{AlbumId, BlobHash};
 use filters::Recipe;
 use messages::News;
 use tokio::sync::watch;
-use tokio_util::task::AbortOnDropHandle;
 use versions::Version;
 
 use super::asker::{Helper, MadePart, SharedWork};
+use super::lock;
 use crate::blobs::blocking;
 use crate::news;
-use crate::run::{Handle, Node};
+use crate::run::Handle;
 
 /// Longest side of a strip, in pixels.
 const STRIP_SIDE_MAX: u32 = 1600;
-/// Media types that hold a single picture, which can be made in parts.
-const STILL_MEDIA: [&str; 5] = ["image/jpeg", "image/png", "image/bmp", "image/tiff", "image/heic"];
 
-/// The results of this home's stages, by album. Dropping a result's task stops the work on it.
-#[derive(Default)]
-pub struct StageResults(BTreeMap<AlbumId, (Arc<StageResult>, AbortOnDropHandle<()>)>);
+/// The result of one stage: one image, filtered by one recipe.
+pub struct StageResult {
+    pub image: BlobHash,
+    pub recipe: String,
+    /// The rows that are here, by the first row of each strip.
+    strips: Mutex<BTreeMap<u32, Strip>>,
+    /// The whole result, once it is made.
+    version: Mutex<Option<Arc<Version>>>,
+    /// The devices that make it, and what each does.
+    helpers: Mutex<Vec<Helper>>,
+    progress: watch::Sender<ResultProgress>,
+}
 
-impl StageResults {
-    /// How much of an album's result is made. `None` if nobody has asked for the result, or it could not be made.
-    pub fn percent(&self, album: &AlbumId) -> Option<u64> {
-        let (result, _) = self.0.get(album)?;
-        let progress = result.progress();
-        (!progress.has_failed()).then(|| progress.percent())
+impl StageResult {
+    /// A result of which nothing is made yet.
+    pub(super) fn new(image: BlobHash, recipe: String) -> Self {
+        StageResult {
+            image,
+            recipe,
+            strips: Mutex::default(),
+            version: Mutex::default(),
+            helpers: Mutex::default(),
+            progress: watch::Sender::new(ResultProgress::default()),
+        }
+    }
+
+    /// Makes the result, and tells those who wait for it that the work has ended. `name` is the image's name in the album.
+    pub(super) async fn run(&self, node: &Handle, album: AlbumId, name: &str) {
+        let is_made = self.make(node, album, name).await.is_some();
+        self.progress.send_modify(|progress| progress.end(is_made));
+        self.report_progress(node, album);
+    }
+
+    /// Tells those who wait for the result that the work has ended, because its task is being dropped.
+    pub(super) fn abandon(&self) {
+        self.progress.send_modify(|progress| progress.has_ended = true);
+    }
+
+    pub fn progress(&self) -> ResultProgress {
+        *self.progress.borrow()
+    }
+
+    /// The rows that are here, from the top.
+    pub fn strips(&self) -> Vec<Strip> {
+        lock(&self.strips).values().cloned().collect()
+    }
+
+    pub fn helpers(&self) -> Vec<Helper> {
+        lock(&self.helpers).clone()
+    }
+
+    /// Waits until the result is made, and returns it; `None` if it cannot be made. `report_progress` is called each time more of it
+    /// is made.
+    pub async fn wait_for_version(&self, report_progress: impl Fn(ResultProgress)) -> Option<Arc<Version>> {
+        let mut changes = self.progress.subscribe();
+        loop {
+            let progress = *changes.borrow_and_update();
+            if progress.has_ended {
+                return lock(&self.version).clone();
+            }
+            report_progress(progress);
+            changes.changed().await.ok()?;
+        }
+    }
+
+    /// Makes the result. If that fails, the version stays `None`.
+    async fn make(&self, node: &Handle, album: AlbumId, name: &str) -> Option<()> {
+        let recipe: Recipe = self.recipe.parse().ok()?;
+        let (blobs, image) = (node.blobs.clone(), self.image);
+        let file = blocking(move || blobs.read(&image.0)).await.ok()?;
+        let own_device = node
+            .with(|node| node.account.as_ref().map(|account| account.certificate.device))
+            .await
+            .ok()??;
+        let shared_work = SharedWork::begin_stage_result(node, album, recipe, own_device).await;
+        let on_part = |part: &MadePart| {
+            let rows_made = self.add_strip(part);
+            *lock(&self.helpers) = shared_work.helpers();
+            self.progress.send_modify(|progress| {
+                progress.rows_made = rows_made;
+                progress.rows = part.picture_height;
+            });
+            self.report_progress(node, album);
+        };
+        let version = shared_work.make_version((self.image, name), &file, on_part).await;
+        let version = version.inspect_err(|error| tracing::info!("the stage's result: {error}")).ok()?;
+        *lock(&self.version) = Some(Arc::new(version));
+        Some(())
+    }
+
+    /// Keeps a part that a device has made as a strip. Returns how many rows all strips have.
+    fn add_strip(&self, part: &MadePart) -> u32 {
+        // Encoding a strip takes only a few milliseconds, so it is done here.
+        let icc = part.picture.source.decoded.metadata.icc.as_deref();
+        let jpeg = codec::preview_with_profile(&part.pixels, STRIP_SIDE_MAX, icc);
+        let jpeg = jpeg.unwrap_or_default();
+        let strip = Strip { rows: part.rows.clone(), width: part.pixels.width, jpeg: Arc::new(jpeg) };
+        let mut strips = lock(&self.strips);
+        strips.insert(part.rows.start, strip);
+        strips.values().map(|strip| strip.rows.len() as u32).sum()
+    }
+
+    /// Tells the programs that are attached to this node, such as a prompt, how much of the result is made.
+    fn report_progress(&self, node: &Handle, album: AlbumId) {
+        let news = News::StageMade { recipe: self.recipe.clone(), percent: self.progress().percent() };
+        node.enqueue(move |node| {
+            let name = node.engine.album(&album).map(|album| album.name().to_owned());
+            news::report(node, name, news);
+        });
     }
 }
 
@@ -75,136 +175,6 @@ impl ResultProgress {
         if !is_made {
             self.rows_made = 0;
         }
-    }
-}
-
-/// The result of one stage: one image, filtered by one recipe.
-pub struct StageResult {
-    pub image: BlobHash,
-    pub recipe: String,
-    /// The rows that are here, by the first row of each strip.
-    strips: Mutex<BTreeMap<u32, Strip>>,
-    /// The whole result, once it is made.
-    version: Mutex<Option<Arc<Version>>>,
-    helpers: Mutex<Vec<Helper>>,
-    progress: watch::Sender<ResultProgress>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-impl StageResult {
-    pub fn progress(&self) -> ResultProgress {
-        *self.progress.borrow()
-    }
-
-    /// The rows that are here, from the top.
-    pub fn strips(&self) -> Vec<Strip> {
-        lock(&self.strips).values().cloned().collect()
-    }
-
-    pub fn helpers(&self) -> Vec<Helper> {
-        lock(&self.helpers).clone()
-    }
-
-    /// Waits until the result is made, and returns it; `None` if it cannot be made. `report_progress` is called each time more of it
-    /// is made.
-    pub async fn wait_for_version(&self, report_progress: impl Fn(ResultProgress)) -> Option<Arc<Version>> {
-        let mut changes = self.progress.subscribe();
-        loop {
-            let progress = *changes.borrow_and_update();
-            if progress.has_ended {
-                return lock(&self.version).clone();
-            }
-            report_progress(progress);
-            changes.changed().await.ok()?;
-        }
-    }
-
-    /// Makes the result. If that fails, the version stays `None`.
-    async fn make(&self, node: &Handle, album: AlbumId, name: &str) -> Option<()> {
-        let recipe: Recipe = self.recipe.parse().ok()?;
-        let (blobs, image) = (node.blobs.clone(), self.image);
-        let file = blocking(move || blobs.read(&image.0)).await.ok()?;
-        let own_device = node
-            .with(|node| node.account.as_ref().map(|account| account.certificate.device))
-            .await
-            .ok()??;
-        let shared_work = SharedWork::begin_stage_result(node, album, recipe, own_device).await;
-        let add_strip = |part: &MadePart| {
-            // Encoding a strip takes only a few milliseconds, so it is done here.
-            let icc = part.picture.source.decoded.metadata.icc.as_deref();
-            let jpeg = codec::preview_with_profile(&part.pixels, STRIP_SIDE_MAX, icc);
-            let jpeg = jpeg.unwrap_or_default();
-            let strip = Strip { rows: part.rows.clone(), width: part.pixels.width, jpeg: Arc::new(jpeg) };
-            let mut strips = lock(&self.strips);
-            strips.insert(part.rows.start, strip);
-            let rows_made = strips.values().map(|strip| strip.rows.len() as u32).sum();
-            drop(strips);
-            *lock(&self.helpers) = shared_work.helpers();
-            self.progress.send_modify(|progress| {
-                progress.rows_made = rows_made;
-                progress.rows = part.picture_height;
-            });
-            self.report_progress(node, album);
-        };
-        let version = shared_work.make_version((self.image, name), &file, add_strip).await;
-        let version = version.inspect_err(|error| tracing::info!("the stage's result: {error}")).ok()?;
-        *lock(&self.version) = Some(Arc::new(version));
-        Some(())
-    }
-
-    /// Tells the home's clients how much of the result is made.
-    fn report_progress(&self, node: &Handle, album: AlbumId) {
-        let news = News::StageMade { recipe: self.recipe.clone(), percent: self.progress().percent() };
-        node.enqueue(move |node| {
-            let name = node.engine.album(&album).map(|album| album.name().to_owned());
-            news::report(node, name, news);
-        });
-    }
-}
-
-impl Node {
-    /// The result of an album's stage. The first call after a vote starts the work. `None` if no recipe has won, if the result was in
-    /// the album before the work began, if no member shares work, or if the image on the stage is not here or not a single picture.
-    pub fn stage_result(&mut self, id: AlbumId) -> Option<Arc<StageResult>> {
-        let show = self.stages.of(&id).and_then(|stage| stage.show());
-        let wanted = show.and_then(|show| Some((show.image, show.style.clone()?)));
-        let is_kept = show.is_some_and(|show| show.kept.is_some());
-        if let (Some((known, _)), Some((image, recipe))) = (self.stage_results.0.get(&id), &wanted)
-            && (known.image, &known.recipe) == (*image, recipe)
-        {
-            return Some(known.clone());
-        }
-        // Another recipe has won, or the stage was closed. Dropping the old result stops the work on it, here and on other machines.
-        if let Some((old, _)) = self.stage_results.0.remove(&id) {
-            old.progress.send_modify(|progress| progress.has_ended = true);
-            self.helper_service.clear_stage();
-        }
-        let (image, recipe) = wanted.filter(|_| !is_kept)?;
-        let view = self.engine.album(&id)?.images_of_blob(&image).into_iter().next()?;
-        let is_still = view.image.shape.is_some_and(|shape| STILL_MEDIA.contains(&shape.media.as_str()));
-        let is_work_shared = self.config.share_work || !self.helpers(&id).is_empty();
-        if !is_still || !is_work_shared || !self.engine.is_here(&image) {
-            return None;
-        }
-        let result = Arc::new(StageResult {
-            image,
-            recipe,
-            strips: Mutex::default(),
-            version: Mutex::default(),
-            helpers: Mutex::default(),
-            progress: watch::Sender::new(ResultProgress::default()),
-        });
-        let (node, new_result) = (self.handle.clone(), result.clone());
-        let task = tokio::spawn(async move {
-            let is_made = new_result.make(&node, id, &view.name).await.is_some();
-            new_result.progress.send_modify(|progress| progress.end(is_made));
-            new_result.report_progress(&node, id);
-        });
-        self.stage_results.0.insert(id, (result.clone(), AbortOnDropHandle::new(task)));
-        Some(result)
     }
 }
 

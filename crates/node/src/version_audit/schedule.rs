@@ -35,6 +35,7 @@ const CHANGES_MAX: usize = 2000;
 /// What the audit remembers between two tasks.
 #[derive(Default)]
 pub struct Audit {
+    /// Wakes the audit when there may be new work.
     pub(super) wake_up: Arc<Notify>,
     /// Versions that arrived since the start, the newest last.
     new_versions: VecDeque<(AlbumId, FactId)>,
@@ -46,7 +47,8 @@ pub struct Audit {
     has_waiting: bool,
     /// How long to wait before looking at those again.
     round_pause: Duration,
-    /// Versions that could not be checked or made since the start, so that they are not tried again.
+    /// Versions that could not be checked or made since the start, so that they are not tried again. A claim says that a certain
+    /// file is the result of a certain source and recipe.
     pub(super) uncheckable: BTreeSet<Claim>,
     /// How many versions were made here instead of downloaded.
     pub(super) remade_count: u64,
@@ -58,6 +60,17 @@ struct EntryRange {
     from: BlobHash,
     /// `None`: up to the last hash.
     until: Option<BlobHash>,
+}
+
+impl EntryRange {
+    /// What is left of the range after a turn has looked at [`ENTRIES_PER_TURN`] entries, the last with the file `last_hash`.
+    ///
+    /// Several entries can have the same file, so the rest begins at that file again. But if all entries of the turn had the range's
+    /// first file, the round would never get past it. Then its remaining entries are skipped.
+    fn rest_after_full_turn(self, last_hash: BlobHash) -> Option<EntryRange> {
+        let from = if last_hash == self.from { next_hash(last_hash)? } else { last_hash };
+        Some(EntryRange { from, ..self })
+    }
 }
 
 /// What the audit does next.
@@ -73,21 +86,9 @@ pub enum NextWork {
 impl Node {
     /// The next thing to do: the newest of the new versions first, then the next entries of the round.
     pub(super) fn next_audit_work(&mut self) -> NextWork {
-        let mut new_versions = std::mem::take(&mut self.audit.new_versions);
-        for index in (0..new_versions.len()).rev() {
-            let (album, entry) = new_versions[index];
-            match self.need_of_fact(&album, &entry) {
-                Need::Nothing => {
-                    new_versions.remove(index);
-                }
-                Need::Wait => self.audit.has_waiting = true,
-                Need::Task(task) => {
-                    self.audit.new_versions = new_versions;
-                    return NextWork::Task(task);
-                }
-            }
+        if let Some(task) = self.task_of_new_versions() {
+            return NextWork::Task(task);
         }
-        self.audit.new_versions = new_versions;
         if let Some(range) = self.audit.unvisited.pop() {
             return self.visit_entries(range);
         }
@@ -103,6 +104,22 @@ impl Node {
         NextWork::Pause(round_pause)
     }
 
+    /// The task of the newest new version that has one. Newer ones that need nothing are forgotten. The version of the task stays in
+    /// the list until it needs nothing either.
+    fn task_of_new_versions(&mut self) -> Option<Box<AuditTask>> {
+        for index in (0..self.audit.new_versions.len()).rev() {
+            let (album, entry) = self.audit.new_versions[index];
+            match self.need_of_fact(&album, &entry) {
+                Need::Nothing => {
+                    self.audit.new_versions.remove(index);
+                }
+                Need::Wait => self.audit.has_waiting = true,
+                Need::Task(task) => return Some(task),
+            }
+        }
+        None
+    }
+
     /// Begins a round over all entries of all albums. Each album begins at a random hash, so that nobody can choose
     /// when an entry is looked at.
     fn begin_round(&mut self) {
@@ -112,6 +129,7 @@ impl Node {
             let from_start = EntryRange { album: album.id(), from: start, until: None };
             [before_start, from_start]
         };
+        // The last range is taken first. So each album is walked from `start` to its end, and then from its beginning to `start`.
         self.audit.unvisited = self.engine.albums().flat_map(ranges).collect();
         self.audit.has_waiting = false;
     }
@@ -124,9 +142,12 @@ impl Node {
         let is_in_range =
             |(_, image, _): &(FactId, Image, UserId)| range.until.is_none_or(|until| image.hash < until);
         let entries = album.entries_from(&range.from).take_while(is_in_range).take(ENTRIES_PER_TURN);
-        let (mut visited, mut last_hash, mut has_waiting) = (0, range.from, false);
+        let mut visited = 0;
+        let mut last_hash = range.from;
+        let mut has_waiting = false;
         for (entry, image, user) in entries {
-            (visited, last_hash) = (visited + 1, image.hash);
+            visited += 1;
+            last_hash = image.hash;
             match self.need_of_entry(album, entry, &image, user) {
                 Need::Nothing => {}
                 Need::Wait => has_waiting = true,
@@ -139,10 +160,8 @@ impl Node {
         }
         self.audit.has_waiting |= has_waiting;
         if visited == ENTRIES_PER_TURN {
-            // The next turn begins at the last file again, as it may have more entries. But if all these entries had that
-            // file, the round would never get past it, so the rest of its entries are skipped.
-            let next = if last_hash == range.from { next_hash(last_hash) } else { Some(last_hash) };
-            self.audit.unvisited.extend(next.map(|from| EntryRange { from, ..range }));
+            // The range may have more entries.
+            self.audit.unvisited.extend(range.rest_after_full_turn(last_hash));
         }
         NextWork::LookFurther
     }
@@ -171,11 +190,13 @@ pub fn note_new_versions(node: &mut Node, id: AlbumId, changes: &[Change]) {
         return audit.wake_up.notify_one();
     }
     for change in changes {
+        // `Live`: a fact has begun to count in the album. Only facts that add an image with a recipe matter here.
         if let Change::Live { id: entry } = change
             && let Some(Fact::Image(image)) = album.fact(entry).map(|element| element.fact)
             && image.version.is_some()
         {
             audit.new_versions.push_back((id, *entry));
+            // The oldest one is left to the next round.
             if audit.new_versions.len() > NEW_VERSIONS_MAX {
                 audit.new_versions.pop_front();
                 audit.is_round_due = true;

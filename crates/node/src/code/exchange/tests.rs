@@ -1,5 +1,7 @@
 //! Tests of both sides of an exchange, and of attacks by somebody in between.
 
+use crdt::fact::Role;
+use crdt::id::{AlbumId, PublicKey, Signature};
 use rand::rngs::OsRng;
 
 use super::*;
