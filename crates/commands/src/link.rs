@@ -9,13 +9,14 @@
 //!           ◄──────────────  answer   a certificate for that key, and the account's root key, locked with the password
 //! ```
 
+use ::central::Client;
 use ::central::proto::{End, ExchangeId, MailboxKind};
 use crdt::id::Digest;
 use crdt::keys::KeyPair;
 use node::account::Account;
 use node::code::MessageError;
 use node::code::answer::Mail;
-use node::code::exchange::{CodeTarget, Joiner};
+use node::code::exchange::{CodeTarget, Joiner, OpenedOffer, Person};
 use node::code::locate;
 use rand::RngCore as _;
 use tokio::sync::broadcast::Receiver;
@@ -66,65 +67,96 @@ impl Command for Link {
         locate::find_central(node, code.number, self.host, MailboxKind::Device, CENTRAL_WAIT).await?;
         let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
 
-        // Knock.
         let joiner = Joiner::new(code.clone(), *random_seed());
         let mut mail = node.with(|node| node.codes.mail.subscribe()).await?;
         let opening =
             client.knock(code.number, joiner.first_message()).await.map_err(central::client_failure)?;
+        let exchange = opening.exchange;
 
-        // Read and check the offer.
-        let (body, end) = next_answer(&mut mail, opening.exchange).await?;
-        // Fails, and tells the other machine so, unless its message has ended the exchange already.
-        let reject_message = async |fault| {
-            if end.is_none() {
-                codes::send_mismatch(&client, opening.exchange).await;
+        let (body, end) = next_answer(&mut mail, exchange).await?;
+        let offer = match check_offer(node, &joiner, &body).await? {
+            Ok(offer) => offer,
+            Err(fault) => {
+                // The other machine is told, unless its message has ended the exchange already.
+                if end.is_none() {
+                    codes::send_mismatch(&client, exchange).await;
+                }
+                return Err(fault_failure(fault));
             }
-            Err(fault_failure(fault))
-        };
-        let opened_offer = match joiner.read_offer(MailboxKind::Device, &body) {
-            Ok(opened_offer) => opened_offer,
-            Err(fault) => return reject_message(fault).await,
-        };
-        let CodeTarget::Account(owner) = opened_offer.target.clone() else {
-            return reject_message(MessageError::WrongKind).await;
-        };
-        let (central_key, device_name) =
-            node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
-        // Both machines have to see the same central, and the one that answers has to be the account's.
-        let central_key =
-            central_key.filter(|key| *key == opened_offer.central && opened_offer.cert.root == owner.root);
-        let Some(central_key) = central_key else {
-            return reject_message(MessageError::BadSignature).await;
         };
 
-        // Claim.
         let device = KeyPair::from_seed(&random_seed());
         // Somebody may have registered an account here meanwhile.
         refuse_if_has_account(node).await?;
         let (no_certificate, no_end) = (None, None);
-        let claim = opened_offer.make_claim(central_key, &device_name, &device, no_certificate);
-        client.mail(opening.exchange, claim, no_end).await.map_err(central::client_failure)?;
+        let claim = offer.opened.make_claim(offer.central_key, &offer.device_name, &device, no_certificate);
+        client.mail(exchange, claim, no_end).await.map_err(central::client_failure)?;
 
-        // Read the answer, and log in with what it gave.
-        let (body, _) = next_answer(&mut mail, opening.exchange).await?;
-        let answer = opened_offer.read_answer(&body).map_err(fault_failure)?;
-        if let Some(refused) = answer.refused {
-            let message = shorten(&refused.message, REASON_COLUMNS);
-            return Err(Failure::new(Code::Auth, message, "make a new code: /approveDevice"));
+        let (body, _) = next_answer(&mut mail, exchange).await?;
+        let account = account_from_answer(&offer, &body, &device)?;
+        log_in(node, &client, account).await
+    }
+}
+
+/// An offer that was found to be right, and what the claim needs.
+struct CheckedOffer {
+    opened: OpenedOffer,
+    /// Whose account it is.
+    owner: Person,
+    /// The key of the central, which both machines see.
+    central_key: Digest,
+    /// This machine's name.
+    device_name: String,
+}
+
+/// Opens and checks the offer. The inner error says what is wrong with it; the outer one means that the node has ended.
+async fn check_offer(
+    node: &Handle,
+    joiner: &Joiner,
+    body: &[u8],
+) -> Result<std::result::Result<CheckedOffer, MessageError>> {
+    let opened = match joiner.read_offer(MailboxKind::Device, body) {
+        Ok(opened) => opened,
+        Err(fault) => return Ok(Err(fault)),
+    };
+    let CodeTarget::Account(owner) = opened.target.clone() else {
+        return Ok(Err(MessageError::WrongKind));
+    };
+    let (central_key, device_name) =
+        node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
+    // Both machines have to see the same central, and the machine that answers has to be the account's.
+    Ok(match central_key {
+        Some(central_key) if central_key == opened.central && opened.cert.root == owner.root => {
+            Ok(CheckedOffer { opened, owner, central_key, device_name })
         }
-        let (Some(certificate), Some(sealed)) = (answer.cert, answer.sealed_root) else {
-            return Err(fault_failure(MessageError::Malformed));
-        };
-        if certificate.root != owner.root {
-            return Err(fault_failure(MessageError::BadSignature));
-        }
-        let account = Account::from_approval(&owner.name, &device, certificate, &sealed.0)?;
-        match client.resume(&account.certificate, &account.device()).await {
-            Err(error) if error.code().is_some() => Err(central::client_failure(error)),
-            // If only the connection was lost, go on: the code is used up, and the session will follow. What the code
-            // gave must be kept.
-            _ => adopt_account(node, account).await,
-        }
+        _ => Err(MessageError::BadSignature),
+    })
+}
+
+/// Reads the answer to the claim, and makes the account from what it gives. `device` is this machine's new key.
+fn account_from_answer(offer: &CheckedOffer, body: &[u8], device: &KeyPair) -> Result<Account> {
+    let answer = offer.opened.read_answer(body).map_err(fault_failure)?;
+    if let Some(refused) = answer.refused {
+        let message = shorten(&refused.message, REASON_COLUMNS);
+        return Err(Failure::new(Code::Auth, message, "make a new code: /approveDevice"));
+    }
+    let (Some(certificate), Some(sealed)) = (answer.cert, answer.sealed_root) else {
+        return Err(fault_failure(MessageError::Malformed));
+    };
+    if certificate.root != offer.owner.root {
+        return Err(fault_failure(MessageError::BadSignature));
+    }
+    Account::from_approval(&offer.owner.name, device, certificate, &sealed.0)
+}
+
+/// Logs in at the central, and stores the account on this machine unless the central refuses it.
+async fn log_in(node: &Handle, client: &Client, account: Account) -> Result<Reply> {
+    match client.resume(&account.certificate, &account.device()).await {
+        // An error with a code is a refusal by the central.
+        Err(error) if error.code().is_some() => Err(central::client_failure(error)),
+        // If only the connection was lost, go on: the code is used up, and the session will follow. What the code
+        // gave must be kept.
+        _ => adopt_account(node, account).await,
     }
 }
 

@@ -2,6 +2,9 @@
 
 use crate::prelude::*;
 
+/// Width of a date such as `2026-11-21`. A time that cannot be read is shown as it is, and may be longer.
+const DATE_COLUMNS: usize = 10;
+
 /// List the album's members: roles, who let them in and when, who is online
 ///
 /// Also tells how many images each of them has added.
@@ -10,6 +13,7 @@ use crate::prelude::*;
   calotype members
   /members")]
 pub struct Members {
+    // Filled from the flag `--album`, which all commands take (`registry.rs`). `None`: the current album.
     #[arg(skip)]
     pub album: Option<String>,
 }
@@ -17,6 +21,7 @@ pub struct Members {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MemberList {
     pub album: String,
+    /// Empty while the album's first edit, which names the owner, has not arrived here.
     pub owner: String,
     /// The owner first, then in the order in which they were let in.
     pub members: Vec<Member>,
@@ -60,6 +65,7 @@ fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
         .filter(|member| member.role > Role::None)
         .map(|member| {
             let is_owner = Some(member.user) == owner;
+            // There is no admission for somebody who was only given a role, and never let in.
             let (admitted_by, admitted_at) = album.admission(&member.user).unzip();
             let entry = Member {
                 user: node.name_of(&member.user),
@@ -87,7 +93,7 @@ impl Show for MemberList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |member: &Member| {
             let day = member.added.as_deref().map(terminal::time::date).unwrap_or_default();
-            let day = shorten(&day, 10);
+            let day = shorten(&day, DATE_COLUMNS);
             let admission = match &member.added_by {
                 Some(by) => format!("added by {} {day}", shorten(by, USER_NAME_COLUMNS)),
                 None if day.is_empty() => String::new(),

@@ -1,7 +1,7 @@
 //! `net`: shows how many bytes and messages this node has sent and received, by kind of message and by peer (another device).
 //!
 //! The node's counters only grow. `--reset` notes their values as a baseline, and the reply has the difference from that
-//! baseline. `net/page.rs` shows the reply as text.
+//! baseline; so the reply to `--reset` itself has zeros. `net/page.rs` shows the reply as text.
 
 mod page;
 
@@ -51,7 +51,8 @@ pub struct Traffic {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Flow {
-    /// `edits`, `hints`, `compare`, `pull`, `have`, `blobs`, `refused`.
+    /// `edits`, `hints`, `compare`, `pull`, `have`, `blobs`, or `refused`: requests that this node refuses, its refusals, and
+    /// messages that it cannot read.
     pub kind: String,
     pub messages_in: u64,
     pub bytes_in: u64,
@@ -97,10 +98,11 @@ fn read_counters(node: &Node) -> CounterValues {
     let mut traffic = node.engine.traffic().clone();
     node.handle.blob_traffic.add_to(&mut traffic);
     let counter = |name: &str| node.engine.counters().get(name).copied().unwrap_or(0);
-    let connection_bytes = node.net.as_ref().map(net::Net::carried).unwrap_or_default();
+    let bytes_of_present_login = node.net.as_ref().map(net::Net::carried).unwrap_or_default();
     CounterValues {
         traffic,
-        connection_bytes: node.counter_baseline.connection_bytes(connection_bytes),
+        // The network layer counts from zero at each login. This adds the bytes of earlier logins; nothing is subtracted here.
+        connection_bytes: node.counter_baseline.connection_bytes(bytes_of_present_login),
         written_ops: counter("ops_written"),
         published: Published {
             edits: counter("edits_spread"),
@@ -170,7 +172,8 @@ fn list_peers(node: &Node, flows_by_peer: &BTreeMap<Option<PublicKey>, FlowByKin
     peers
 }
 
-/// The counters of the engine, and those of ordinary events on connections that are not 0. A reset does not change them.
+/// All counters of the engine, and those of the network layer that are not 0 and count *ordinary* events: events in which nobody
+/// broke a rule, such as a failed attempt to connect. A reset does not change these counters.
 fn named_counters(node: &Node) -> BTreeMap<String, u64> {
     let engine_counters = node.engine.counters().iter().map(|(name, count)| (*name, *count));
     let net_counters = node.net.as_ref().map(net::Net::counters).unwrap_or_default();

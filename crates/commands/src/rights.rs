@@ -9,6 +9,7 @@ use crate::prelude::*;
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
 pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
     let not_logged_in = || edit_failure(EditError::NoUser);
+    // The engine has a user only during a login. `node.user()` is the user of the account, also after a logout.
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
     let own_role = album.role_of(&me);
     if let Some(failure) = removal_in_album(node, album) {
@@ -16,7 +17,8 @@ pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()>
     }
     // The album may never learn of a removal, since members no longer send anything to somebody who was removed. Then only
     // the central server tells who did it.
-    match node.uninvited(album) {
+    let remover_by_central = node.uninvited(album);
+    match remover_by_central {
         Some(remover) if own_role > Role::None => {
             let mut failure = removal_failure(album, remover);
             failure.message = format!("the central server says: {}", failure.message);
@@ -34,7 +36,7 @@ pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()>
 pub fn removal_in_album(node: &Node, album: &Album) -> Option<Failure> {
     let me = node.user().filter(|me| album.role_of(me) == Role::None)?;
     match album.lowered(&me) {
-        Some((remover, Role::None, _)) => Some(removal_failure(album, &node.name_of(&remover))),
+        Some((remover, Role::None, _removed_at)) => Some(removal_failure(album, &node.name_of(&remover))),
         _ => None,
     }
 }
@@ -86,7 +88,8 @@ pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, ne
     Ok(())
 }
 
-/// What a role allows, after `you`: `may see, rate and chat`.
+/// What a role allows, after `you`: `may see, rate and chat`. The role comes as text, as replies have it, and may be one that only
+/// a newer node knows.
 pub fn describe_role(role: &str) -> &'static str {
     match role {
         "none" => "may change nothing",

@@ -1,4 +1,5 @@
-//! Gets a guest into an album by four messages, which the central server passes on like mail (docs/protocol.md §11).
+//! Gets a guest into an album with a code (a number and some words) that a member gave them. That takes four messages, which the
+//! central server passes on like mail (docs/protocol.md §11).
 //! `join.rs` calls [`join_at_central`]; `node::code::exchange` builds the messages and does the cryptography.
 //!
 //! ```text
@@ -16,8 +17,10 @@ use ::central::proto::{End, ExchangeId, MailboxKind};
 use crdt::id::Digest;
 use crdt::keys::{Certificate, user_id};
 use node::code::MessageError;
+use node::code::answer::Mail;
 use node::code::exchange::{AlbumOffer, Answer, CodeTarget, Joiner, OpenedOffer};
 use node::code::invite_words::SpokenCode;
+use tokio::sync::broadcast::Receiver;
 use tokio::time::Instant;
 
 use super::failures::{different_centrals, nobody_answered, refusal, wrong_words};
@@ -64,14 +67,6 @@ async fn already_let_in(node: &Handle, offer: Option<&AlbumOffer>) -> Result<Opt
     Ok(listed.iter().any(|entry| entry.album == offer.id).then_some(offer))
 }
 
-/// How far the exchange of messages with the device that answers has come.
-enum ExchangeStep {
-    /// The knock was sent.
-    Knocked,
-    /// This offer was read, and the claim was sent.
-    Claimed(Box<OpenedOffer>),
-}
-
 /// Goes through the exchange of messages. If the connection is lost, it begins again with the same first message.
 async fn exchange_messages(
     node: &Handle,
@@ -81,12 +76,44 @@ async fn exchange_messages(
     progress_sender: &ProgressSender,
 ) -> Result<AlbumOffer> {
     let joiner = Joiner::new(code.clone(), join_try.seed.0);
-    let first_message = joiner.first_message();
-    let mut mail = node.with(|node| node.codes.mail.subscribe()).await?;
-    let mut offer_count = 0;
+    let mail = node.with(|node| node.codes.mail.subscribe()).await?;
+    let mut guest = Guest { node, code, join_try, joiner, mail, offer_count: 0, deadline, progress_sender };
     loop {
         let time_left = deadline.saturating_duration_since(Instant::now());
         let client = central::wait_for_client(node, time_left.min(CENTRAL_WAIT)).await?;
+        if let Some(offer) = guest.knock_and_wait(&client).await? {
+            return Ok(offer);
+        }
+    }
+}
+
+/// The guest's side of the exchange: what lasts from one connection to the central to the next.
+struct Guest<'a> {
+    node: &'a Handle,
+    code: &'a SpokenCode,
+    join_try: &'a mut JoinTry,
+    joiner: Joiner,
+    /// The messages that the central passes on to this node.
+    mail: Receiver<Mail>,
+    /// How many offers were read.
+    offer_count: usize,
+    deadline: Instant,
+    progress_sender: &'a ProgressSender,
+}
+
+/// How far the exchange of messages with the device that answers has come.
+enum ExchangeStep {
+    /// The knock was sent.
+    Knocked,
+    /// This offer was read, and the claim was sent.
+    Claimed(Box<OpenedOffer>),
+}
+
+impl Guest<'_> {
+    /// Knocks, and handles messages until this user is let in. Returns the album, or `None` if the connection was lost.
+    async fn knock_and_wait(&mut self, client: &Client) -> Result<Option<AlbumOffer>> {
+        let (node, code, deadline) = (self.node, self.code, self.deadline);
+        let first_message = self.joiner.first_message();
         // The central names the exchange that the knock begins, and says how many devices are online to answer.
         let opening = ask_in_session(node, || client.knock(code.number, first_message.clone())).await?;
         if opening.kind != MailboxKind::Album {
@@ -97,14 +124,14 @@ async fn exchange_messages(
             _ => "waiting for a member to let you in",
         };
         let mut step = ExchangeStep::Knocked;
-        // When the connection is lost, the outer loop knocks again.
         while !client.is_closed() {
             if Instant::now() >= deadline {
                 return Err(nobody_answered(opening.online));
             }
-            report_waiting(progress_sender, waiting_for);
+            report_waiting(self.progress_sender, waiting_for);
             let check_time = deadline.min(Instant::now() + CONNECTION_CHECK_INTERVAL);
-            let Some((body, end)) = codes::next_message(&mut mail, opening.exchange, check_time).await else {
+            let Some((body, end)) = codes::next_message(&mut self.mail, opening.exchange, check_time).await
+            else {
                 continue;
             };
             // After the claim, the message should be the answer.
@@ -115,29 +142,44 @@ async fn exchange_messages(
                     return Err(wrong_words(code));
                 };
                 let answering_device = opened_offer.cert.clone();
-                return read_answer(node, offer, answering_device, answer).await;
+                return read_answer(node, offer, answering_device, answer).await.map(Some);
             }
             // This is the first offer, or that of another device after the first one went away.
-            match joiner.read_offer(opening.kind, &body) {
-                Ok(opened_offer) => {
-                    offer_count += 1;
-                    if offer_count > OFFERS_MAX {
-                        return Err(wrong_words(code));
-                    }
-                    step = send_claim(node, &client, opening.exchange, code, join_try, opened_offer).await?;
-                }
-                // `Burnt`: the exchange has ended, and nobody got in.
-                Err(_) if end == Some(End::Burnt) => return Err(wrong_words(code)),
-                Err(fault) if matches!(step, ExchangeStep::Knocked) => {
-                    codes::send_mismatch(&client, opening.exchange).await;
-                    return Err(match fault {
-                        MessageError::BadSignature | MessageError::WrongKind => different_centrals(),
-                        _ => wrong_words(code),
-                    });
-                }
-                // Not a message of the device that answers, so it is ignored.
-                Err(_) => {}
+            if let Some(opened_offer) = self.read_offer(client, opening.exchange, &step, &body, end).await? {
+                step = send_claim(node, client, opening.exchange, code, self.join_try, opened_offer).await?;
             }
+        }
+        Ok(None)
+    }
+
+    /// Reads a message as an offer; `None` if it is to be ignored. `end` says whether the exchange ends with it, and how.
+    async fn read_offer(
+        &mut self,
+        client: &Client,
+        exchange: ExchangeId,
+        step: &ExchangeStep,
+        body: &[u8],
+        end: Option<End>,
+    ) -> Result<Option<OpenedOffer>> {
+        match self.joiner.read_offer(MailboxKind::Album, body) {
+            Ok(opened_offer) => {
+                self.offer_count += 1;
+                if self.offer_count > OFFERS_MAX {
+                    return Err(wrong_words(self.code));
+                }
+                Ok(Some(opened_offer))
+            }
+            // `Burnt`: the exchange has ended, and nobody got in.
+            Err(_) if end == Some(End::Burnt) => Err(wrong_words(self.code)),
+            Err(fault) if matches!(step, ExchangeStep::Knocked) => {
+                codes::send_mismatch(client, exchange).await;
+                Err(match fault {
+                    MessageError::BadSignature | MessageError::WrongKind => different_centrals(),
+                    _ => wrong_words(self.code),
+                })
+            }
+            // After the claim, this is no message of the device that answers.
+            Err(_) => Ok(None),
         }
     }
 }
@@ -174,8 +216,9 @@ async fn send_claim(
     let no_end = None;
     match client.mail(exchange, claim, no_end).await {
         Ok(()) => {}
-        // The device that answered has gone; another one may answer.
+        // The central refuses the message: the device that answered has gone. Another one may answer.
         Err(error) if error.code().is_some() => {}
+        // The connection was lost. The caller notices that, and knocks again.
         Err(error) => tracing::debug!("join: {error}"),
     }
     Ok(ExchangeStep::Claimed(Box::new(opened_offer)))
@@ -206,6 +249,7 @@ async fn expect_device(
     let addresses: Vec<_> = addresses.filter_map(|address| address.parse().ok()).collect();
     node.with(move |node| {
         let device = certificate.device;
+        // The gate decides who may connect. Until the album is here, it cannot know that the other device is a member's.
         node.gate.expect_device(device, album);
         node.learn_device(device, certificate, None, addresses);
         node.dial_known_devices();

@@ -1,4 +1,7 @@
 //! `/help`: all commands by group, a group of them, or one, as the prompt spells them.
+//!
+//! Each command has two spellings: `calotype add-image` in the shell, and `/addImage` at the prompt. The texts come from clap, which
+//! knows only the shell's.
 
 use super::Paint;
 use crate::{names, prompt_command, prompt_commands};
@@ -10,7 +13,7 @@ const COLUMNS: usize = 80;
 const GROUP_COLUMNS: usize = 10;
 
 /// The groups of commands. Each has its name and its first command, and goes on until the next one begins: the commands are
-/// in the order of `registry.rs`, and the prompt's own come last.
+/// in the order of `registry.rs`, and the prompt's own come last. A test in `walk.rs` has a snapshot of the result.
 const GROUPS: [(&str, &str); 7] = [
     ("account", "register"),
     ("albums", "list"),
@@ -93,9 +96,11 @@ pub fn command_help(name: &str) -> Option<String> {
         if is_common { arg.hide(true) } else { arg }
     });
     let help = command.render_long_help().to_string();
+    // clap writes this heading into every help.
     let (description, usage) = help.split_once("Usage:")?;
     // Some commands define their own usage line, for the shell.
     let usage = usage.trim_start().trim_start_matches("calotype ");
     let help = format!("{description}Usage: {}", usage.replacen(&shell_name, &prompt_name, 1));
+    // This sentence stands for the flags that were hidden above.
     Some(format!("{}\n\nEvery command also takes --album ALBUM, --json and --yes.\n", help.trim_end()))
 }
