@@ -18,28 +18,31 @@ use commands::central::{Central, CentralCommand, CentralKey};
 
 /// Runs the server until it is told to end, or one of the other subcommands. Returns the exit code.
 pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
-    // The folder that `--data` names, or else that of the central server which peers on this machine run by themselves.
-    let server_folder = |data: Option<PathBuf>| {
-        let embedded_folder = || invocation.settings.central_dir.value.clone();
-        invocation.cwd.join(data.unwrap_or_else(embedded_folder))
-    };
     let mut args = match command.subcommand {
         None => command.args,
         Some(CentralCommand::Trust(trust)) => {
             return super::oneshot::run_task(invocation, Ok(trust.into_task()));
         }
         Some(CentralCommand::Words { data }) => {
-            let key = LocalAnswer::CentralKey(read_key(&server_folder(data))?);
+            let key = LocalAnswer::CentralKey(read_key(&server_folder(invocation, data))?);
             return Ok(exit_code_of_output(invocation.ui().print_local_answer(&key)));
         }
     };
-    args.data = Some(server_folder(args.data));
-    // Without the local network, only this machine can reach the server.
+    args.data = Some(server_folder(invocation, args.data));
+    // `listen` is empty without `--listen`, and then the server chooses an address. But if the settings rule out the local network,
+    // only this machine may reach the server.
     if args.listen.is_empty() && !invocation.settings.lan.value {
         args.listen = "127.0.0.1:0".to_owned();
     }
     args.ready_file = args.ready_file.map(|file| invocation.cwd.join(file));
     block_on(async { central::cli::run(args).await.map(|()| 0).map_err(|error| server_failure(&error)) })
+}
+
+/// The server's folder: the one that `--data` names. Without that flag it is the folder of the embedded central, the server that
+/// peers on this machine run by themselves.
+fn server_folder(invocation: &Invocation, data: Option<PathBuf>) -> PathBuf {
+    let embedded_folder = || invocation.settings.central_dir.value.clone();
+    invocation.cwd.join(data.unwrap_or_else(embedded_folder))
 }
 
 fn read_key(folder: &Path) -> Result<CentralKey> {
@@ -63,6 +66,7 @@ fn server_failure(error: &RunError) -> Failure {
         RunError::Serve(ServeError::Folder(FolderError::NotOurs { .. })) => {
             (Code::Denied, "name another folder with --data")
         }
+        // Another program has locked the server's database.
         RunError::Serve(ServeError::Store(StoreError::Busy { .. })) => {
             (Code::Busy, "wait until it is done, or end it, and start again")
         }

@@ -1,31 +1,26 @@
 //! `calotype apply` for clips: applies a recipe to each frame of a GIF, a WebP or a video, and writes a new clip.
 //!
-//! [`apply`] opens the source, which a child process decodes: calotype's own decoder, or ffmpeg for a video. On a blocking thread,
-//! [`filter`] then runs the self-test, opens a writer for the new file, and passes the frames one by one through the filters into
-//! it. The new file gets its name only when it is complete.
+//! [`apply`] opens the source (`clip_source.rs`). On a blocking thread, [`filter`] then runs a self-test, opens a writer for the new
+//! file, and passes the frames one by one through the filters into it. The new file gets its name only when it is complete.
 
-use std::io::{BufWriter, Read as _};
+use std::io::BufWriter;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use codec::clip::{ClipInfo, GifWriter, WebpWriter};
-use codec::{ClipWriter, Media, Metadata};
+use codec::clip::{GifWriter, WebpWriter};
+use codec::{ClipWriter, Media};
 use filters::{ClipFilter, FilterError, Recipe};
-use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
-use versions::clip::{DecodedFrames, Frames};
 
-use super::ffmpeg::{self, SoundSource};
-use super::ms_since;
-use crate::doors::image_file::read_file;
+use super::clip_source::{Source, open_source};
+use super::{ffmpeg, ms_since};
 use crate::doors::new_file::{NewFile, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Progress, Result};
 use commands::ui::{Meter, Ui};
-use decoder::Decoder;
 use decoder::child::Memory;
 use decoder::explain::ExplainedError as _;
 
@@ -72,40 +67,19 @@ pub struct ClipOptions {
     pub tile: Option<u32>,
 }
 
-/// Whether a file has a type that can hold a clip, by its first bytes. It may still be a still picture.
-pub fn may_be_clip(path: &Path) -> bool {
-    read_head(path).is_ok_and(|head| {
-        ffmpeg::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
-    })
-}
-
-/// The first bytes of a file, enough to recognise its type.
-fn read_head(path: &Path) -> std::io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    std::fs::File::open(path)?.take(64).read_to_end(&mut head)?;
-    Ok(head)
-}
-
-/// The opened source: its frames, and what its header says about them.
-struct Source {
-    frames: Box<dyn Frames + Send>,
-    info: ClipInfo,
-    metadata: Metadata,
-    /// What decodes and filters the frames, for [`ApplyReport::pixel_engine`].
-    engine: String,
-    /// The image format, whose decoder the self-test must try; `None` for a video, which ffmpeg decodes.
-    media: Option<Media>,
-    /// Parts of the file that may still tell the location.
-    location_unsure: Vec<String>,
-    /// The video whose sound is taken over into a new video.
-    sound: Option<SoundSource>,
+/// How [`apply`] ended.
+pub enum Outcome {
+    Done(Box<ApplyReport>),
+    Stopped,
+    /// Nothing was written: the source is a still picture and the new file a WebP, so the caller filters it as a picture.
+    StillPicture,
 }
 
 /// Filters a clip and writes the new one.
 pub async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Result<Outcome> {
     let start = Instant::now();
     let source = tokio::select! {
-        source = open_source(&options, stop) => source?,
+        source = open_source(&options.from, options.strip_gps, stop) => source?,
         () = stop.cancelled() => return Ok(Outcome::Stopped),
     };
     // A video whose length is not known says that it has one frame, but it is no still picture.
@@ -115,41 +89,6 @@ pub async fn apply(options: ClipOptions, ui: Ui, stop: &CancellationToken) -> Re
     }
     let (decode_ms, stop) = (ms_since(start), stop.clone());
     run_blocking(move || filter(options, source, decode_ms, &ui, &stop)).await?
-}
-
-/// How [`apply`] ended.
-pub enum Outcome {
-    Done(Box<ApplyReport>),
-    Stopped,
-    /// Nothing was written: the source is a still picture and the new file a WebP, so the caller filters it as a picture.
-    StillPicture,
-}
-
-async fn open_source(options: &ClipOptions, stop: &CancellationToken) -> Result<Source> {
-    let head = read_head(&options.from).unwrap_or_default();
-    if let Some(format) = ffmpeg::video_format(&head) {
-        let path = options.from.clone();
-        let (frames, info) = run_blocking(move || ffmpeg::VideoReader::open(&path, format)).await??;
-        return Ok(Source {
-            frames: Box::new(frames),
-            info,
-            metadata: Metadata::default(),
-            engine: format!("ffmpeg/{}", filters::PIXEL_ENGINE),
-            media: None,
-            location_unsure: Vec::new(),
-            sound: Some(SoundSource { video: options.from.clone(), format }),
-        });
-    }
-    let decoder = Decoder::own();
-    // With `strip_gps` the location is removed from these bytes already, so it is not in the metadata either.
-    let (bytes, location_unsure) = read_file(&decoder, &options.from, options.strip_gps).await?;
-    let clip = decoder.open_clip(&bytes).await.map_err(|error| error.failure_of(options.from.display()))?;
-    let (info, metadata) = (clip.info, clip.metadata.clone());
-    let (engine, media) = (clip.probe.pixel_engine(), Some(clip.probe.media));
-    let stop = stop.clone();
-    let stopped = async move || stop.cancelled().await;
-    let frames = Box::new(DecodedFrames { clip, runtime: Handle::current(), stopped });
-    Ok(Source { frames, info, metadata, engine, media, location_unsure, sound: None })
 }
 
 /// Filters all frames and writes the file. `decode_ms` is how long it took to open the source, for the report.
@@ -162,11 +101,7 @@ fn filter(
 ) -> Result<Outcome> {
     let ClipOptions { from, to, kind, recipe, pool, tile, .. } = options;
     let Source { mut frames, info, metadata, engine, media, location_unsure, sound } = source;
-    // The self-test tries the decoder, the filters and, for a WebP, the encoder. A machine that computes wrongly writes no file.
-    let written_media = (kind == ClipKind::Webp).then_some(Media::Webp);
-    let tested_media: Vec<Media> = media.into_iter().chain(written_media).collect();
-    let self_test = codec::SelfTest::of(&recipe, &tested_media);
-    self_test.check_recipe(&engine, &recipe).map_err(|error| error.failure())?;
+    let self_test = run_self_test(&recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = NewFile::beside(&to)?;
     let buffered_file = || file.second_handle().map(BufWriter::new).map_err(|e| write_failure(&to, &e));
@@ -176,6 +111,7 @@ fn filter(
         ClipKind::Mp4 => Box::new(ffmpeg::VideoWriter::new(file.path(), sound)?),
     };
     if kind == ClipKind::Webp {
+        // Of the three encoders, the self-test covers only this one.
         self_test.check(kind.encoder()).map_err(|error| error.failure())?;
     }
 
@@ -184,23 +120,14 @@ fn filter(
         Some(rows) => ClipFilter::in_bands(recipe.clone(), rows),
         None => ClipFilter::new(recipe.clone()),
     };
-    let mut meter = Meter::new(ui);
-    meter.update(&frame_progress(0, info.frames));
-    let mut on_progress = |frames_done, progress_in_frame: Option<filters::Progress>| {
-        match progress_in_frame {
-            // A single frame can take long; meanwhile the progress line goes on counting the time.
-            Some(_) => meter.tick(),
-            None => meter.update(&frame_progress(frames_done, info.frames)),
-        }
-        if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    };
-    let result = pool.install(|| {
-        let clip =
-            versions::clip::filter_clip(&mut *frames, &mut clip_filter, &mut *writer, &mut on_progress)?;
-        writer.finish()?;
-        Ok::<_, VersionError>(clip)
+    let result = with_progress_line(ui, info.frames, stop, |on_progress| {
+        pool.install(|| {
+            let clip =
+                versions::clip::filter_clip(&mut *frames, &mut clip_filter, &mut *writer, on_progress)?;
+            writer.finish()?;
+            Ok::<_, VersionError>(clip)
+        })
     });
-    drop(meter);
     let clip = match result {
         _ if stop.is_cancelled() => return Ok(Outcome::Stopped),
         Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(Outcome::Stopped),
@@ -229,6 +156,44 @@ fn filter(
         encode_ms: 0.0,
         peak_bytes: Memory::of_this_process().peak(),
     })))
+}
+
+/// Tries the decoder of `media`, the filters and, for a WebP, the encoder on known pictures, so that a machine that computes
+/// wrongly writes no file. Fails if the decoder or a filter is wrong; the caller asks the result about the encoder.
+fn run_self_test(
+    recipe: &Recipe,
+    engine: &str,
+    media: Option<Media>,
+    kind: ClipKind,
+) -> Result<codec::SelfTest> {
+    let written_media = (kind == ClipKind::Webp).then_some(Media::Webp);
+    let tested_media: Vec<Media> = media.into_iter().chain(written_media).collect();
+    let self_test = codec::SelfTest::of(recipe, &tested_media);
+    self_test.check_recipe(engine, recipe).map_err(|error| error.failure())?;
+    Ok(self_test)
+}
+
+/// Is told how many frames are done and, while a frame is being filtered, how far that one is. `Break` stops the work.
+type OnProgress<'a> = dyn FnMut(u64, Option<filters::Progress>) -> ControlFlow<()> + Send + 'a;
+
+/// Shows a progress line while `work` runs. `work` gets the function to which it reports.
+fn with_progress_line<T>(
+    ui: &Ui,
+    frame_count: u64,
+    stop: &CancellationToken,
+    work: impl FnOnce(&mut OnProgress<'_>) -> T,
+) -> T {
+    let mut meter = Meter::new(ui);
+    meter.update(&frame_progress(0, frame_count));
+    let mut on_progress = |frames_done, progress_in_frame: Option<filters::Progress>| {
+        match progress_in_frame {
+            // A single frame can take long; meanwhile the progress line goes on counting the time.
+            Some(_) => meter.tick(),
+            None => meter.update(&frame_progress(frames_done, frame_count)),
+        }
+        if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    };
+    work(&mut on_progress)
 }
 
 /// `total` is what the file's header says. There may be more frames.

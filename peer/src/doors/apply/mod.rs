@@ -5,6 +5,7 @@
 //! have several frames (a GIF, an animated WebP, a video), and [`still`] does it for all other pictures.
 
 mod clip;
+mod clip_source;
 mod ffmpeg;
 mod in_rows;
 mod still;
@@ -86,7 +87,7 @@ async fn apply(
     let Some(recipe) = complete_recipe(draft, &decoder, stop).await? else { return Ok(None) };
     let pool = Arc::new(pool);
     // A WebP can hold a still picture or a clip, so there the source decides.
-    if let Some(kind) = clip_kind.filter(|kind| *kind != ClipKind::Webp || clip::may_be_clip(from)) {
+    if let Some(kind) = clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(from)) {
         let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
         let options = clip::ClipOptions { from, strip_gps, to, kind, recipe, pool: pool.clone(), tile };
         match clip::apply(options, ui, stop).await? {
@@ -107,7 +108,7 @@ fn still_format(from: &Path, to: &Path, clip_kind: Option<ClipKind>) -> Result<O
     if !matches!(clip_kind, Some(ClipKind::Gif | ClipKind::Mp4)) {
         return media_for(to).map(Some).map_err(|failure| Failure { hint: ENDINGS_HINT.into(), ..failure });
     }
-    if from.is_file() && !clip::may_be_clip(from) {
+    if from.is_file() && !clip_source::may_be_clip(from) {
         let why = format!("cannot write {}: {} is not a clip", to.display(), from.display());
         // Scripts may rely on this code: released programs refuse these endings with it.
         return Err(Failure::new(Code::Usage, why, "use a name that ends in .png, .jpg or .webp"));

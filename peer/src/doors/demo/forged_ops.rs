@@ -4,7 +4,7 @@
 //! An *op* is a signed edit of an album. It adds *facts*, such as an image, a role or a chat line, and removes earlier ones. Its
 //! writer is an *actor*, who numbers its facts (`seq`); actor and number together are a fact's id, its *dot*. The op's header
 //! names what it follows: the actor's previous op (`prev`), and the latest ops of other actors (`deps`, chosen among the album's
-//! *heads*).
+//! *heads*). Its `root` is a hash over the facts; `batch` ties together the ops of a command that needs several.
 
 use std::sync::Arc;
 
@@ -16,10 +16,12 @@ use crdt::{Album, Author};
 use super::mallory::failure;
 use commands::api::Result;
 
-/// Two ops with valid signatures: one makes her a curator, the other removes images of others. She may do neither. Also returns
-/// how many images that would remove.
+/// Two ops with valid signatures: one makes her a curator, the other removes the album's images, which others have added. She
+/// may do neither. Also returns how many images that would remove.
 pub fn forbidden_ops(album: &Album, author: &Author) -> Result<([Arc<Op>; 2], usize)> {
+    // `at` is the time that people are shown, which does not matter here.
     let curator = Fact::Role { user: author.user(), role: Role::Curator, at: 0 };
+    // Her actor is new in each run and has written nothing, so there is no previous op.
     let role_op = make_op(album, author, None, &[curator], Vec::new())?;
     let mut image_dots: Vec<DotRun> = album
         .images()
@@ -34,6 +36,7 @@ pub fn forbidden_ops(album: &Album, author: &Author) -> Result<([Arc<Op>; 2], us
 
 /// A chat line in another member's name: it has that member's actor and next `seq`, but her signature.
 pub fn op_in_other_name(album: &Album, author: &Author) -> Result<Arc<Op>> {
+    // Her copy has only ops that she fetched from the members, so the last one is another member's.
     let last_op = album.ops().filter(|op| !op.is_genesis()).last().cloned();
     let last_op = last_op.ok_or_else(|| failure("nobody wrote anything"))?;
     let line = Fact::Chat { text: "I never said this".into(), at: 0 };
@@ -55,7 +58,7 @@ pub fn op_in_other_name(album: &Album, author: &Author) -> Result<Arc<Op>> {
 }
 
 /// Makes an op that is well formed and signed, whether or not she may write its facts. It depends on what she has read.
-/// `prev` is her previous op.
+/// `prev` is her previous op; `None` makes her actor's first one.
 fn make_op(
     album: &Album,
     author: &Author,
@@ -63,8 +66,8 @@ fn make_op(
     facts: &[Fact],
     removes: Vec<DotRun>,
 ) -> Result<Arc<Op>> {
-    // The newest heads first: an actor's first op has room for only `DEPS_INTRO_MAX` heads, and one of them must include the
-    // op that made her a member.
+    // Her first op must follow the op that made her a member, directly or through others. It may name only `DEPS_INTRO_MAX` heads
+    // (ops that no other op follows yet), so it takes the newest.
     let heads = album.heads();
     let mut heads: Vec<&Arc<Op>> = heads.iter().filter_map(|head| album.op(&head.hash)).collect();
     heads.sort_unstable_by_key(|op| std::cmp::Reverse(op.header.lamport));

@@ -1,5 +1,14 @@
-//! Decides which requests are answered. Anybody on this machine can reach the server's port, and so can other websites, through
-//! the user's browser. The page belongs to the one browser that opened its link, and to no other website.
+//! Decides which requests the web server of `calotype gallery` answers. Anybody on this machine can reach its port, and so can other
+//! websites, through the user's browser. The page belongs to the one browser that opened its link, and to no other website.
+//!
+//! The server calls [`Guard::check`] before each request and [`add_headers`] on each response. Four random secrets protect the page:
+//!
+//! | secret | how the browser gets it | what it is for |
+//! |---|---|---|
+//! | token | in the link that the command prints | opens the link, once |
+//! | cookie | in the answer to the link | proves on every later request that this is that browser |
+//! | path prefix | in the answer to the link | keeps the cookie from other servers on this machine |
+//! | word | the page asks for it | proves that a change (a `POST`) comes from the page itself |
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,6 +31,7 @@ const WORD: HeaderName = HeaderName::from_static("calotype-word");
 /// Content types of a request that changes something. A form on another website can be sent without permission, but with
 /// neither of these types.
 const CHANGE_TYPES: [&str; 2] = ["application/json", "application/octet-stream"];
+/// The last sentence of refusals that a new link would mend.
 const NEW_LINK: &str = "For a new link end `calotype gallery` with Ctrl-C and start it again.\n";
 
 /// The secrets of one run of the gallery, and the address that it answers to.
@@ -46,7 +56,9 @@ pub struct Guard {
 /// What to do with a request.
 #[derive(Debug)]
 pub enum Verdict {
+    /// Pass it on to the gallery's routes.
     Allow,
+    /// Send this instead: a refusal, or the answer to the link.
     Answer(Response<Body>),
 }
 
@@ -57,7 +69,7 @@ fn new_secret() -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Compares secrets. The time it takes does not reveal where they differ.
+/// Compares secrets. It compares their hashes, so the time it takes does not reveal where they differ.
 fn equal_secrets(a: &str, b: &str) -> bool {
     blake3::hash(a.as_bytes()) == blake3::hash(b.as_bytes())
 }
@@ -122,6 +134,7 @@ impl Guard {
             answer.headers_mut().insert(header::ALLOW, HeaderValue::from_static(allowed));
             return Verdict::Answer(answer);
         }
+        // If a browser names the page that sends the request, it must be this one.
         if headers.get_all(header::ORIGIN).iter().any(|it| it.as_bytes() != self.origin().as_bytes()) {
             return refuse(StatusCode::FORBIDDEN, "This is not for other pages.\n".to_owned());
         }

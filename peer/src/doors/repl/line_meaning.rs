@@ -24,7 +24,7 @@ pub enum LineMeaning {
 }
 
 impl Prompt<'_> {
-    pub(super) fn read_line(&self, line: &str) -> Result<LineMeaning> {
+    pub(super) fn parse_line(&self, line: &str) -> Result<LineMeaning> {
         // A terminal types the path of a file that is dropped on it. That must not go out as chat.
         if let Some(add) = command_line::command_for_dropped_files(line) {
             let hint = format!("{add} adds it to the album");

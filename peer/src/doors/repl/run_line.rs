@@ -15,7 +15,7 @@ use commands::api::{Failure, Request, Say};
 use commands::ui::{Screen, Ui};
 
 impl Prompt<'_> {
-    /// Runs a line, or the lines of a pasted text one after the other.
+    /// Runs a line, or the lines of a pasted text one after the other. A failure or Ctrl-C ends only the present line.
     pub(super) async fn run_lines(&mut self, text: &str, interrupt: &mut Interrupt) -> AfterLine {
         for line in text.lines() {
             if matches!(self.run_line(line, interrupt).await, AfterLine::End) {
@@ -27,11 +27,13 @@ impl Prompt<'_> {
 
     /// Runs one line and shows the answer. Ctrl-C stops it.
     async fn run_line(&mut self, line: &str, interrupt: &mut Interrupt) -> AfterLine {
-        let meaning = match self.read_line(line) {
+        let meaning = match self.parse_line(line) {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_continue(&self.ui, &failure),
         };
         let is_chat = matches!(meaning, LineMeaning::Chat(_));
+        // A `DoorTask` is a parsed command. `ui` is the output as this line's flags (such as `--json`) set it; `self.ui` is the
+        // prompt's own.
         let (task, ui) = match meaning {
             LineMeaning::Nothing => return AfterLine::Continue,
             LineMeaning::Quit => return AfterLine::End,
@@ -98,6 +100,7 @@ impl Prompt<'_> {
         is_chat: bool,
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
+        // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
         let control = &self.host.control;
         match task {
             DoorTask::Ask(say) if is_chat && !ui.json => tokio::select! {

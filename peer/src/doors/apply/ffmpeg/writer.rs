@@ -15,7 +15,7 @@ use commands::api::Result;
 /// How long a frame is shown if its file does not say, in milliseconds. Browsers do the same.
 const DEFAULT_FRAME_MS: u32 = 100;
 /// A video stores when a frame begins, but not when it ends. So the last frame is written a second time, this many milliseconds
-/// before its end.
+/// before its end: the length of one frame at 25 frames a second.
 const LAST_FRAME_REPEAT_MS: u32 = 40;
 
 /// A video whose sound is taken over into another one.
@@ -39,7 +39,7 @@ pub struct VideoWriter {
 }
 
 impl VideoWriter {
-    /// Writes into the file at `path`, which exists already.
+    /// Writes into the file at `path`. The caller has created it as a temporary file, so ffmpeg is told to overwrite it (`-y`).
     pub fn new(path: &Path, sound: Option<SoundSource>) -> Result<VideoWriter> {
         let mut command = Command::new("ffmpeg");
         command.args(["-y", "-v", "error", "-f", "matroska", "-i", "pipe:0"]);
@@ -64,10 +64,11 @@ impl VideoWriter {
         Ok(VideoWriter { ffmpeg, input, has_header: false, next_frame_time: 0, last_frame: None })
     }
 
+    /// Writes to the pipe. Once that is closed, the bytes are dropped.
     fn send(&mut self, bytes: &[u8]) -> std::result::Result<(), ClipError> {
         let result = self.input.as_mut().map_or(Ok(()), |input| input.write_all(bytes));
         match result {
-            // ffmpeg ended early; its error messages say why.
+            // ffmpeg ended early. Its exit code decides whether that is a failure, and its error messages say why.
             Err(error) if error.kind() == ErrorKind::BrokenPipe => self.close(),
             result => Ok(result?),
         }
@@ -82,12 +83,13 @@ impl VideoWriter {
 
 impl ClipWriter for VideoWriter {
     fn add(&mut self, frame: &Raster, frame_ms: u32) -> std::result::Result<(), ClipError> {
+        // The header states the size of the first frame. The caller must send all others in that size; nothing here checks it.
         if !self.has_header {
             self.has_header = true;
             self.send(&matroska::stream_header(frame.width, frame.height))?;
         }
         let shown = codec::shown(frame).map_err(io::Error::other)?;
-        // `shown` always makes red, green and blue of 8 bits each.
+        // `shown` always makes red, green and blue of 8 bits each, so the `else` is never taken.
         let Samples::U8(pixels) = shown.samples else { return Ok(()) };
         let frame_ms = if frame_ms == 0 { DEFAULT_FRAME_MS } else { frame_ms };
         self.send(&matroska::frame_cluster(self.next_frame_time, &pixels))?;

@@ -1,0 +1,76 @@
+//! Opens the clip that `calotype apply` filters: a GIF, a WebP or a video. A child process decodes its frames one by one: ffmpeg for a
+//! video, and otherwise calotype's own decoder.
+
+use std::io::Read as _;
+use std::path::Path;
+
+use codec::clip::ClipInfo;
+use codec::{Media, Metadata};
+use tokio::runtime::Handle;
+use tokio_util::sync::CancellationToken;
+use versions::clip::{DecodedFrames, Frames};
+
+use super::ffmpeg::{self, SoundSource};
+use crate::doors::image_file::read_file;
+use crate::doors::run_blocking;
+use commands::api::Result;
+use decoder::Decoder;
+use decoder::explain::ExplainedError as _;
+
+/// The opened source: its frames, and what its header says about them.
+pub struct Source {
+    pub frames: Box<dyn Frames + Send>,
+    pub info: ClipInfo,
+    pub metadata: Metadata,
+    /// What decodes and filters the frames, for [`ApplyReport::pixel_engine`].
+    pub engine: String,
+    /// The image format, whose decoder the self-test must try; `None` for a video, which ffmpeg decodes.
+    pub media: Option<Media>,
+    /// Parts of the file that may still tell the location.
+    pub location_unsure: Vec<String>,
+    /// The video whose sound is taken over into a new video.
+    pub sound: Option<SoundSource>,
+}
+
+/// Opens the clip in the file `from`. With `strip_gps` its metadata has no location.
+/// `stop` ends the wait for a frame of a GIF or WebP.
+pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken) -> Result<Source> {
+    let head = read_head(from).unwrap_or_default();
+    if let Some(format) = ffmpeg::video_format(&head) {
+        let path = from.to_owned();
+        let (frames, info) = run_blocking(move || ffmpeg::VideoReader::open(&path, format)).await??;
+        return Ok(Source {
+            frames: Box::new(frames),
+            info,
+            metadata: Metadata::default(),
+            engine: format!("ffmpeg/{}", filters::PIXEL_ENGINE),
+            media: None,
+            location_unsure: Vec::new(),
+            sound: Some(SoundSource { video: from.to_owned(), format }),
+        });
+    }
+    let decoder = Decoder::own();
+    // With `strip_gps` the location is removed from these bytes already, so it is not in the metadata either.
+    let (bytes, location_unsure) = read_file(&decoder, from, strip_gps).await?;
+    let clip = decoder.open_clip(&bytes).await.map_err(|error| error.failure_of(from.display()))?;
+    let (info, metadata) = (clip.info, clip.metadata.clone());
+    let (engine, media) = (clip.probe.pixel_engine(), Some(clip.probe.media));
+    let stop = stop.clone();
+    let stopped = async move || stop.cancelled().await;
+    let frames = Box::new(DecodedFrames { clip, runtime: Handle::current(), stopped });
+    Ok(Source { frames, info, metadata, engine, media, location_unsure, sound: None })
+}
+
+/// Whether a file has a type that can hold a clip, by its first bytes. It may still be a still picture.
+pub fn may_be_clip(path: &Path) -> bool {
+    read_head(path).is_ok_and(|head| {
+        ffmpeg::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
+    })
+}
+
+/// The first bytes of a file, enough to recognise its type.
+fn read_head(path: &Path) -> std::io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    std::fs::File::open(path)?.take(64).read_to_end(&mut head)?;
+    Ok(head)
+}
