@@ -43,20 +43,23 @@ pub(super) async fn join_at_central(
     deadline: Instant,
     progress_sender: &ProgressSender,
 ) -> Result<AlbumOffer> {
-    let offer = match already_let_in(node, join_try.offer.as_ref()).await? {
-        Some(offer) => offer,
-        None => {
-            let joined = exchange_messages(node, code, &mut join_try, deadline, progress_sender).await;
-            // After one of these failures the same try may go on later.
-            let may_go_on = |code| matches!(code, Code::Unreachable | Code::Busy | Code::DiskFull);
-            if joined.as_ref().is_err_and(|failure| !may_go_on(failure.code)) {
-                delete_try(node, code).await?;
+    let joined = match already_let_in(node, join_try.offer.as_ref()).await? {
+        Some(offer) => Ok(offer),
+        None => match exchange_messages(node, code, &mut join_try, deadline, progress_sender).await {
+            // The claim of an earlier try may have been granted just now, which has used the code up.
+            Err(failure) if failure.code == Code::NotFound => {
+                already_let_in(node, join_try.offer.as_ref()).await?.ok_or(failure)
             }
-            joined?
-        }
+            joined => joined,
+        },
     };
-    delete_try(node, code).await?;
-    Ok(offer)
+    // After one of these failures the same try may go on later.
+    let may_go_on =
+        |failure: &Failure| matches!(failure.code, Code::Unreachable | Code::Busy | Code::DiskFull);
+    if !joined.as_ref().is_err_and(may_go_on) {
+        delete_try(node, code).await?;
+    }
+    joined
 }
 
 /// The offer of an earlier try, if that try was cut off only after this user had been let in: the central lists the album then.
