@@ -74,10 +74,9 @@ pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
 /// Checks that the user may change a member's role; `Role::None` as the new role removes the member.
 /// Errors: `denied`.
 pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, new_role: Role) -> Result<()> {
-    // All replicas ignore what a curator says about another curator, so it is not even written.
-    let needs_owner = former_role.max(new_role) >= Role::Curator;
-    require_role(node, album, if needs_owner { Role::Owner } else { Role::Curator })?;
     if former_role == Role::Owner {
+        // No role would help, so nobody is sent to ask for one. Only who is no member is told that first.
+        require_role(node, album, Role::Viewer)?;
         let hint = "an album keeps its owner for ever; /leaveAlbum closes it here";
         let message = match new_role {
             Role::None => "the owner cannot be removed",
@@ -85,7 +84,9 @@ pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, ne
         };
         return Err(Failure::new(Code::Denied, message, hint));
     }
-    Ok(())
+    // All replicas ignore what a curator says about another curator, so it is not even written.
+    let needs_owner = former_role.max(new_role) >= Role::Curator;
+    require_role(node, album, if needs_owner { Role::Owner } else { Role::Curator })
 }
 
 /// What a role allows, after `you`: `may see, rate and chat`. The role comes as text, as replies have it, and may be one that only

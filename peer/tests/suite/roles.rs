@@ -62,8 +62,8 @@ fn roles_are_given_as_far_as_ones_own_goes() {
             .contains("needs the role owner, and yours is curator")
     );
     for act in [&["remove-user", "alice"][..], &["set-role", "alice", "viewer"]] {
-        denied(&bob, act);
-        assert!(denied(&alice, act).contains("the owner"), "{act:?}");
+        assert!(denied(&alice, act).starts_with("the owner"), "{act:?}");
+        assert_eq!(denied(&bob, act), denied(&alice, act));
     }
     // His word about himself or another curator would have no effect, so he may not say it.
     denied(&bob, &["set-role", "bob", "viewer"]);
