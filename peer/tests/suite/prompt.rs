@@ -77,12 +77,14 @@ fn a_sitting_at_the_prompt() {
     alice.types(&format!("/addImage late.jpg {} 5\r", "11".repeat(32)));
     alice.above("added");
     alice.line("");
-    alice.types("/sync --timeout 55s\r");
+    // She pastes two lines. Ctrl-C during the first one ends both.
+    alice.types("\x1b[200~/sync --timeout 55s\n/removeImage late.jpg\x1b[201~\r");
     alice.above("/sync --timeout 55s");
     alice.is_at_work();
     alice.types("\x03");
     alice.above("stopped; what was done by then stays");
     alice.line("");
+    assert!(!alice.screen.has("removed late.jpg"));
     peers[0].signal(Signal::CONT);
     wait_for("her image", || bob.names().contains(&"late.jpg".to_owned()).then_some(()));
     alice.types("/status\r");

@@ -85,6 +85,8 @@ struct Prompt<'a> {
 /// Whether the prompt asks for another line.
 enum AfterLine {
     Continue,
+    /// It does, but the user has cancelled this line, and so the rest of a pasted text.
+    Cancelled,
     End,
 }
 

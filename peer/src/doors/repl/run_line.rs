@@ -15,11 +15,12 @@ use commands::api::{Failure, Request, Say};
 use commands::ui::{Screen, Ui};
 
 impl Prompt<'_> {
-    /// Runs a line, or the lines of a pasted text one after the other. A failure or Ctrl-C ends only the present line.
+    /// Runs a line, or the lines of a pasted text one after the other. A failure ends only the present line; Ctrl-C ends them all.
     pub(super) async fn run_lines(&mut self, text: &str, interrupt: &mut Interrupt) -> AfterLine {
         for line in text.lines() {
-            if matches!(self.run_line(line, interrupt).await, AfterLine::End) {
-                return AfterLine::End;
+            let after_line = self.run_line(line, interrupt).await;
+            if !matches!(after_line, AfterLine::Continue) {
+                return after_line;
             }
         }
         AfterLine::Continue
@@ -52,7 +53,7 @@ impl Prompt<'_> {
             Err(NoPassword::Failure(failure)) => return report_and_continue(&ui, &failure),
             Err(NoPassword::Cancelled) => {
                 self.ui.print_remark("cancelled");
-                return AfterLine::Continue;
+                return AfterLine::Cancelled;
             }
         };
         match self.ensure_node().await {
@@ -69,10 +70,10 @@ impl Prompt<'_> {
         let result = self.run_task(task, &ui, is_chat, interrupt).await;
         self.news.use_terminal(TerminalUse::Command);
         match result {
-            None if only_shows => AfterLine::Continue,
+            None if only_shows => AfterLine::Cancelled,
             None => {
                 self.ui.print_remark("stopped; what was done by then stays");
-                AfterLine::Continue
+                AfterLine::Cancelled
             }
             Some(Ok(())) => AfterLine::Continue,
             Some(Err(CommandError::BrokenPipe)) => AfterLine::End,
