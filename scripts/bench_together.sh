@@ -1,15 +1,20 @@
 #!/usr/bin/env bash
-# How much quicker members who share work are than one alone: PICTURES of 1.5 megapixels painted in a style. Each member has one
-# processor for itself and all that it starts, as if it were a machine of its own. So it needs an idle machine, and as many members
-# take part as there are processors, at most three.
+# How much quicker members who share work are than one alone: PICTURES painted in a style. KIND is `small` (BMP files of 1.5
+# megapixels) or `camera` (JPEG files of 12 megapixels). Each member has one processor for itself and all that it starts, as if it were
+# a machine of its own. So it needs an idle machine, and as many members take part as there are processors, at most three.
 #
 # Processors that share a core or a cache slow each other down. So it also prints what they gain when `calotype apply` runs on each of
 # them by itself: no shared work can gain more.
 #
-#   scripts/bench_together.sh [PICTURES] [RECIPE] [ROUNDS]
+#   scripts/bench_together.sh [PICTURES] [RECIPE] [ROUNDS] [KIND]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 pictures="${1:-12}" recipe="${2:-style:starry}" rounds="${3:-3}"
+case "${4:-small}" in
+small) ending=bmp ;;
+camera) ending=jpg ;;
+*) echo "KIND is small or camera" >&2 && exit 2 ;;
+esac
 calotype="$(realpath "${CALOTYPE:-${CARGO_TARGET_DIR:-target}/release/calotype}")"
 dir="$(mktemp -d)"
 peers=()
@@ -38,6 +43,7 @@ linked() { until [ "$(in_home a peers --json | grep -o '"state":"linked"' | wc -
 header='BM\x66\xaa\x44\x00\x00\x00\x00\x00\x36\x00\x00\x00\x28\x00\x00\x00\xdc\x05\x00\x00\xe8\x03\x00\x00\x01\x00\x18\x00'
 for ((n = 0; n < pictures; n++)); do
   { printf "$header" && head -c 24 /dev/zero && head -c 4500000 /dev/urandom; } >"p$n.bmp"
+  [ "$ending" = bmp ] || "$calotype" apply "p$n.bmp" "p$n.jpg" resize:4242x2828 >/dev/null
 done
 users=(a b c)
 users=("${users[@]:0:$(nproc)}")
@@ -47,7 +53,7 @@ for user in "${users[@]:1}"; do
   in_home a add-user "$user" >/dev/null
   in_home "$user" enter-album trip >/dev/null 2>&1
 done
-in_home a add-image p*.bmp >/dev/null 2>&1
+in_home a add-image p*."$ending" >/dev/null 2>&1
 for user in "${users[@]}"; do in_home "$user" sync >/dev/null; done
 
 # Processor time of the peers that run and of their decoders, in hundredths of a second.
@@ -79,7 +85,7 @@ apart() {
   begun="$(date +%s%3N)"
   for ((core = 0; core < $1; core++)); do
     for ((n = core; n < pictures; n += $1)); do
-      taskset --cpu-list "$core" "$calotype" apply "p$n.bmp" "made-$core.webp" "$recipe" >/dev/null
+      taskset --cpu-list "$core" "$calotype" apply "p$n.$ending" "made-$core.${ending/bmp/webp}" "$recipe" >/dev/null
     done &
     jobs+=($!)
   done
