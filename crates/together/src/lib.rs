@@ -10,7 +10,8 @@
 //! The rules:
 //! - A device that has nothing to do gets the next part.
 //! - A device that falls silent counts as lost, and others make its parts.
-//! - When no parts are left, an idle device also makes one that a slower device still works on. The first result counts.
+//! - When no parts are left, an idle device takes over one that waits in another's queue. Failing that, it also makes one that a
+//!   slower device still works on. The first result counts.
 //! - Some results of other devices are checked. A device that sent a wrong one gets no more parts.
 //!
 //! `event.rs` has what goes in and comes out, `crew/` makes the decisions, and `wire.rs` has the messages between two devices.

@@ -1,7 +1,8 @@
 //! Chooses which device makes which part of a result. The [`Crew`] calls `assign_parts` after each event.
 //!
 //! A device that can take more gets the first part that nobody makes (`unassigned_part`). If there is none and the device is idle,
-//! it makes a part that a slower device still works on (`slow_part`); the first result counts.
+//! it takes over a part that only waits in the queue of another device (`queued_part`). If there is none either, it makes a part that
+//! a slower device still works on (`slow_part`); the first result counts.
 //!
 //! In a *shared* crew, several devices want the same result and each runs a crew of its own. There every part has a *designated*
 //! device, on which all crews agree without talking to each other. Other devices step in only after a while.
@@ -12,10 +13,22 @@ use super::{Assignment, Crew, Device, OpenPart};
 use crate::limits::{DESIGNATED_WAIT_MS, LOSSES_MAX};
 use crate::{Action, PartId};
 
+/// A device, and the part that it gets.
+struct Choice {
+    device: PublicKey,
+    part: PartId,
+    /// The device that had the part in its queue, and loses it.
+    taken_from: Option<PublicKey>,
+}
+
 impl Crew {
     /// Gives parts to the devices that can take more, first to those that have fewest.
     pub(super) fn assign_parts(&mut self, now_ms: u64) {
-        while let Some((device, part)) = self.next_assignment(now_ms) {
+        while let Some(Choice { device, part, taken_from }) = self.next_choice(now_ms) {
+            if let Some(former) = taken_from {
+                self.remove_assignment(now_ms, &former, part);
+                self.actions.push_back(Action::Withdraw { device: former, part });
+            }
             let assignment = Assignment {
                 device,
                 began_ms: now_ms,
@@ -32,7 +45,7 @@ impl Crew {
     }
 
     /// The next device that gets a part, and which part; `None` if no device can take one, or no part is left for it.
-    fn next_assignment(&self, now_ms: u64) -> Option<(PublicKey, PartId)> {
+    fn next_choice(&self, now_ms: u64) -> Option<Choice> {
         let mut candidates: Vec<(usize, PublicKey)> = Vec::new();
         for (key, device) in self.devices.iter().filter(|(_, device)| device.may_take_parts(now_ms)) {
             let parts = self.assignments_of(key).count();
@@ -42,12 +55,21 @@ impl Crew {
         }
         // Devices with the same number of parts come in the order of their keys.
         candidates.sort();
-        candidates.into_iter().find_map(|(parts, device)| {
-            let is_idle = parts == 0;
-            let unassigned = self.unassigned_part(now_ms, &device, is_idle);
-            let part = unassigned.or_else(|| if is_idle { self.slow_part(now_ms, &device) } else { None })?;
-            Some((device, part))
-        })
+        candidates.into_iter().find_map(|(parts, device)| self.choose_part(now_ms, device, parts == 0))
+    }
+
+    fn choose_part(&self, now_ms: u64, device: PublicKey, is_idle: bool) -> Option<Choice> {
+        if let Some(part) = self.unassigned_part(now_ms, &device, is_idle) {
+            return Some(Choice { device, part, taken_from: None });
+        }
+        if !is_idle {
+            return None;
+        }
+        if let Some((part, former)) = self.queued_part(now_ms, &device) {
+            return Some(Choice { device, part, taken_from: Some(former) });
+        }
+        let part = self.slow_part(now_ms, &device)?;
+        Some(Choice { device, part, taken_from: None })
     }
 
     /// The next part that nobody makes and this device may make. In a shared crew these are the parts for which it is designated. An
@@ -70,6 +92,26 @@ impl Crew {
             let mut hasher = blake3::Hasher::new();
             hasher.update(&device.0).update(&part.to_le_bytes());
             *hasher.finalize().as_bytes()
+        })
+    }
+
+    /// A part that waits behind another one at some device, and that this idle device would finish sooner; and that other device.
+    /// No work is lost by moving it. In a shared crew parts stay where they are, since other crews ask for them there too.
+    fn queued_part(&self, now_ms: u64, device: &PublicKey) -> Option<(PartId, PublicKey)> {
+        if self.is_shared {
+            return None;
+        }
+        self.open_parts.iter().find_map(|(part, open_part)| {
+            let [assignment] = &open_part.assignments[..] else { return None };
+            // A device makes its parts in the order in which it got them.
+            let is_ahead = |(other_part, other): (PartId, &Assignment)| {
+                (other.began_ms, other_part) < (assignment.began_ms, *part)
+            };
+            let is_queued =
+                assignment.thousandths == 0 && self.assignments_of(&assignment.device).any(is_ahead);
+            let ours_ms = self.expected_ms(now_ms, device, open_part.pixels);
+            let is_sooner = ours_ms < self.remaining_ms(now_ms, open_part, assignment);
+            (is_queued && is_sooner).then_some((*part, assignment.device))
         })
     }
 

@@ -96,3 +96,18 @@ fn each_part_of_a_shared_result_is_made_once() {
     let one = given([A, B]);
     assert_eq!((one.len(), given([B, A])), (8, one));
 }
+
+/// A has two parts and makes the first. The second is moved, not made twice.
+#[test]
+fn an_idle_device_takes_over_a_part_that_waits_at_another() {
+    let mut crew = crew(3, &[B]);
+    crew.handle(0, Event::DeviceJoined { device: A, parts_at_once: 2, is_own: false });
+    assert_eq!(actions(&mut crew).pop(), Some(Action::Assign { device: A, part: 2 }));
+    crew.handle(2_000, Event::PartMade { device: B, part: 0 });
+    let moved = [
+        Action::Accept { device: B, part: 0 },
+        Action::Withdraw { device: A, part: 2 },
+        Action::Assign { device: B, part: 2 },
+    ];
+    assert_eq!(actions(&mut crew), moved);
+}

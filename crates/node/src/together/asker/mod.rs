@@ -160,13 +160,9 @@ impl SharedWork {
         let recipe = self.recipe.clone();
         let picture = Arc::new(blocking(move || PreparedPicture::new(source, recipe)).await?);
         let device_count = self.helpers.borrow().len().max(1) as u64;
-        // While there is a picture for each device, each picture is one part. The last pictures are cut, so that all devices have work.
         let parts = match self.is_stage_result {
             true => cut_into_parts(&picture, STAGE_PARTS, STAGE_ROWS_MIN),
-            false => {
-                let parts_wanted = device_count.div_ceil(pictures_left.max(1)) as u32;
-                cut_into_parts(&picture, parts_wanted, ROWS_MIN)
-            }
+            false => cut_into_parts(&picture, count_parts(pictures_left, device_count), ROWS_MIN),
         };
         let is_among_last = !self.is_stage_result && pictures_left <= device_count;
         let (made_parts, makers) = loop {
@@ -202,6 +198,15 @@ impl SharedWork {
         self.node.enqueue(move |node| node.known_helpers.note_makers(file, makers, own_key));
         Ok(version)
     }
+}
+
+/// Into how many parts a picture is to be cut. While there is a picture for each device, cutting would only cost time. The last
+/// pictures are cut into two parts for each device, so that all devices finish at about the same time.
+fn count_parts(pictures_left: u64, device_count: u64) -> u32 {
+    if pictures_left >= device_count {
+        return 1;
+    }
+    (2 * device_count).div_ceil(pictures_left.max(1)) as u32
 }
 
 /// Receives parts until all `height` rows of a picture are here. Returns them by their first row.
