@@ -1,4 +1,5 @@
-//! The weights with which [`blur`](crate::blur) mixes neighbouring pixels: a Gaussian kernel, made of integers alone.
+//! The weights with which [`blur`](crate::blur) mixes neighbouring pixels: a Gaussian kernel, made of integers alone,
+//! so that every machine computes the same pixels.
 //!
 //! Up to σ = 8 it is the sampled curve exp(−i²/2σ²) for |i| ≤ ⌈3σ⌉, as integer weights with the sum 32768.
 //!
@@ -11,6 +12,7 @@ use crate::limits::{SIGMA_MAX, SIGMA_MIN};
 use crate::powers::{FRACTION_BITS, exp_of_minus};
 
 /// Largest σ, in thousandths, for which the sampled curve is used.
+/// The curve's cost per pixel grows with σ (49 taps at 8), that of the boxes does not. Another limit would change results.
 pub(crate) const SAMPLED_SIGMA_MAX: u32 = 8_000;
 /// Sum of the weights of a sampled kernel, which so have 15 bits after the point.
 const SUM: u32 = 1 << 15;
@@ -87,7 +89,7 @@ fn box_widths(sigma: u32) -> [u32; 3] {
     let fits = |w: u64| 3 * (w * w - 1) * 1_000_000 <= variance;
     let narrow = (1..).step_by(2).take_while(|w| fits(*w)).last().expect("a box of width 1 has no variance");
     // `n` of the three boxes have that width, the others are wider by 2. The best `n` brings the variance nearest to
-    // σ²; between two that are equally near, the larger wins.
+    // σ²; between two that are equally near, the larger `n` wins: `min_by_key` takes the first, hence `rev`.
     let wide = narrow + 2;
     let error = |n: u64| {
         let sum = n * (narrow * narrow - 1) + (3 - n) * (wide * wide - 1);

@@ -24,7 +24,7 @@ pub(crate) fn filter_tile<T: Sample>(
     let len = window.source.shape.row_len();
     let source_columns = window.source_columns(&columns);
     let side = 2 * window.radius as usize + 1;
-    // The weight of each value, of each group of 256 values, and of all.
+    // The weight of each value, of each group of 256 values, and of all. R is at most 50, so twice 101² · 65,535 fits a `u32`.
     let (mut fine, mut coarse, mut total) = (vec![0_u32; T::MAX as usize + 1], vec![0_u32; 256], 0);
     for (y, out) in rows.zip(out.chunks_exact_mut(len)) {
         let window_rows: Vec<&[T]> = window.window_rows(y).map(|y| window.row(y)).collect();
@@ -37,12 +37,13 @@ pub(crate) fn filter_tile<T: Sample>(
             }
             // The window is complete once `side` columns have entered. `left` is the index of its first one.
             let Some(left) = (entering + 1).checked_sub(side) else { continue };
+            // `counted` carries the weight below the group into the second search. A fully transparent window gives 0.
             let mut counted = 0;
             let high = find_median(&coarse, &mut counted, total);
             let value = 256 * high + find_median(&fine[256 * high..][..256], &mut counted, total);
             out[(columns.start as usize + left) * count + window.channel] = T::saturate(value as i64);
-            // After the last window of a row, all its columns are removed, so that the next row begins with
-            // nothing.
+            // After the last window of a row, all its columns are removed, so that the next row begins with an empty histogram.
+            // That touches at most 101² fine counts; clearing would touch all 65,536.
             let is_last = left + side == source_columns.len();
             let leaving_columns = if is_last { left..source_columns.len() } else { left..left + 1 };
             for (value, weight) in source_columns[leaving_columns].iter().flat_map(|x| column(*x)) {

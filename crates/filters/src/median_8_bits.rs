@@ -22,6 +22,8 @@ use crate::median_window::{Count, Window, find_median};
 use crate::sample::Sample;
 
 /// Writes the medians of the window's channel for the result columns `columns`. `out` has the whole rows `rows`.
+///
+/// `C` must hold the weight of a whole window. With R at most 50, `u16` does for plain counts; weights by alpha need `u32`.
 pub(crate) fn filter_tile<T: Sample, C: Count>(
     window: &Window<T>,
     columns: Range<u32>,
@@ -29,6 +31,7 @@ pub(crate) fn filter_tile<T: Sample, C: Count>(
     out: &mut [T],
 ) {
     let len = window.source.shape.row_len();
+    // These are R more at either end, mirrored at the borders of the picture.
     let source_columns = window.source_columns(&columns);
     let mut histograms = vec![TieredHistogram::<C>::EMPTY; source_columns.len()];
     let (first, last) = (rows.start, rows.end - 1);
@@ -59,6 +62,7 @@ fn filter_row<T: Sample, C: Count>(
     columns: Range<u32>,
     out: &mut [T],
 ) {
+    // Samples per pixel.
     let count = window.source.shape.channels.count();
     let side = 2 * window.radius as usize + 1;
     let mut in_window = TieredHistogram::<C>::EMPTY;
@@ -73,6 +77,7 @@ fn filter_row<T: Sample, C: Count>(
             Some(_) => in_window.coarse.iter().map(|n| Into::<u32>::into(*n)).sum(),
             None => (side * side) as u32,
         };
+        // `counted` carries the weight below the group into the second search. If `total` is 0 (all transparent), both find 0.
         let mut counted = 0;
         let group = find_median(&in_window.coarse, &mut counted, total);
         update_fine_counts(&mut in_window.fine[group], group, updated_at[group], position, side, histograms);

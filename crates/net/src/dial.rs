@@ -22,7 +22,8 @@ use crate::peers::DialAdvice;
 use crate::state::Shared;
 use crate::{relay, transport, ways};
 
-/// Keeps a link to a peer until `cancel` is cancelled: tries its addresses, relays and all other ways at the same time.
+/// Keeps a link to a peer until `cancel` is cancelled: tries its addresses, relays and all other ways (such as
+/// through two home routers, see `ways.rs`) at the same time. None of the three loops ends while `shared` exists.
 pub(crate) async fn keep_link(shared: Arc<Shared>, peer: PublicKey, cancel: CancellationToken) {
     tokio::select! {
         () = shared.stop.cancelled() => {}
@@ -44,6 +45,7 @@ async fn dial_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
                 let now = Instant::now();
                 schedule.update(shared, &peer, revision, now);
                 if schedule.next_attempt <= now {
+                    // If `Net::forget` cancels the task here, it removes the flag together with the entry of the peer.
                     shared.peers.set_trying(&peer, true);
                     dial_all(shared, peer, addresses).await;
                     shared.peers.set_trying(&peer, false);
@@ -78,7 +80,7 @@ impl Schedule {
     /// Brings the next attempt forward if there is a reason: the addresses have a new `revision`, or a link was up.
     fn update(&mut self, shared: &Shared, peer: &PublicKey, revision: u64, now: Instant) {
         if revision != self.tried_revision {
-            // Fresh addresses are tried at once.
+            // Fresh addresses are tried at once. If a link was up too, the next call sees that and resets the backoff again.
             self.tried_revision = revision;
             self.next_attempt = now;
             self.backoff = Backoff::new(&shared.times);
@@ -113,7 +115,7 @@ async fn dial_all(shared: &Arc<Shared>, peer: PublicKey, addresses: Vec<SocketAd
     }
 }
 
-/// Tries one address. If it leads to the peer, the link runs in its own task.
+/// Tries one address. If it leads to the peer, the link runs in its own task. A failure counts as `dial_failed`.
 pub(crate) async fn dial_address(
     shared: &Arc<Shared>,
     peer: PublicKey,
@@ -126,7 +128,8 @@ pub(crate) async fn dial_address(
     Ok(())
 }
 
-/// Makes a link over a connection that was made in another way. If it leads to the peer, the link runs in its own task.
+/// Makes a link over a connection that a `Way` has made. If it leads to the peer, the link runs in its own task.
+/// A failure is not counted; the way gets the error.
 pub(crate) async fn link_over_connection(
     shared: &Arc<Shared>,
     peer: PublicKey,
@@ -163,8 +166,8 @@ async fn greet_until(
     greeting.map_err(|_| DialError::Stuck)?.map_err(hello_error)
 }
 
-/// Checks that our own listener can be reached at an address. This stops after the proof of the key, as no device links with
-/// itself.
+/// Checks that our own *guard*, which accepts connections (`guard.rs`), can be reached at an address. This stops after the
+/// proof of the key, as no device links with itself.
 pub(crate) async fn check_own_guard(shared: &Shared, address: SocketAddr) -> Result<(), DialError> {
     let deadline = Instant::now() + shared.times.handshake;
     let tcp = connect_until(deadline, shared, address).await?;
@@ -194,9 +197,13 @@ pub(crate) fn connect_error(error: std::io::Error) -> DialError {
 /// What it means that a connection did not become a link.
 pub(crate) fn hello_error(error: HelloError) -> DialError {
     match error {
+        // Whatever listens there has not proved the peer's key.
         HelloError::Transport(error) => DialError::Another(error.to_string()),
+        // The peer refuses us.
         HelloError::Bye(reason) => DialError::Unwelcome(reason),
+        // We refuse the peer.
         HelloError::Refused(_) | HelloError::Policy => DialError::Unwanted(error.kind()),
+        // The peer proved its key, but sent no usable hello. The text is for its own reason, and it gave none.
         HelloError::Certificate | HelloError::Frame(_) | HelloError::Form | HelloError::Ended => {
             DialError::Unwelcome(String::new())
         }

@@ -1,5 +1,5 @@
 //! Undo: finds the command that a user wants to take back, and checks that they may. `plan` then works out what has to
-//! be written.
+//! be written. [`Album::restore`] plans how to bring back removed images, whichever command removed them.
 //!
 //! A *command* is what a person did at once, as the album's history lists it. It consists of *ops*, signed edits that
 //! add and remove *facts* (an image, a rating …). Nothing here changes the album: the caller hands the planned
@@ -53,8 +53,8 @@ pub enum UndoError {
     /// All of it is *held*: it has no effect, since the user lacked the right.
     #[error("it is held")]
     Held(Box<Command>),
-    /// It changed who may do what. Such facts are never removed, and none is the opposite of another: a removal of a
-    /// member also holds what that member writes meanwhile.
+    /// It changed who may do what. Such facts are never removed, and writing another does not cancel one: if a removed
+    /// member is let in again, what they wrote while they were removed still has no effect.
     #[error("it changed who may do what")]
     Membership(Box<Command>),
 }
@@ -69,7 +69,8 @@ impl Album {
         which: Option<&HeaderHash>,
     ) -> Result<Undo, UndoError> {
         let wanted_op = which.map(|hash| self.graph.find(hash).ok_or(UndoError::Unknown)).transpose()?;
-        // The user's commands after the wanted one. The plan needs the undos among them.
+        // The user's commands after the wanted one. The plan needs the undos among them, the oldest first;
+        // `history` gives the newest first.
         let mut later_commands = Vec::new();
         for command in self.history() {
             let is_wanted = match wanted_op {
@@ -90,8 +91,9 @@ impl Album {
         Err(which.map_or(UndoError::Nothing, |_| UndoError::Unknown))
     }
 
-    /// Whether an undo that names no command may mean this one. It passes over undos, over commands without effect,
-    /// over the beginning of the album, and over what the device did by itself.
+    /// Whether this command is a candidate for an undo that names none. That passes over undos, over commands without effect,
+    /// over the beginning of the album, and over what the device did by itself. It does not pass over a change of membership
+    /// that the user typed: it fails there, and older commands must be named.
     fn is_undone_by_default(&self, command: &Command) -> bool {
         command.undoes.is_none()
             && command.undone_by.is_none()
@@ -104,6 +106,7 @@ impl Album {
     fn lets_in_by_code(&self, command: &Command) -> bool {
         let mut facts = command.ops.iter().flat_map(|op| self.graph.facts_of(*op));
         facts.any(|fact| {
+            // `is_member` says that the fact is about membership. Asking that first saves reading all other facts.
             self.graph.packed(fact).is_member()
                 && matches!(self.graph.read_fact(fact), Fact::Grant { invite: Some(_), .. })
         })
@@ -130,6 +133,7 @@ impl Album {
         Some(Revision {
             again: images.to_vec(),
             removes: Vec::new(),
+            // A mark has room for one op, which is enough to show in the history that the command is a restore.
             mark: Mark::Restore(images.first()?.header),
         })
     }

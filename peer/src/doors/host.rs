@@ -35,6 +35,7 @@ impl Host {
             if let Some(control) = Control::attach(&settings.home.value).await {
                 return Ok(Host { control, own_node: None });
             }
+            // `start_choices` says whether the user named a central server, and whether the local network may connect.
             match commands::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
                 Ok(running) => {
                     warn_other_central(&running, settings);
@@ -65,11 +66,13 @@ impl Host {
 
     /// As [`Host::close`], after a command that may have changed an album. A node in this process is about to end,
     /// so it first gets `sync`: the request that waits until other members have the change (`None` if nothing was changed). The
-    /// wait ends early at Ctrl-C, or if nobody is online. A node of another process goes on running, and needs no such wait.
+    /// wait ends early at Ctrl-C, if nobody is online, or at the timeout in the request (`SYNC_MS`). A node of another process
+    /// goes on running, and needs no such wait.
     pub async fn close_after(self, sync: Option<Request>, interrupt: &mut Interrupt) {
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             tokio::select! {
                 // The change is stored here whatever comes of this, and others get it the next time that they meet.
+                // `ask_at_once` waits for the answer too; it only shows no progress.
                 _ = self.control.ask_at_once(sync) => {}
                 () = interrupt.pressed() => {}
             }
@@ -87,7 +90,9 @@ impl Host {
 
 /// Warns if the settings name another central server (the server for accounts) than the one that has the home's account.
 pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
+    // The settings win, so it is the account's server that goes unused.
     let Some(account_central) = running.unused_central() else { return };
+    // `EMBEDDED` names the built-in server on this machine, which all homes of one system user share.
     let configured_central = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
     let line = format!(
         "this home's account is at the central {account_central}; {configured_central} is used ({})\n",

@@ -20,9 +20,9 @@ use crate::jpeg_markers as markers;
 pub(crate) enum ScanCheck {
     /// The data has exactly what the headers announce.
     Whole,
-    /// The data does not fit, for this reason.
+    /// The data does not fit, for this reason. That includes a file that is cut off within a scan.
     Broken(&'static str),
-    /// The file is of a kind that cannot be checked, or it ends before the picture is complete.
+    /// The file is of a kind that cannot be checked, its headers cannot be followed, or it ends before a scan that it needs.
     Unknown,
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn check(bytes: &[u8]) -> ScanCheck {
     let mut file = FileReader::new(bytes);
     match file.find_damage() {
         Some(reason) => ScanCheck::Broken(reason),
-        // Each component comes in one scan.
+        // Each component comes in one scan. They are only counted, so one that comes twice hides one that is missing.
         None if file.frame.is_some_and(|frame| file.whole_components == frame.components.len()) => {
             ScanCheck::Whole
         }
@@ -44,7 +44,7 @@ pub(crate) fn check(bytes: &[u8]) -> ScanCheck {
 pub(crate) fn is_sequential(bytes: &[u8]) -> bool {
     let mut file = FileReader::new(bytes);
     let mut all_markers = std::iter::from_fn(|| file.next_segment()).map(|(marker, _)| marker);
-    // The first frame header, or the first scan if there is none.
+    // The first frame header, or the first scan (0xda) if there is none. 0xc4 and 0xcc in that range begin tables.
     let kind = all_markers.find(|marker| matches!(marker, 0xc0..=0xc3 | 0xc5..=0xcb | 0xcd..=0xcf | 0xda));
     matches!(kind, Some(markers::BASELINE_FRAME | markers::EXTENDED_FRAME))
 }
@@ -126,7 +126,8 @@ impl<'a> FileReader<'a> {
         let fill_start = rest.iter().position(|byte| *byte == 0xff)?;
         let marker_position = fill_start + rest[fill_start..].iter().position(|byte| *byte != 0xff)?;
         let (marker, body_start) = (rest[marker_position], self.position + marker_position + 1);
-        // These have no length and no content.
+        // These have no length and no content: 0x00 makes the 0xff a byte of data, 0x01 is for private use, 0xd0 to 0xd7 are
+        // restart markers, and 0xd8 and 0xd9 begin and end the picture.
         if matches!(marker, 0x00 | 0x01 | 0xd0..=0xd9) {
             self.position = body_start;
             return Some((marker, &[]));
@@ -164,12 +165,14 @@ impl<'a> FileReader<'a> {
             let tables = [dc, ac];
             if is_single {
                 // A component alone is coded block by block, without the padding to whole MCUs.
+                // `side` is the width or height in pixels. Along it, the component has `share` samples for every `max` pixels.
                 let block_count =
                     |side: u32, share: u32, max: u32| u64::from((side * share).div_ceil(max).div_ceil(8));
                 mcus = block_count(frame.width, component.across, across_max)
                     * block_count(frame.height, component.down, down_max);
                 blocks.push(tables);
             } else {
+                // The number of MCUs depends only on the frame, so it is the same for each component.
                 let mcu_count = |side: u32, max: u32| u64::from(side.div_ceil(8 * max));
                 mcus = mcu_count(frame.width, across_max) * mcu_count(frame.height, down_max);
                 blocks.extend((0..component.across * component.down).map(|_| tables));
@@ -187,7 +190,7 @@ impl Frame {
     }
 }
 
-/// Reads a frame header. `None` if it has not 8 bits or does not say its height.
+/// Reads a frame header. `None` if samples are not of 8 bits, the width or height is 0, or the header is malformed.
 fn read_frame(body: &[u8]) -> Option<Frame> {
     // Each component has 3 bytes: its id, its blocks across and down (a digit each), and a table that is not needed here.
     let [8, h1, h0, w1, w0, count, components @ ..] = body else { return None };
@@ -267,10 +270,12 @@ mod tests {
     fn more_than_half_of_the_flips_are_noticed() {
         for restart in [0, 5] {
             let sound = jpeg(|encoder| encoder.set_restart_interval(restart));
+            // The data begins after the marker (2 bytes) and the header of a scan with three components (12 bytes).
             let start = sound.windows(2).position(|pair| pair == [0xff, 0xda]).unwrap() + 14;
             let places: Vec<usize> = (start..sound.len() - 40).step_by(7).collect();
             let noticed = places.iter().filter(|at| {
                 let mut flipped = sound.clone();
+                // Flips all 8 bits of one byte.
                 flipped[**at] ^= 0xff;
                 damage_in(&flipped).is_some()
             });

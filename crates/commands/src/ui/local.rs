@@ -10,11 +10,12 @@ use terminal::table::{lay_out_rows, left};
 pub(super) fn render(answer: &LocalAnswer, paint: Paint) -> Page {
     match answer {
         LocalAnswer::Filters(list) => {
+            // The list of filters has a fixed layout with short lines, so it needs no width.
             let any_width = None;
             list.page(paint, any_width)
         }
         LocalAnswer::Config { settings, with_origins } => {
-            // Cells clean their text themselves.
+            // A value may contain control characters. Cells remove them, so `clean` is not needed here.
             let rows: Vec<_> = settings
                 .iter()
                 .map(|setting| {
@@ -22,6 +23,7 @@ pub(super) fn render(answer: &LocalAnswer, paint: Paint) -> Page {
                     vec![left(setting.key), left(&setting.value), left(origin).paint(|t| paint.dim(t))]
                 })
                 .collect();
+            // The rows have no indent.
             lay_out_rows("", &rows).into()
         }
         LocalAnswer::Man(pages) => pages.iter().map(|page| page.text.as_str()).collect::<String>().into(),
@@ -31,7 +33,7 @@ pub(super) fn render(answer: &LocalAnswer, paint: Paint) -> Page {
     }
 }
 
-/// `wrote 60 pages into /home/alice/man`. All files are in one folder.
+/// `wrote 60 pages into /home/alice/man`. All files are in one folder, and there is at least the program's own page.
 fn written_files_page(files: &[String]) -> Page {
     let folder = files.first().and_then(|file| Path::new(file).parent());
     let folder = folder.map(Path::to_string_lossy).unwrap_or_default();

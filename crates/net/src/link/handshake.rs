@@ -1,10 +1,11 @@
 //! Turns a TCP connection into a link with a peer. The side that dialled calls [`greet_peer`], the other side [`answer_peer`].
 //!
-//! 1. TLS proves the device keys of both sides.
+//! 1. TLS proves the device keys of both sides. The answering side hangs up on a blocked or banned key, and on its own. It sends
+//!    no goodbye then, as it has not yet taken up a stream to send one on.
 //! 2. The dialling side opens the *control stream*, and sends its *hello*: the certificate by which its user vouches for the
 //!    device.
 //! 3. The answering side checks the hello, asks the [`crate::Policy`], and registers the link among the live ones
-//!    ([`accept_peer`]). Then it sends its own hello. If it refuses, it sends a goodbye with the reason instead.
+//!    ([`accept_peer`]). Then it sends its own hello. If it refuses the hello, it sends a goodbye with the reason instead.
 //! 4. The dialling side checks that hello in the same way.
 //!
 //! The result is an [`EstablishedLink`], which the caller hands to [`super::run_link`].
@@ -32,6 +33,7 @@ pub(crate) async fn greet_peer(
 ) -> Result<EstablishedLink, HelloError> {
     let dialled = true;
     let route = route.into().with_own_address(&tcp);
+    // A link carries many streams over one connection. `window_budget` limits the unread bytes of all links together.
     let link = shared.tls.dial(tcp, peer, &shared.window_budget).await?;
     let mut control = link.opener.open().await.ok_or(HelloError::Ended)?;
     let own_hello = hello::encode(&own_hello(shared));
@@ -78,6 +80,7 @@ pub(crate) async fn answer_peer(
     };
     match accepted {
         Ok(peer) => {
+            // If this fails, `peer` is dropped, and its registration removes the link from the live ones.
             frame::write(&mut control, &hello::encode(&own_hello(shared)), shared.times.handshake).await?;
             Ok(EstablishedLink { link, control, peer, route, dialled })
         }
@@ -104,6 +107,7 @@ fn accept_peer(
     route: Route,
     dialled: bool,
 ) -> Result<AcceptedPeer, HelloError> {
+    // The bytes that the peer's program sends along (`Config::hello`). This crate only passes them on.
     let extra = hello.check_and_read_extra().ok_or(HelloError::Form)?;
     let peer = link.remote;
     if hello.cert.device != peer || !hello.cert.is_valid() {

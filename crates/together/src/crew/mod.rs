@@ -34,7 +34,7 @@ pub struct Crew {
 struct OpenPart {
     pixels: u64,
     added_ms: u64,
-    /// The devices that make it now.
+    /// The devices that make it now: at most two. An idle device joins a slow one if it would finish much sooner.
     assignments: Vec<Assignment>,
 }
 
@@ -51,7 +51,8 @@ struct Assignment {
     first_progress: Option<FirstProgress>,
 }
 
-/// The first progress that a device reported of a part. Its speed is measured from there, as it may begin with other parts.
+/// The first progress that a device reported of a part. Its speed is measured from there, as the part may have waited in the
+/// queue of the device before.
 #[derive(Debug)]
 struct FirstProgress {
     at_ms: u64,
@@ -66,7 +67,7 @@ struct Device {
     parts_at_once: usize,
     /// Until then it gets no parts.
     paused_until_ms: u64,
-    /// How often it was lost or failed.
+    /// How often it failed or was *lost*: silent or slow for too long. Leaving does not count.
     losses: u32,
     /// Whether it has sent a wrong result.
     has_lied: bool,
@@ -100,6 +101,7 @@ impl Crew {
     pub fn handle(&mut self, now_ms: u64, event: Event) {
         match event {
             Event::PartAdded { part, pixels } => {
+                // The caller never uses a number twice, so this replaces no part.
                 let open_part = OpenPart { pixels, added_ms: now_ms, assignments: Vec::new() };
                 self.open_parts.insert(part, open_part);
             }
@@ -120,6 +122,7 @@ impl Crew {
                 self.note_progress(now_ms, device, part, thousandths)
             }
             Event::PartMade { device, part } => {
+                // If `must_check` asked for a check, the caller has made it before it sends this event.
                 // A result does not count if it comes twice, after the part was withdrawn, or from a device that lied.
                 let is_assigned = self.assignments_of(&device).any(|(assigned, _)| assigned == part);
                 if is_assigned && !self.has_lied(&device) {
@@ -137,6 +140,7 @@ impl Crew {
                 self.note_loss(now_ms, &device);
             }
             Event::WrongResult { device } => {
+                // Results that were accepted from this device stay accepted: the crew keeps no record of finished parts.
                 self.devices.entry(device).or_default().has_lied = true;
                 self.withdraw_parts_of(now_ms, &device);
             }
@@ -247,6 +251,7 @@ impl Crew {
     /// Finds the devices that have been silent, or have had a part, for too long.
     fn find_lost_devices(&mut self, now_ms: u64) {
         let is_overdue = |assignment: &&Assignment| {
+            // The own device has no link that could fail, and must remain to make the parts if all others are lost.
             let is_own = self.devices.get(&assignment.device).is_some_and(|device| device.is_own);
             let is_silent = now_ms >= assignment.last_sign_ms + SILENCE_MAX_MS;
             let is_too_slow = now_ms >= assignment.began_ms + PART_MS_MAX;
