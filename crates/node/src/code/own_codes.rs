@@ -1,7 +1,7 @@
 //! The invitation codes that this node made, such as `7-carpet-monkey-lamp`. They are stored in its database, so that the user
 //! is told once how each one ended, even if the program did not run at that time.
 //!
-//! The command `invite` calls [`store`]. At the central server each code has a *mailbox*, whose state says whether the code is
+//! The command `invite` calls [`store()`]. At the central server each code has a *mailbox*, whose state says whether the code is
 //! open, was used, or was *burnt* by a wrong guess. [`update_states`] asks for these states regularly. A guest from across the
 //! internet bypasses the central, so [`note_exchange_end`] notes that result instead. News are told only while somebody
 //! watches.
