@@ -469,13 +469,12 @@ fn there_is_an_end_to_what_may_be_taken() {
     // Connections that say nothing: as many as there may be are kept, the next one is closed.
     let kept = wait_for("all places", || {
         let quiet: Vec<TcpStream> = (0..CONNECTIONS_MAX).map(|_| gallery.connect()).collect();
+        let mut answer = Vec::new();
+        assert_eq!(gallery.connect().read_to_end(&mut answer).unwrap_or(0), 0);
+        // The server has seen all of them by now. If they are open, the last was closed for want of a place, not for its silence. One
+        // may be closed because an earlier connection still had its place; then this is tried again.
         quiet.iter().all(is_open).then_some(quiet)
     });
-    let mut refused = gallery.connect();
-    let mut rest = Vec::new();
-    assert_eq!(refused.read_to_end(&mut rest).unwrap_or(0), 0);
-    // For want of a place, not because it said nothing for long: so did these.
-    assert!(kept.iter().all(is_open));
     drop(kept);
     // Until the server has seen them go it may still close a new one without a word: no answer, so none that is sealed.
     let request = format!("GET {} HTTP/1.1", browser.place);
