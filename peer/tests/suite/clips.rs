@@ -1,6 +1,8 @@
 //! Clips from outside: filtered frame by frame from file to file and in an album.
 
+use std::fs::Permissions;
 use std::io::Cursor;
+use std::os::unix::fs::PermissionsExt as _;
 
 use codec::clip::{ClipInfo, GifWriter, frame, rgba};
 use codec::{Clip, ClipLimits, ClipWriter, Limits};
@@ -101,6 +103,23 @@ fn a_clip_that_does_not_come_to_its_end() {
     let bare = home.command(&["apply", "in.gif", "out.mp4", "sepia"]).env("PATH", "").output().unwrap();
     assert_eq!(bare.status.code(), Some(4));
     assert!(String::from_utf8_lossy(&bare.stderr).contains("ffmpeg is not installed"), "{bare:?}");
+}
+
+/// A program in place of ffmpeg reads nothing and reports success. The frames are larger than a pipe, so writing them must fail.
+#[test]
+fn a_video_without_all_its_frames_is_no_success() {
+    let world = World::new();
+    std::fs::write(world.path("in.gif"), gif((300, 200), 3, 70)).unwrap();
+    std::fs::create_dir(world.path("bin")).unwrap();
+    std::fs::write(world.path("bin/ffmpeg"), "#!/bin/sh\nexit 0\n").unwrap();
+    std::fs::set_permissions(world.path("bin/ffmpeg"), Permissions::from_mode(0o700)).unwrap();
+    let mut command = world.home("alice").command(&["apply", "in.gif", "out.mp4", "sepia"]);
+    let run = command.env("PATH", world.path("bin")).output().unwrap();
+    assert!(!run.status.success() && !world.path("out.mp4").exists(), "{run:?}");
+    assert!(
+        String::from_utf8_lossy(&run.stderr).contains("ffmpeg ended before it had all frames"),
+        "{run:?}"
+    );
 }
 
 fn is_stray(file: &std::fs::DirEntry) -> bool {

@@ -64,12 +64,16 @@ impl VideoWriter {
         Ok(VideoWriter { ffmpeg, input, has_header: false, next_frame_time: 0, last_frame: None })
     }
 
-    /// Writes to the pipe. Once that is closed, the bytes are dropped.
+    /// Writes to the pipe. Fails if ffmpeg does not read it any more.
     fn send(&mut self, bytes: &[u8]) -> std::result::Result<(), ClipError> {
-        let result = self.input.as_mut().map_or(Ok(()), |input| input.write_all(bytes));
+        let result =
+            self.input.as_mut().map_or(Err(ErrorKind::BrokenPipe.into()), |input| input.write_all(bytes));
         match result {
-            // ffmpeg ended early. Its exit code decides whether that is a failure, and its error messages say why.
-            Err(error) if error.kind() == ErrorKind::BrokenPipe => self.close(),
+            Err(error) if error.kind() == ErrorKind::BrokenPipe => {
+                // If ffmpeg has failed, its own messages say why. If not, frames are missing all the same.
+                self.close()?;
+                Err(io::Error::other("ffmpeg ended before it had all frames").into())
+            }
             result => Ok(result?),
         }
     }
