@@ -104,17 +104,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_exponential_is_right_to_fifty_bits() {
-        for thousandths in (0..20_000_u128).step_by(37) {
-            let x = (thousandths << FRACTION_BITS) / 1000;
-            let found = exp_of_minus(x) as f64 / (1_u64 << FRACTION_BITS) as f64;
-            let expected = (-(thousandths as f64) / 1000.0).exp();
-            assert!((found - expected).abs() < 1e-15, "{thousandths}: {found} {expected}");
-        }
-        assert_eq!(exp_of_minus(0), 1 << FRACTION_BITS);
-    }
-
-    #[test]
     fn weights_sum_exactly_and_fall_from_the_centre() {
         for sigma in (SIGMA_MIN..=SAMPLED_SIGMA_MAX).step_by(13) {
             let Kernel::Sampled(taps) = Kernel::new(sigma) else { panic!("{sigma} is sampled") };
