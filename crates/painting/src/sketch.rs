@@ -45,20 +45,33 @@ impl Sketch {
 
     /// Adds row `y` of the picture: red, green and blue with 16 bits each.
     pub fn add_row(&mut self, y: u32, row: impl Iterator<Item = [u16; 3]>) {
-        self.row_sums.fill(0);
-        let small_pixels = self.row_sums.as_chunks_mut::<3>().0;
-        for (x, color) in (0..).zip(row) {
-            for (small_x, share) in covering_pixels(x, self.source[0], self.size[0]) {
-                for (sum, sample) in small_pixels[small_x].iter_mut().zip(color) {
-                    *sum += share * u64::from(sample);
-                }
-            }
-        }
+        self.scale_row(row);
         let row_len = self.row_sums.len();
         for (small_y, share) in covering_pixels(y, self.source[1], self.size[1]) {
             let small_row = &mut self.sums[small_y * row_len..][..row_len];
             for (sum, row_sum) in small_row.iter_mut().zip(&self.row_sums) {
                 *sum += share * row_sum;
+            }
+        }
+    }
+
+    /// Scales a row to the width of the copy, into `row_sums`. The shares are those of [`covering_pixels`], whose division would take
+    /// most of the time here.
+    fn scale_row(&mut self, row: impl Iterator<Item = [u16; 3]>) {
+        // On this scale all borders between pixels are whole numbers.
+        let (pixel_length, small_pixel_length) = (u64::from(self.size[0]), u64::from(self.source[0]));
+        let mut small_pixels = self.row_sums.as_chunks_mut::<3>().0.iter_mut();
+        let (mut sums, mut length_left) = ([0; 3], small_pixel_length);
+        for color in row {
+            let share = pixel_length.min(length_left);
+            sums = std::array::from_fn(|i| sums[i] + share * u64::from(color[i]));
+            length_left -= share;
+            if length_left == 0 {
+                let Some(small_pixel) = small_pixels.next() else { return };
+                *small_pixel = sums;
+                let next_share = pixel_length - share;
+                sums = color.map(|sample| next_share * u64::from(sample));
+                length_left = small_pixel_length - next_share;
             }
         }
     }
@@ -96,7 +109,6 @@ pub fn to_network_sample(sample: u16) -> i16 {
 
 /// When a row or column of `side` pixels is scaled down to `small_side`: the one or two small pixels that cover pixel
 /// `position`, each with its share. The shares add up to `small_side`.
-#[inline(always)]
 fn covering_pixels(position: u32, side: u32, small_side: u32) -> [(usize, u64); 2] {
     let (side, small_side) = (u64::from(side), u64::from(small_side));
     // On a scale where a source pixel is `small_side` long and a small pixel `side`, all borders are whole numbers.
