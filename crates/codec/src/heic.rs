@@ -36,7 +36,8 @@ mod with_decoder {
     pub(crate) struct Headers {
         /// Width and height, as the picture is shown.
         pub size: (u32, u32),
-        pub bytes_per_pixel: u64,
+        /// Each sample has 8 bits.
+        pub channels: Channels,
         pub metadata: Metadata,
     }
 
@@ -65,7 +66,7 @@ mod with_decoder {
         let xmp = first_of(heif.xmp()).filter(|xmp| xmp.len() <= XMP_BYTES_MAX);
         Ok(Headers {
             size: size.ok_or_else(|| CodecError::damaged("HEIC", "its picture has no size"))?,
-            bytes_per_pixel: if info.alpha_bit_depth.is_some() { 4 } else { 3 },
+            channels: if info.alpha_bit_depth.is_some() { Channels::Rgba } else { Channels::Rgb },
             metadata: Metadata {
                 exif: first_of(heif.exif()).map(|exif| strip_prefix(exif).to_vec()),
                 icc: heif.icc().map(<[u8]>::to_vec),

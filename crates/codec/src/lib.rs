@@ -59,8 +59,9 @@ mod xmp;
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};
 pub use decode::{
-    DECODERS, Decoded, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe, decode,
-    decode_for_preview, decode_small, open_rows, pixel_engine, pixel_engines, probe, probe_for_preview,
+    DECODERS, Decoded, Description, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe, decode,
+    decode_for_preview, decode_small, describe, open_rows, pixel_engine, pixel_engines, probe,
+    probe_for_preview,
 };
 pub use encode::{
     ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS, EncodeError, Encoded, encode_as, encode_file,

@@ -40,6 +40,7 @@ fn answer(bytes: &[u8]) -> [String; 2] {
         },
         Ok(decoded) => {
             let raster = &decoded.raster;
+            assert_eq!(codec::describe(bytes, &limits), Ok(common::description_of(&decoded)));
             assert_eq!(probe(bytes, &limits), Ok(decoded.probe));
             let channels = match raster.channels {
                 Channels::Gray => "gray",

@@ -41,6 +41,7 @@ fn agree(bytes: &[u8]) -> Result<(), TestCaseError> {
             let pixels = raster.width as usize * raster.height as usize;
             prop_assert_eq!(raster.samples.len(), pixels * raster.channels.count());
             prop_assert!(pixels as u64 <= LIMITS.pixels_max);
+            prop_assert_eq!(codec::describe(bytes, &LIMITS), Ok(common::description_of(&decoded)));
             prop_assert_eq!(Ok(decoded.probe), header);
             prop_assert!(decode_small(bytes, &LIMITS).is_ok());
         }

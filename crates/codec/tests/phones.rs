@@ -17,6 +17,7 @@ fn read(name: &str) -> codec::Decoded {
     let bytes = sample(name);
     let decoded = decode(&bytes, &Limits::default()).unwrap_or_else(|error| panic!("{name}: {error}"));
     assert_eq!(probe(&bytes, &Limits::default()).as_ref(), Ok(&decoded.probe), "{name}");
+    assert_eq!(codec::describe(&bytes, &Limits::default()), Ok(common::description_of(&decoded)), "{name}");
     decoded
 }
 

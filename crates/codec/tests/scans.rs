@@ -28,6 +28,7 @@ fn check(file: &[u8], channels: Channels, expect: Samples) {
     let limits = Limits::default();
     let found = decode(file, &limits).unwrap();
     assert_eq!((found.raster.channels, &found.raster.samples), (channels, &expect));
+    assert_eq!(codec::describe(file, &limits), Ok(common::description_of(&found)));
     assert_eq!((found.damaged, found.probe.decoder), (None, "tiff-0.11.3+scans"));
     assert_eq!(probe(file, &limits).unwrap().decoder, "tiff-0.11.3+scans");
     // A file that is cut off anywhere gives an error, never a part of the picture.

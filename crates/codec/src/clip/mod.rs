@@ -86,7 +86,7 @@ impl<'a> Clip<'a> {
     /// # Errors
     /// Those of [`probe`](crate::probe()), and those of [`ClipLimits::check`].
     pub fn open(bytes: &'a [u8], limits: &Limits, clip_limits: &ClipLimits) -> Result<Clip<'a>, CodecError> {
-        let (mut probe, metadata) = decode::probe_and_metadata(bytes, limits)?;
+        let decode::Description { mut probe, metadata, .. } = decode::describe(bytes, limits)?;
         let (info, frames) = match probe.media {
             Media::Gif => (gif::read_info(bytes), Frames::Gif(Box::new(gif::Reader::new(bytes)?))),
             // An animated WebP. One without further frames is read as a still picture.

@@ -5,7 +5,7 @@
 //!
 //! | | header | pixels |
 //! |---|---|---|
-//! | the whole picture, for filters | [`probe`] | [`decode()`], or [`open_rows`] to take them row by row |
+//! | the whole picture, for filters | [`probe`], or [`describe`] with the metadata | [`decode()`], or [`open_rows`] to take them row by row |
 //! | a check of the whole file, and a preview | [`probe_for_preview`] | [`decode_for_preview`] |
 //! | only a preview | [`probe_for_preview`] | [`decode_small`] |
 
@@ -26,7 +26,7 @@ pub(crate) use ids::{GIF_CLIP_DECODER, WEBP_CLIP_DECODER};
 pub(crate) use image_crate::PNG_CHUNK_BYTES_MAX;
 use opened::{Opened, Purpose, Reader};
 pub use rows::{PictureRows, open_rows};
-pub use types::{Decoded, Limits, Metadata, Probe};
+pub use types::{Decoded, Description, Limits, Metadata, Probe};
 
 /// Fewest pixels of the long side when a picture is decoded at a smaller size. That is twice the side of a preview, as
 /// in libvips, because a picture that is decoded at a smaller size is sharper than a resampled one.
@@ -50,13 +50,10 @@ fn probe_for(purpose: Purpose, bytes: &[u8], limits: &Limits) -> Result<Probe, C
     catch_panics(media, || Ok(Opened::new(purpose, media, bytes, limits)?.probe))
 }
 
-/// Reads the header, and the metadata that a filtered picture takes over.
-pub(crate) fn probe_and_metadata(bytes: &[u8], limits: &Limits) -> Result<(Probe, Metadata), CodecError> {
+/// Reads all that [`decode()`] would give but the pixels. It does not notice damage behind the header.
+pub fn describe(bytes: &[u8], limits: &Limits) -> Result<Description, CodecError> {
     let media = sniff(bytes, limits)?;
-    catch_panics(media, || {
-        let opened = Opened::new(Purpose::Pixels, media, bytes, limits)?;
-        Ok((opened.probe, opened.metadata))
-    })
+    catch_panics(media, || Ok(Opened::new(Purpose::Pixels, media, bytes, limits)?.describe()))
 }
 
 /// Decodes the first picture of a file and turns it upright.

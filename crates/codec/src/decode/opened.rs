@@ -10,7 +10,7 @@ use image::ImageDecoder;
 
 use super::ids::{RAW_DECODER, SCANNED_TIFF_DECODER, decoder_id};
 use super::image_crate::read_samples;
-use super::{Decoded, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN};
+use super::{Decoded, Description, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN};
 use crate::exif::Exif;
 use crate::media::Media;
 use crate::moment::Moment;
@@ -44,7 +44,7 @@ pub(super) enum Reader<'a> {
     /// The bytes of the JPEG, which may be a section of the file, and its headers.
     Jpeg(&'a [u8], jpeg::Headers),
     #[cfg(feature = "heic")]
-    Heic(&'a [u8]),
+    Heic(&'a [u8], Channels),
     /// A TIFF whose colours we compute ourselves.
     ScannedTiff(&'a [u8], ScannedTiff, Limits),
     /// A decoder of the crate `image`.
@@ -140,11 +140,12 @@ impl<'a> Opened<'a> {
     #[cfg(feature = "heic")]
     fn heic(bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
         let headers = crate::heic::headers(bytes)?;
-        CodecError::check_size(limits, headers.size, headers.bytes_per_pixel)?;
+        let bytes_per_pixel = headers.channels.count() as u64;
+        CodecError::check_size(limits, headers.size, bytes_per_pixel)?;
         let mut probe = StoredHeader {
             media: Media::Heic,
             size: headers.size,
-            bytes_per_pixel: headers.bytes_per_pixel,
+            bytes_per_pixel,
             exif: headers.metadata.exif.as_deref(),
             xmp: headers.metadata.xmp.as_deref(),
             frames_ignored: false,
@@ -153,7 +154,8 @@ impl<'a> Opened<'a> {
         // In a HEIC the orientation of EXIF does not count: the file itself says how to turn the picture, and the decoder does that.
         (probe.width, probe.height) = headers.size;
         probe.orientation = 1;
-        Ok(Opened { probe, metadata: headers.metadata, notes: Vec::new(), reader: Reader::Heic(bytes) })
+        let reader = Reader::Heic(bytes, headers.channels);
+        Ok(Opened { probe, metadata: headers.metadata, notes: Vec::new(), reader })
     }
 
     /// Opens a TIFF whose colours the crate `image` does not know. `by_crate_image` passes such files on to here.
@@ -191,6 +193,21 @@ impl<'a> Opened<'a> {
         })
     }
 
+    /// What [`Opened::decode`] would give, but for the pixels.
+    pub fn describe(self) -> Description {
+        let Opened { probe, metadata, reader, .. } = self;
+        let channels = match reader {
+            Reader::Jpeg(_, headers) => headers.channels,
+            #[cfg(feature = "heic")]
+            Reader::Heic(_, channels) => channels,
+            Reader::ScannedTiff(_, scanned, _) => scanned.channels,
+            Reader::Image(_, channels) => channels,
+        };
+        let samples = u64::from(probe.width) * u64::from(probe.height) * channels.count() as u64;
+        let bits = if probe.decoded_bytes > samples { 16 } else { 8 };
+        Description { probe, channels, bits, metadata }
+    }
+
     /// Decodes the pixels and turns them upright.
     pub fn decode(self) -> Result<Decoded, CodecError> {
         let Opened { probe, metadata, notes, reader } = self;
@@ -210,7 +227,7 @@ impl<'a> Opened<'a> {
                 (stored(headers.channels, pixels.samples), pixels.damaged)
             }
             #[cfg(feature = "heic")]
-            Reader::Heic(bytes) => (crate::heic::pixels(bytes, (width, height))?, None),
+            Reader::Heic(bytes, _) => (crate::heic::pixels(bytes, (width, height))?, None),
             Reader::ScannedTiff(bytes, scanned, limits) => {
                 (stored(scanned.channels, scanned.pixels(bytes, &limits)?), None)
             }

@@ -4,7 +4,7 @@
 //! A picture is *upright* when it is turned as its EXIF orientation says. A *version* is a filtered picture that an album keeps
 //! beside its original.
 
-use filters::Raster;
+use filters::{Channels, Raster, Shape};
 
 use crate::media::Media;
 
@@ -63,6 +63,26 @@ pub struct Metadata {
     pub xmp: Option<Vec<u8>>,
     /// The data sets of IPTC (an older form of the same), if they fit one segment of a JPEG.
     pub iptc: Option<Vec<u8>>,
+}
+
+/// All that is known of a picture before its pixels are decoded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Description {
+    /// What the header says.
+    pub probe: Probe,
+    /// The samples of a decoded pixel.
+    pub channels: Channels,
+    /// Bits of a decoded sample: 8 or 16.
+    pub bits: u8,
+    /// The metadata that versions keep.
+    pub metadata: Metadata,
+}
+
+impl Description {
+    /// Size and channels of the upright picture.
+    pub fn shape(&self) -> Shape {
+        Shape { width: self.probe.width, height: self.probe.height, channels: self.channels }
+    }
 }
 
 /// A decoded picture.

@@ -24,6 +24,16 @@ pub fn quarters(width: u32, height: u32) -> Raster {
     Raster::new(width, height, Channels::Rgb, Samples::U8(samples)).unwrap()
 }
 
+/// What [`codec::describe`] must say of the file from which this picture was decoded.
+pub fn description_of(decoded: &codec::Decoded) -> codec::Description {
+    codec::Description {
+        probe: decoded.probe.clone(),
+        channels: decoded.raster.channels,
+        bits: decoded.raster.samples.bits(),
+        metadata: decoded.metadata.clone(),
+    }
+}
+
 /// The quarter that a pixel of [`quarters`] is from: the channel that is bright, or 3 for white.
 pub fn quarter(raster: &Raster, x: u32, y: u32) -> usize {
     let Samples::U8(samples) = &raster.samples else { panic!("8 bits") };
