@@ -25,7 +25,7 @@ use crate::{CheckedPicture, Decoder, Picture};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MemoryReservation {
     Made,
-    /// For a second picture, while the caller holds the memory of a first one. To wait for more could take for ever.
+    /// The caller holds memory already. To wait for more could take for ever.
     Skipped,
 }
 
@@ -63,7 +63,11 @@ impl Decoder {
         let conversation = async |decoder: &mut DecoderProcess| {
             self.ask_process_for_picture(file, question, reservation, decoder).await
         };
-        self.with_new_process(file, conversation).await
+        match reservation {
+            MemoryReservation::Made => self.with_new_process(file, conversation).await,
+            // All permits may belong to decoders that wait for the memory which the caller holds.
+            MemoryReservation::Skipped => self.with_extra_process(file, conversation).await,
+        }
     }
 
     /// Asks a running decoder for the picture or preview of one file, and reads its whole answer.

@@ -10,6 +10,7 @@
 //! | `process` | starts and ends decoder processes |
 //! | `ask`, `receive` | send a question, and read the answer |
 //! | `clip` | reads pictures that move, frame by frame |
+//! | `described` | reads what a picture is like now, and its pixels later |
 //! | `rows` | hands on pixels while later ones are still being decoded |
 //! | `series` | decoders that stay for many small pictures |
 //! | `child` | the code that runs in the decoder process |
@@ -23,6 +24,7 @@
 mod ask;
 pub mod child;
 mod clip;
+mod described;
 mod error;
 pub mod explain;
 mod limits;
@@ -41,6 +43,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use ask::MemoryReservation;
 pub use clip::Clip;
+pub use described::DescribedFile;
 pub use error::DecodeError;
 pub use limits::{ADMITTED_BYTES, ADMITTED_TIMES, AT_ONCE_MAX, Limits};
 pub use rows::{Decoding, PictureRows, RowsPiece};

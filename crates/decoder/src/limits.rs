@@ -39,7 +39,7 @@ pub const ADMITTED_TIMES_CLIP: u64 = 6;
 
 // Processors and their time.
 
-/// Most decoders that work at once, however many processors there are.
+/// Most decoders that work at once, however many processors there are. Those for which memory was reserved before do not count.
 pub const AT_ONCE_MAX: usize = 4;
 /// Clips that are read at once. They do not count for [`AT_ONCE_MAX`], because a clip stays open until all its frames are filtered.
 pub const CLIPS_AT_ONCE: usize = 4;

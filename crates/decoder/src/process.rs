@@ -36,7 +36,7 @@ pub(crate) enum Lifetime {
 }
 
 impl Decoder {
-    /// Starts a decoder for a file, runs `conversation` with it, and ends it.
+    /// Starts a decoder for a file as soon as few enough run, has the `conversation` with it, and ends it.
     pub(crate) async fn with_new_process<T>(
         &self,
         file: &[u8],
@@ -44,6 +44,16 @@ impl Decoder {
     ) -> Result<T, DecodeError> {
         self.check_file_size(file)?;
         let _permit = self.process_permits.acquire().await.expect("never closed");
+        self.with_extra_process(file, conversation).await
+    }
+
+    /// The same at once, however many decoders run.
+    pub(crate) async fn with_extra_process<T>(
+        &self,
+        file: &[u8],
+        conversation: impl AsyncFnOnce(&mut DecoderProcess) -> Result<T, AnswerFailure>,
+    ) -> Result<T, DecodeError> {
+        self.check_file_size(file)?;
         let mut decoder = self.start(Lifetime::OneFile)?;
         let answer = conversation(&mut decoder).await;
         let DecoderProcess { mut child, stdin, stdout } = decoder;

@@ -155,6 +155,9 @@ async fn the_same_comes_out_as_in_one_process() {
         assert_eq!(glanced, codec::preview(&small).unwrap());
         let there = decoder.decode(file).await.unwrap();
         assert!(there.decoded == here, "{:?}", here.probe);
+        let described = decoder.describe(file.clone()).await.unwrap();
+        assert_eq!(described.description, codec::describe(file, &Limits::default().codec).unwrap());
+        assert!(described.decode().await.unwrap().decoded == here, "{:?}", here.probe);
     }
     let turned = decoder.decode(files.iter().rev().nth(1).unwrap()).await.unwrap().decoded;
     assert_eq!((turned.probe.orientation, turned.raster.width), (6, 61));
@@ -287,6 +290,36 @@ async fn memory_is_admitted_by_the_decoded_size() {
     drop(one);
     drop(all.await);
     decoder.decode(&file).await.unwrap();
+}
+
+/// Decoders that wait for memory have taken all places for decoders. Who holds that memory must get on, or nobody ever would.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_described_file_is_decoded_while_others_wait_for_its_memory() {
+    let decoder = decoder(Limits::default());
+    let file = png(80, 70, Channels::Rgba, false);
+    let described = decoder.describe(file.clone()).await.unwrap();
+    let mut all = Box::pin(decoder.reserve_all_memory());
+    let mut others: Vec<_> = (0..decoder::AT_ONCE_MAX).map(|_| Box::pin(decoder.decode(&file))).collect();
+    poll_fn(|context| {
+        assert!(all.as_mut().poll(context).is_pending(), "a described file has its memory already");
+        // The first poll takes a place, if one is free.
+        assert!(others.iter_mut().all(|other| other.as_mut().poll(context).is_pending()));
+        Poll::Ready(())
+    })
+    .await;
+    let decoded = tokio::time::timeout(Duration::from_secs(60), described.decode()).await;
+    assert_eq!(decoded.unwrap().unwrap().decoded.raster.width, 80);
+}
+
+/// The first process says 4 × 4 pixels in colour, the second sends them in gray.
+#[tokio::test(flavor = "multi_thread")]
+async fn pixels_must_be_as_they_were_described() {
+    let dir = tempfile::tempdir().unwrap();
+    let decoder = liar(dir.path(), "changes", &[&head(4, 4, 48), &rest("null", "[3,8]")]);
+    let described = decoder.describe(b"a file".to_vec()).await.unwrap();
+    let gray = [head(4, 4, 16), rest("null", "[1,8]"), vec![7; 16]];
+    std::fs::write(dir.path().join("changes.said"), gray.concat()).unwrap();
+    assert!(matches!(described.decode().await, Err(DecodeError::Disbelieved(_))));
 }
 
 /// A small JPEG is shown as it is; all else has a preview, also where it is as small.

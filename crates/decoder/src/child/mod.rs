@@ -81,7 +81,11 @@ fn answer_question(
 ) -> io::Result<()> {
     let (question, file) = read_question(limits, stdin)?;
     match question {
-        Question::Pixels | Question::CheckAndPreview | Question::Check | Question::Preview => {
+        Question::Pixels
+        | Question::Description
+        | Question::CheckAndPreview
+        | Question::Check
+        | Question::Preview => {
             picture::send_picture(question, file, limits, memory, stdin, stdout, later_memory)
         }
         Question::Clip => clip::send_clip(&file, limits, stdin, stdout),

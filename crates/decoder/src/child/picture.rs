@@ -1,4 +1,4 @@
-//! Runs in the decoder process: answers a question for the pixels of a picture, for a check, or for a preview. The answer goes
+//! Runs in the decoder process: answers a question for the pixels of a picture or their description, for a check, or for a preview. The answer goes
 //! to the *parent*, the process that started the decoder.
 //!
 //! 1. The decoder sends the header of the picture.
@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 use std::io::{self, Read, Write};
 
-use codec::{CodecError, Decoded, Metadata, PictureRows};
+use codec::{CodecError, Decoded, Description, Metadata, PictureRows};
 use filters::{Raster, Samples};
 
 use super::confine::limit_memory;
@@ -32,7 +32,7 @@ pub(super) fn send_picture(
 ) -> io::Result<()> {
     let file_bytes = file.len() as u64;
     // A decoder for many files refuses pictures that are too large for it, instead of decoding them at a smaller size.
-    let must_be_whole = question == Question::Pixels || later_memory.is_some();
+    let must_be_whole = question.is_for_filters() || later_memory.is_some();
     let probe = if must_be_whole { codec::probe } else { codec::probe_for_preview };
     let header = probe(&file, &limits.codec);
     let answer = header.as_ref().map(SentHeader::new).map_err(|error| error.clone().into());
@@ -49,6 +49,12 @@ pub(super) fn send_picture(
         return match codec::decode_small(&file, &limits.codec) {
             // This preview is drawn in a terminal, which knows no colour profiles.
             Ok(raster) => send_preview(&raster, None, PictureSummary::default(), memory, stdout),
+            Err(error) => stdout.write_all(&error_frame(error)),
+        };
+    }
+    if question == Question::Description {
+        return match codec::describe(&file, &limits.codec) {
+            Ok(description) => send_description(description, stdout),
             Err(error) => stdout.write_all(&error_frame(error)),
         };
     }
@@ -91,6 +97,13 @@ fn send_preview(
     let summary = PictureSummary { preview: preview_len, peak_bytes: memory.peak(), ..summary };
     stdout.write_all(&wire::encode_frame(&Ok(summary)))?;
     stdout.write_all(&preview)
+}
+
+/// Sends all that would come before the samples of a picture.
+fn send_description(description: Description, stdout: &mut impl Write) -> io::Result<()> {
+    let pixels = Some((description.channels.count() as u8, description.bits));
+    let summary = PictureSummary { pixels, ..PictureSummary::default() };
+    send_summary_and_metadata(summary, description.metadata, stdout)
 }
 
 /// Sends a picture while it is being decoded. Returns `false` if the file has a fault; then the parent discards the rows and

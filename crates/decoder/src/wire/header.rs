@@ -52,7 +52,7 @@ impl SentHeader {
         let decoder = codec::DECODERS.iter().find(|decoder| **decoder == self.decoder);
         let decoder = decoder.ok_or("pixels made in a way that is not known")?;
         // `only_small` marks a picture that is too large to be decoded whole. A smaller form of it is good for a preview alone.
-        if only_small && question == Question::Pixels {
+        if only_small && question.is_for_filters() {
             return Err("a part of the pixels");
         }
         let pixels = u64::from(width) * u64::from(height);

@@ -46,6 +46,8 @@ pub const NO_MORE_ROWS: [u8; 4] = [0; 4];
 pub enum Question {
     /// The pixels, and the metadata that a filtered picture takes over: EXIF, colour profile, XMP and IPTC.
     Pixels,
+    /// The same answer, but it ends before the first sample. So nothing is decoded.
+    Description,
     /// Whether the file can be decoded, and a preview.
     CheckAndPreview,
     /// The same, but the preview is empty if the file is small enough to serve as its own.
@@ -61,10 +63,16 @@ pub enum Question {
 }
 
 impl Question {
+    /// Whether it is about the picture in its full size, as filters need it, and not about a preview.
+    pub fn is_for_filters(self) -> bool {
+        matches!(self, Question::Pixels | Question::Description)
+    }
+
     /// The byte that stands for this question.
     pub(super) fn byte(self) -> u8 {
         match self {
             Question::Pixels => b'p',
+            Question::Description => b'h',
             Question::CheckAndPreview => b'v',
             Question::Check => b'c',
             Question::Preview => b'g',
@@ -78,6 +86,7 @@ impl Question {
     pub(super) fn from_byte(byte: u8) -> Option<Question> {
         let all = [
             Question::Pixels,
+            Question::Description,
             Question::CheckAndPreview,
             Question::Check,
             Question::Preview,

@@ -23,7 +23,7 @@ pub struct PictureSummary {
     pub xmp: Option<u64>,
     pub iptc: Option<u64>,
     pub preview: Option<u64>,
-    /// Channels of a pixel and bits of a sample; `None` if the pixels are not wanted.
+    /// Channels of a pixel and bits of a sample; `None` if only a preview is wanted.
     pub pixels: Option<(u8, u8)>,
     /// Whether the samples come from the first to the last, with a [`RowsEnd`] behind them. They have 8 bits then.
     #[serde(default)]
@@ -60,8 +60,8 @@ impl PictureSummary {
         if self.preview.is_some_and(|len| len > PREVIEW_BYTES_MAX) {
             return Err("a preview beyond the limit");
         }
-        let wants_pixels = question == Question::Pixels;
-        if self.pixels.is_some() != wants_pixels || self.preview.is_some() == wants_pixels {
+        let is_for_filters = question.is_for_filters();
+        if self.pixels.is_some() != is_for_filters || self.preview.is_some() == is_for_filters {
             return Err("something else than was asked for");
         }
         if self.row_by_row && self.pixels.is_none_or(|(_, bits)| bits != 8) {
