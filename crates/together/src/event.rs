@@ -25,7 +25,7 @@ pub enum Event {
     DeviceJoined {
         /// Which one.
         device: PublicKey,
-        /// How many parts it may have at the same time.
+        /// How many parts it may have at the same time. With 1, it gets the next part while the last one is on its way.
         parts_at_once: usize,
         /// Whether it is the device that wants the result. That one never counts as lost for being silent or slow.
         is_own: bool,
@@ -41,8 +41,15 @@ pub enum Event {
         device: PublicKey,
         /// Which part.
         part: PartId,
-        /// How much of the part is made, in thousandths.
+        /// How much of the part is made, in thousandths. 999 or more say that it is made and on its way.
         thousandths: u64,
+    },
+    /// A part arrived and is being checked. However long that takes, the device is free for other parts and need give no sign of life.
+    CheckBegun {
+        /// Who made it.
+        device: PublicKey,
+        /// Which one.
+        part: PartId,
     },
     /// A part arrived. If it was checked, it was right.
     PartMade {

@@ -16,6 +16,8 @@ const TICK_MS: u64 = 100;
 const PROGRESS_INTERVAL_MS: u64 = 500;
 /// Parts that a device takes at once.
 const PARTS_AT_ONCE: usize = 2;
+/// Longest check of a result, in milliseconds. It is longer than a device may be silent.
+const CHECK_MS_MAX: u64 = SILENCE_MAX_MS + 1_000;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Behaviour {
@@ -73,6 +75,8 @@ struct World {
     accepted: BTreeMap<PartId, AcceptedResult>,
     /// Results that came, and whether they are right. The crew decides which of them count.
     arrived: BTreeMap<(PartId, PublicKey), bool>,
+    /// The results that are being checked, each with the time at which its check ends.
+    checks: BTreeMap<(PartId, PublicKey), u64>,
 }
 
 impl World {
@@ -86,6 +90,7 @@ impl World {
             pixels: (0..parts).map(|part| (part, rng.gen_range(20_000..200_000))).collect(),
             accepted: BTreeMap::new(),
             arrived: BTreeMap::new(),
+            checks: BTreeMap::new(),
             rng,
         };
         for (part, pixels) in world.pixels.clone() {
@@ -118,6 +123,7 @@ impl World {
                 Action::Withdraw { device, part } => {
                     let queue = &mut self.devices.get_mut(&device).unwrap().queue;
                     queue.retain(|(queued, _)| *queued != part);
+                    self.checks.remove(&(part, device));
                 }
                 Action::Accept { device, part } => {
                     let result = AcceptedResult { maker: device, is_right: self.arrived[&(part, device)] };
@@ -203,12 +209,24 @@ impl World {
             return self.handle(Event::PartFailed { device: key, part });
         }
         let is_right = !matches!(behaviour, Behaviour::Lies { one_in } if self.rng.gen_ratio(1, one_in));
-        let random = self.rng.r#gen();
-        if !is_right && self.crew.must_check(&key, random) {
-            return self.handle(Event::WrongResult { device: key });
-        }
         self.arrived.insert((part, key), is_right);
-        self.handle(Event::PartMade { device: key, part });
+        if !self.crew.must_check(&key, self.rng.r#gen()) {
+            return self.handle(Event::PartMade { device: key, part });
+        }
+        self.checks.insert((part, key), self.now_ms + self.rng.gen_range(0..CHECK_MS_MAX));
+        self.handle(Event::CheckBegun { device: key, part });
+    }
+
+    fn end_checks(&mut self) {
+        let now_ms = self.now_ms;
+        // The end of one check may withdraw the parts of others, so each is looked up anew.
+        while let Some((&(part, device), _)) = self.checks.iter().find(|(_, end_ms)| **end_ms <= now_ms) {
+            self.checks.remove(&(part, device));
+            self.handle(match self.arrived[&(part, device)] {
+                true => Event::PartMade { device, part },
+                false => Event::WrongResult { device },
+            });
+        }
     }
 
     /// Runs until all parts are made, and returns the time at which that was, in milliseconds.
@@ -218,6 +236,7 @@ impl World {
             for key in self.devices.keys().copied().collect::<Vec<_>>() {
                 self.run_device(key);
             }
+            self.end_checks();
             self.handle(Event::Tick);
             assert!(self.now_ms < 3_600_000, "it never ends");
         }

@@ -9,7 +9,7 @@
 
 use crdt::id::PublicKey;
 
-use super::{Assignment, Crew, Device, OpenPart};
+use super::{Assignment, Crew, Device, ON_ITS_WAY, OpenPart};
 use crate::limits::{DESIGNATED_WAIT_MS, LOSSES_MAX};
 use crate::{Action, PartId};
 
@@ -35,6 +35,7 @@ impl Crew {
                 last_sign_ms: now_ms,
                 thousandths: 0,
                 first_progress: None,
+                is_in_check: false,
             };
             self.open_parts.entry(part).and_modify(|open_part| open_part.assignments.push(assignment));
             if let Some(device) = self.devices.get_mut(&device) {
@@ -48,7 +49,7 @@ impl Crew {
     fn next_choice(&self, now_ms: u64) -> Option<Choice> {
         let mut candidates: Vec<(usize, PublicKey)> = Vec::new();
         for (key, device) in self.devices.iter().filter(|(_, device)| device.may_take_parts(now_ms)) {
-            let parts = self.assignments_of(key).count();
+            let parts = self.count_parts_to_make(key);
             if parts < device.parts_at_once {
                 candidates.push((parts, *key));
             }
@@ -56,6 +57,17 @@ impl Crew {
         // Devices with the same number of parts come in the order of their keys.
         candidates.sort();
         candidates.into_iter().find_map(|(parts, device)| self.choose_part(now_ms, device, parts == 0))
+    }
+
+    /// How many parts keep this device busy. If its only part is made and on its way, it is free: over a slow link that takes seconds.
+    /// A second such part counts, so that no device gets all parts by stating that they are made.
+    fn count_parts_to_make(&self, device: &PublicKey) -> usize {
+        let mut work = self.work_of(device);
+        match (work.next(), work.count()) {
+            (None, _) => 0,
+            (Some((_, only)), 0) if only.thousandths == ON_ITS_WAY => 0,
+            (Some(_), others) => 1 + others,
+        }
     }
 
     fn choose_part(&self, now_ms: u64, device: PublicKey, is_idle: bool) -> Option<Choice> {
@@ -107,8 +119,7 @@ impl Crew {
             let is_ahead = |(other_part, other): (PartId, &Assignment)| {
                 (other.began_ms, other_part) < (assignment.began_ms, *part)
             };
-            let is_queued =
-                assignment.thousandths == 0 && self.assignments_of(&assignment.device).any(is_ahead);
+            let is_queued = assignment.thousandths == 0 && self.work_of(&assignment.device).any(is_ahead);
             let ours_ms = self.expected_ms(now_ms, device, open_part.pixels);
             let is_sooner = ours_ms < self.remaining_ms(now_ms, open_part, assignment);
             (is_queued && is_sooner).then_some((*part, assignment.device))

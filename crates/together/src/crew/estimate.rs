@@ -22,6 +22,7 @@ impl Crew {
     /// How long it takes until a device has made its part.
     pub(super) fn remaining_ms(&self, now_ms: u64, open_part: &OpenPart, assignment: &Assignment) -> u64 {
         match &assignment.first_progress {
+            _ if assignment.is_in_check => 0,
             // The device goes on at the speed that it has had since its first report.
             Some(first) if assignment.thousandths > first.thousandths => {
                 let elapsed_ms = now_ms.saturating_sub(first.at_ms);
@@ -30,7 +31,7 @@ impl Crew {
             }
             // No progress yet: the device makes its other parts first, or needs longer than expected.
             _ => {
-                let parts = self.assignments_of(&assignment.device).count() as u64;
+                let parts = self.work_of(&assignment.device).count() as u64;
                 let expected_ms =
                     self.expected_ms(now_ms, &assignment.device, open_part.pixels).saturating_mul(parts);
                 expected_ms.max(now_ms.saturating_sub(assignment.began_ms))

@@ -19,6 +19,9 @@ use crate::{Action, Event, PartId};
 
 pub use report::{DeviceReport, DeviceState};
 
+/// The progress, in thousandths, of a part that is made but has not arrived.
+const ON_ITS_WAY: u64 = 999;
+
 /// Devices and the parts that they make.
 #[derive(Debug, Default)]
 pub struct Crew {
@@ -49,6 +52,8 @@ struct Assignment {
     /// How much of the part is made.
     thousandths: u64,
     first_progress: Option<FirstProgress>,
+    /// Whether the device has delivered the part, and only the caller's check of it is still to come.
+    is_in_check: bool,
 }
 
 /// The first progress that a device reported of a part. Its speed is measured from there, as the part may have waited in the
@@ -121,6 +126,7 @@ impl Crew {
             Event::Progress { device, part, thousandths } => {
                 self.note_progress(now_ms, device, part, thousandths)
             }
+            Event::CheckBegun { device, part } => self.note_check(now_ms, device, part),
             Event::PartMade { device, part } => {
                 // If `must_check` asked for a check, the caller has made it before it sends this event.
                 // A result does not count if it comes twice, after the part was withdrawn, or from a device that lied.
@@ -178,12 +184,25 @@ impl Crew {
         assignments.filter(|(_, assignment)| assignment.device == *device)
     }
 
+    /// The parts that a device still works on or has in its queue.
+    fn work_of(&self, device: &PublicKey) -> impl Iterator<Item = (PartId, &Assignment)> {
+        self.assignments_of(device).filter(|(_, assignment)| !assignment.is_in_check)
+    }
+
+    fn note_check(&mut self, now_ms: u64, device: PublicKey, part: PartId) {
+        let Some(open_part) = self.open_parts.get_mut(&part) else { return };
+        for assignment in open_part.assignments.iter_mut().filter(|assignment| assignment.device == device) {
+            assignment.is_in_check = true;
+        }
+        self.stop_clock_if_idle(now_ms, &device);
+    }
+
     fn note_progress(&mut self, now_ms: u64, device: PublicKey, part: PartId, thousandths: u64) {
         let Some(open_part) = self.open_parts.get_mut(&part) else { return };
         for assignment in open_part.assignments.iter_mut().filter(|assignment| assignment.device == device) {
             assignment.last_sign_ms = now_ms;
             // Another device states this number, so it may be anything. Only `PartMade` says that the part is here.
-            assignment.thousandths = thousandths.min(999);
+            assignment.thousandths = thousandths.min(ON_ITS_WAY);
             if thousandths > 0 {
                 let progress = FirstProgress { at_ms: now_ms, thousandths: assignment.thousandths };
                 assignment.first_progress.get_or_insert(progress);
@@ -229,7 +248,7 @@ impl Crew {
 
     /// Ends a device's working time if it has no parts left.
     fn stop_clock_if_idle(&mut self, now_ms: u64, device: &PublicKey) {
-        if self.assignments_of(device).next().is_some() {
+        if self.work_of(device).next().is_some() {
             return;
         }
         if let Some(device) = self.devices.get_mut(device)
@@ -255,7 +274,7 @@ impl Crew {
             let is_own = self.devices.get(&assignment.device).is_some_and(|device| device.is_own);
             let is_silent = now_ms >= assignment.last_sign_ms + SILENCE_MAX_MS;
             let is_too_slow = now_ms >= assignment.began_ms + PART_MS_MAX;
-            !is_own && (is_silent || is_too_slow)
+            !is_own && !assignment.is_in_check && (is_silent || is_too_slow)
         };
         let assignments = self.open_parts.values().flat_map(|open_part| &open_part.assignments);
         let mut lost_devices: Vec<PublicKey> =

@@ -54,6 +54,37 @@ fn a_device_that_sent_a_wrong_result_gets_no_more_parts() {
     assert_eq!(actions(&mut crew), [Action::Assign { device: B, part: 1 }]);
 }
 
+/// With some recipes a check takes as long as the whole picture. Its maker is not to blame for that.
+#[test]
+fn a_device_goes_on_while_its_result_is_checked() {
+    let mut crew = crew(2, &[A]);
+    actions(&mut crew);
+    crew.handle(100, Event::CheckBegun { device: A, part: 0 });
+    assert_eq!(actions(&mut crew), [Action::Assign { device: A, part: 1 }]);
+    assert!(crew.must_check(&A, 1), "no result of it was right yet");
+    crew.handle(200, Event::CheckBegun { device: A, part: 1 });
+    crew.handle(300, Event::DeviceJoined { device: B, parts_at_once: 1, is_own: false });
+    crew.handle(2 * PART_MS_MAX, Event::Tick);
+    assert_eq!(actions(&mut crew), [], "it is not lost, and nobody makes its parts again");
+    crew.handle(2 * PART_MS_MAX, Event::PartMade { device: A, part: 0 });
+    assert_eq!(actions(&mut crew), [Action::Accept { device: A, part: 0 }]);
+    crew.handle(2 * PART_MS_MAX, Event::WrongResult { device: A });
+    let again = [Action::Withdraw { device: A, part: 1 }, Action::Assign { device: B, part: 1 }];
+    assert_eq!(actions(&mut crew), again);
+}
+
+#[test]
+fn a_device_gets_one_more_part_while_its_last_is_on_its_way() {
+    let mut crew = crew(3, &[A]);
+    actions(&mut crew);
+    crew.handle(100, Event::Progress { device: A, part: 0, thousandths: 998 });
+    assert_eq!(actions(&mut crew), []);
+    crew.handle(200, Event::Progress { device: A, part: 0, thousandths: 999 });
+    assert_eq!(actions(&mut crew), [Action::Assign { device: A, part: 1 }]);
+    crew.handle(300, Event::Progress { device: A, part: 1, thousandths: u64::MAX });
+    assert_eq!(actions(&mut crew), []);
+}
+
 /// A quick idle device makes the part of a slow one again. The first result counts, and the other device is told to stop.
 #[test]
 fn an_idle_device_also_makes_the_part_of_a_slow_one() {
