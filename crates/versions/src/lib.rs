@@ -37,35 +37,46 @@ pub fn make(
     let mut report =
         |filtered: filters::Progress| progress(filtered.done * total / filtered.total.max(1), total);
     let raster = recipe.apply(&original.raster, &mut report)?;
-    from_pixels(self_test, original, &raster, encoder)
+    let version = encode(self_test, &original.probe, &original.metadata, &raster, encoder)?;
+    Ok(Version { damaged: original.damaged.is_some(), ..version })
 }
 
-/// Makes a version from pixels that are filtered already, perhaps by other peers. `encoder` is as in [`make`].
+/// Makes a version from pixels that are filtered already, perhaps by other peers, with the newest encoder. Only decoding finds
+/// damage in an original, so the version does not say `damaged`; the original's entry in the album does.
 /// Fails also if the self-test found that this machine's encoder gives other results than it should.
 pub fn from_pixels(
     self_test: &codec::SelfTest,
-    original: &codec::Decoded,
+    original: &codec::Description,
+    filtered: &filters::Raster,
+) -> Result<Version, VersionError> {
+    let newest_encoder = None;
+    encode(self_test, &original.probe, &original.metadata, filtered, newest_encoder)
+}
+
+/// Encodes the filtered pixels of an original that has this header and this metadata, and makes their preview.
+fn encode(
+    self_test: &codec::SelfTest,
+    probe: &codec::Probe,
+    metadata: &codec::Metadata,
     filtered: &filters::Raster,
     encoder: Option<&str>,
 ) -> Result<Version, VersionError> {
-    let media = original.probe.media;
     let encoded = match encoder {
-        Some(id) => codec::encode_version_by(id, filtered, media, &original.metadata)?,
-        None => codec::encode_version(filtered, media, &original.metadata)?,
+        Some(id) => codec::encode_version_by(id, filtered, probe.media, metadata)?,
+        None => codec::encode_version(filtered, probe.media, metadata)?,
     };
     self_test.check(encoded.encoder)?;
-    let icc = original.metadata.icc.as_deref();
     Ok(Version {
         pixels: filtered.pixel_hash(),
         media: encoded.media,
         width: filtered.width,
         height: filtered.height,
-        preview: codec::preview_with_profile(filtered, codec::PREVIEW_SIDE_MAX, icc)?,
-        pixel_engine: original.probe.pixel_engine(),
+        preview: codec::preview_with_profile(filtered, codec::PREVIEW_SIDE_MAX, metadata.icc.as_deref())?,
+        pixel_engine: probe.pixel_engine(),
         encoder: encoded.encoder.into(),
         bytes: encoded.bytes,
-        taken: original.probe.taken.clone(),
-        damaged: original.damaged.is_some(),
+        taken: probe.taken.clone(),
+        damaged: false,
     })
 }
 

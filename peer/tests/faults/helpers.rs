@@ -3,9 +3,11 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
 
+use codec::{Media, Metadata, encode_as};
 use commands::api::{
     Answer, FilterMany, FilteredImages, Progress, Reply, Request, RequestLine, Stage, StageAct,
 };
+use filters::{Channels, Raster, Samples};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -119,6 +121,40 @@ fn one_large_picture_is_made_by_several() {
     // On a busy machine bob may come too late.
     let shares = all["shares"].as_array().unwrap();
     assert!(shares.iter().all(|it| it["helper"] != "alice"), "{shares:?}");
+}
+
+/// Alice needs no pixels of the pictures that bob makes, but their versions must have all that those made alone have.
+#[test]
+fn versions_made_together_keep_metadata_depth_and_damage() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = trip(&world, &users, &["bob"]);
+    let metadata = Metadata { xmp: Some(b"<a dc:title='Hut'/>".to_vec()), ..Metadata::default() };
+    let mut names = Vec::new();
+    for n in 0..4 {
+        let noise = (0..(200 + n) * 150 * 3).map(|i: u32| (i.wrapping_mul(2_654_435_761) >> 13) as u16);
+        let raster = Raster::new(200 + n, 150, Channels::Rgb, Samples::U16(noise.collect())).unwrap();
+        let [png, jpeg] =
+            [Media::Png, Media::Jpeg].map(|it| encode_as(it, &raster, &metadata).unwrap().bytes);
+        for (name, file) in
+            [(format!("deep{n}.png"), &png[..]), (format!("cut{n}.jpg"), &jpeg[..jpeg.len() / 2])]
+        {
+            std::fs::write(world.path(&name), file).unwrap();
+            names.push(name);
+        }
+    }
+    let alice = world.home("alice");
+    alice.ok(&[vec!["add-image"], names.iter().map(String::as_str).collect()].concat());
+    world.sync(&users);
+    let make = |flags: &[&str]| {
+        let reply = alice.json(&[&["filter", "--all", "style:starry"], flags].concat());
+        alice.ok(&["undo"]);
+        let made = reply["made"].as_array().unwrap().iter();
+        made.map(|it| ["name", "hash", "damaged"].map(|key| it[key].clone())).collect::<Vec<_>>()
+    };
+    let alone = make(&[]);
+    assert_eq!((alone.len(), alone.iter().filter(|[.., damaged]| damaged == true).count()), (8, 4));
+    assert_eq!(make(&["--together"]), alone);
 }
 
 /// The winner's picture is made by those who share, dave who does not has all of it too, and keeping it computes nothing.

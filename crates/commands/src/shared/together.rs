@@ -43,7 +43,7 @@ pub async fn make_version(
         on_progress(rows_done.fetch_add(rows, Ordering::Relaxed) + rows, part.picture_height.into());
     };
     let version = tokio::select! {
-        version = shared_work.make_version((source.hash, &source.name), &bytes, count_rows) => version,
+        version = shared_work.make_version((source.hash, &source.name), bytes, count_rows) => version,
         () = progress_sender.closed() => return Ok(None),
     };
     let version = version.map_err(|error| error.failure())?;

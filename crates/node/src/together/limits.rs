@@ -27,7 +27,7 @@ pub const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a decoded picture is kept after its last use, in case another part of it is asked for.
 pub const PICTURE_KEPT_FOR: Duration = Duration::from_secs(10);
 
-/// Parts that are asked of one device at once: while it makes one, the next is in its queue already, so that the device is never idle.
+/// Parts that one device has at once: while it makes one, the next is in its queue already, so that the device is never idle.
 pub const PARTS_AT_ONCE: usize = 2;
 /// Devices that may help with one command.
 pub const HELPERS_MAX: usize = 16;

@@ -6,6 +6,7 @@
 //! | `asker` | asks other machines for rows, and joins them |
 //! | `helper` | makes rows for other machines |
 //! | `known_helpers` | remembers who offers help, and who has sent wrong pixels |
+//! | `prepared_picture`, `result_rows` | make rows on this machine, and turn them into bytes and back |
 //! | `stage_result`, `stage_results` | make the picture that members have voted for on a live stage |
 
 mod asker;
@@ -13,6 +14,7 @@ mod helper;
 mod known_helpers;
 pub mod limits;
 mod prepared_picture;
+mod result_rows;
 mod stage_result;
 mod stage_results;
 

@@ -108,7 +108,7 @@ impl StageResult {
             });
             self.report_progress(node, album);
         };
-        let version = shared_work.make_version((self.image, name), &file, on_part).await;
+        let version = shared_work.make_version((self.image, name), file, on_part).await;
         let version = version.inspect_err(|error| tracing::info!("the stage's result: {error}")).ok()?;
         *lock(&self.version) = Some(Arc::new(version));
         Some(())
@@ -117,7 +117,7 @@ impl StageResult {
     /// Keeps a part that a device has made as a strip. Returns how many rows all strips have.
     fn add_strip(&self, part: &MadePart) -> u32 {
         // Encoding a strip takes only a few milliseconds, so it is done here.
-        let icc = part.picture.source.decoded.metadata.icc.as_deref();
+        let icc = part.picture.description().metadata.icc.as_deref();
         let jpeg = codec::preview_with_profile(&part.pixels, STRIP_SIDE_MAX, icc);
         let jpeg = jpeg.unwrap_or_default();
         let strip = Strip { rows: part.rows.clone(), width: part.pixels.width, jpeg: Arc::new(jpeg) };

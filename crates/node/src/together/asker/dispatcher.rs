@@ -4,7 +4,8 @@
 //! The dispatcher decides nothing itself. It tells the [`Crew`] what happens, and the crew says which device makes which part:
 //! 1. `SharedWork` sends a [`PictureOrder`]. Its parts are added to the crew.
 //! 2. For each `Action::Assign`, a task has the part made (`assigned_part.rs`) and sends back [`PartReport`]s.
-//! 3. On `Action::Accept`, the part's rows go to the sender of the order.
+//! 3. If the crew wants rows from another device checked, a second task does that.
+//! 4. On `Action::Accept`, the part's rows go to the sender of the order.
 //!
 //! The crew is *shared* if the picture is the result of a stage: the one that members have voted for, which all of them want at once.
 
@@ -17,15 +18,15 @@ use ::together::{Action, Crew, DeviceReport, DeviceState, Event, PartId, RowsReq
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use filters::Raster;
 use rand::Rng as _;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Duration, MissedTickBehavior, interval};
 
 use super::assigned_part::{AssignedPart, PartReport, PartSender, WantedPart};
+use super::wanted_picture::WantedPicture;
 use super::{Helper, MadePart};
 use crate::run::Handle;
 use crate::together::limits::PARTS_AT_ONCE;
-use crate::together::prepared_picture::PreparedPicture;
 
 /// How often it is checked which devices are connected and which have fallen silent.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -34,7 +35,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct PictureOrder {
     pub image: BlobHash,
     pub name: String,
-    pub picture: Arc<PreparedPicture>,
+    pub picture: Arc<WantedPicture>,
     /// All rows, cut into parts.
     pub parts: Vec<Range<u32>>,
     /// Whether so few pictures follow that each device gets at most one more.
@@ -54,10 +55,12 @@ pub(super) struct Dispatcher {
     own_key: PublicKey,
     /// The other devices that offer help, or did so before, each with a name for people.
     names: BTreeMap<PublicKey, String>,
-    /// How many parts another device may have at the same time.
+    /// How many parts a device may have at the same time.
     parts_at_once: usize,
+    /// Lets this machine filter one of its parts at a time: one keeps all processors busy.
+    own_turn: Arc<Mutex<()>>,
     wanted_parts: BTreeMap<PartId, Arc<WantedPart>>,
-    /// Each task has one part made by one device. `running` has the same tasks, by device and part.
+    /// Each task has one part made by one device, or checks it. `running` has the same tasks, by device and part.
     tasks: JoinSet<()>,
     running: BTreeMap<(PublicKey, PartId), AbortHandle>,
     /// Pixels that arrived, until the crew says whether they count.
@@ -89,6 +92,7 @@ impl Dispatcher {
             own_key,
             names: BTreeMap::new(),
             parts_at_once: PARTS_AT_ONCE,
+            own_turn: Arc::default(),
             wanted_parts: BTreeMap::new(),
             tasks: JoinSet::new(),
             running: BTreeMap::new(),
@@ -111,7 +115,7 @@ impl Dispatcher {
                     None => return,
                 },
                 Some(report) = self.reports.recv() => self.handle_report(report),
-                // Tasks report by themselves. If one panics while it checks another device's rows, that device counts as silent.
+                // Tasks report by themselves.
                 Some(_) = self.tasks.join_next() => {}
                 _ = check_timer.tick() => {
                     self.update_devices_and_parts().await;
@@ -129,7 +133,7 @@ impl Dispatcher {
             self.parts_at_once = 1;
             self.update_devices_and_parts().await;
         }
-        let width = u64::from(picture.outline.shape.width);
+        let width = u64::from(picture.result.shape().width);
         for rows in parts {
             self.last_part += 1;
             let pixels = width * rows.len() as u64;
@@ -148,7 +152,9 @@ impl Dispatcher {
         let Ok((helpers, shares_work)) = self.node.with(read_helpers).await else { return };
         // This machine always takes part in its own commands, but in a stage's result only if it shares work, or if no other does.
         if !self.crew.is_shared() || shares_work || helpers.is_empty() {
-            self.handle_event(Event::DeviceJoined { device: self.own_key, parts_at_once: 1, is_own: true });
+            // A stage has one picture, so there is no next one to decode ahead.
+            let parts_at_once = if self.crew.is_shared() { 1 } else { self.parts_at_once };
+            self.handle_event(Event::DeviceJoined { device: self.own_key, parts_at_once, is_own: true });
         }
         let linked: BTreeMap<PublicKey, String> = helpers.into_iter().collect();
         let gone = self.names.keys().filter(|device| !linked.contains_key(device)).copied();
@@ -167,18 +173,25 @@ impl Dispatcher {
         }
     }
 
-    fn handle_report(&mut self, PartReport { event, pixels }: PartReport) {
-        match (&event, pixels) {
-            (Event::PartMade { device, part }, Some(pixels)) => {
-                self.arrived.insert((*device, *part), pixels);
+    fn handle_report(&mut self, report: PartReport) {
+        match report {
+            PartReport::Arrived { device, part, pixels }
+                if self.crew.must_check(&device, rand::thread_rng().r#gen()) =>
+            {
+                self.start_check(device, part, pixels)
             }
-            (Event::WrongResult { device }, _) => {
-                let (device, recipe) = (*device, self.recipe.clone());
-                self.node.enqueue(move |node| node.note_false_helper(device, &recipe));
+            PartReport::Arrived { device, part, pixels } | PartReport::Made { device, part, pixels } => {
+                self.arrived.insert((device, part), pixels);
+                self.handle_event(Event::PartMade { device, part });
             }
-            _ => {}
+            PartReport::Other(event) => {
+                if let Event::WrongResult { device } = event {
+                    let recipe = self.recipe.clone();
+                    self.node.enqueue(move |node| node.note_false_helper(device, &recipe));
+                }
+                self.handle_event(event);
+            }
         }
-        self.handle_event(event);
     }
 
     /// Tells the crew an event, and carries out the actions that follow from it.
@@ -208,7 +221,7 @@ impl Dispatcher {
         if let (Some(pixels), Some(wanted)) =
             (self.arrived.remove(&(device, part)), self.wanted_parts.remove(&part))
         {
-            let picture_height = wanted.picture.outline.shape.height;
+            let picture_height = wanted.picture.result.shape().height;
             let rows = wanted.rows.clone();
             let picture = wanted.picture.clone();
             let made_part = MadePart { rows, pixels, picture_height, picture, maker: device };
@@ -219,22 +232,34 @@ impl Dispatcher {
 
     /// Has a device make a part.
     fn start_part(&mut self, device: PublicKey, part: PartId) {
-        let Some(wanted) = self.wanted_parts.get(&part).cloned() else { return };
-        let assigned = AssignedPart { device, part, wanted, report_sender: self.report_sender.clone() };
+        let Some(assigned) = self.assigned_part(device, part) else { return };
         let request = self.request(&assigned.wanted);
         let task = if device != self.own_key {
-            let must_check = self.crew.must_check(&device, rand::thread_rng().r#gen());
-            self.tasks.spawn(assigned.make_remotely(self.node.clone(), request, must_check))
+            self.tasks.spawn(assigned.make_remotely(self.node.clone(), request))
         } else if self.crew.is_shared() {
             self.tasks.spawn(assigned.make_for_stage(self.node.clone(), request))
         } else {
-            self.tasks.spawn(assigned.make_here())
+            self.tasks.spawn(assigned.make_here(self.own_turn.clone()))
         };
         self.running.insert((device, part), task);
     }
 
+    /// Has the rows that a device has sent checked, unless the part was withdrawn from it meanwhile.
+    fn start_check(&mut self, device: PublicKey, part: PartId, pixels: Raster) {
+        let is_withdrawn = !self.running.contains_key(&(device, part));
+        let Some(assigned) = self.assigned_part(device, part).filter(|_| !is_withdrawn) else { return };
+        self.running.insert((device, part), self.tasks.spawn(assigned.check(pixels)));
+        self.handle_event(Event::CheckBegun { device, part });
+    }
+
+    /// `None` if nobody wants the part any more.
+    fn assigned_part(&self, device: PublicKey, part: PartId) -> Option<AssignedPart> {
+        let wanted = self.wanted_parts.get(&part)?.clone();
+        Some(AssignedPart { device, part, wanted, report_sender: self.report_sender.clone() })
+    }
+
     fn request(&self, wanted: &WantedPart) -> RowsRequest {
-        let pixel_engine = wanted.picture.source.decoded.probe.pixel_engine();
+        let pixel_engine = wanted.picture.description().probe.pixel_engine();
         let rows = (wanted.rows.start, wanted.rows.end);
         RowsRequest::new(self.album, wanted.image, self.recipe.clone(), pixel_engine, rows)
     }

@@ -2,7 +2,7 @@
 //!
 //! A command begins [`SharedWork`] and calls [`SharedWork::make_version`] for each image. A *version* is the file that results from
 //! an image and a recipe of filters. The steps are:
-//! 1. The image is decoded here, and its rows are cut into parts (`parts.rs`).
+//! 1. The image's header is read (`wanted_picture.rs`), and the rows of the result are cut into parts (`parts.rs`).
 //! 2. The dispatcher, a task of its own, has each part made by some device and sends its rows back (`dispatcher.rs`).
 //! 3. If one of these devices was caught with wrong pixels meanwhile, step 2 is repeated.
 //! 4. The parts are joined, and the file is encoded here.
@@ -12,6 +12,7 @@
 mod assigned_part;
 mod dispatcher;
 mod parts;
+mod wanted_picture;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,9 +26,9 @@ use versions::{Version, VersionError};
 
 use self::dispatcher::{Dispatcher, PictureOrder};
 use self::parts::{cut_into_parts, join_parts};
+use self::wanted_picture::WantedPicture;
 use super::limits::{PARTS_AT_ONCE, STAGE_PARTS};
 use super::lock;
-use super::prepared_picture::PreparedPicture;
 use crate::blobs::blocking;
 use crate::run::Handle;
 
@@ -151,18 +152,17 @@ impl SharedWork {
     pub async fn make_version(
         &self,
         (image, name): (BlobHash, &str),
-        file: &[u8],
+        file: Vec<u8>,
         on_part: impl Fn(&MadePart),
     ) -> Result<Version, VersionError> {
         // This picture is counted among them.
         let pictures_left = self.pictures_left.fetch_sub(1, Ordering::Relaxed);
-        let source = self.node.decoder.decode(file).await?;
-        let recipe = self.recipe.clone();
-        let picture = Arc::new(blocking(move || PreparedPicture::new(source, recipe)).await?);
+        let picture = Arc::new(WantedPicture::new(&self.node.decoder, file, self.recipe.clone()).await?);
+        let result = picture.result;
         let device_count = self.helpers.borrow().len().max(1) as u64;
         let parts = match self.is_stage_result {
-            true => cut_into_parts(&picture, STAGE_PARTS, STAGE_ROWS_MIN),
-            false => cut_into_parts(&picture, count_parts(pictures_left, device_count), ROWS_MIN),
+            true => cut_into_parts(&result, STAGE_PARTS, STAGE_ROWS_MIN),
+            false => cut_into_parts(&result, count_parts(pictures_left, device_count), ROWS_MIN),
         };
         let is_among_last = !self.is_stage_result && pictures_left <= device_count;
         let (made_parts, makers) = loop {
@@ -178,7 +178,7 @@ impl SharedWork {
             if self.order_sender.send(order).is_err() {
                 return Err(FilterError::Cancelled.into());
             }
-            let made_parts = receive_parts(part_receiver, picture.outline.shape.height, &on_part).await?;
+            let made_parts = receive_parts(part_receiver, result.shape().height, &on_part).await?;
             // A device that was caught meanwhile may have sent wrong rows of this picture too. Then the picture is made again.
             let makers: BTreeSet<PublicKey> = made_parts.values().map(|part| part.maker).collect();
             lock(&self.makers).insert(image, makers.clone());
@@ -186,11 +186,8 @@ impl SharedWork {
                 break (made_parts, makers);
             }
         };
-        let raster = join_parts(&picture, made_parts.into_values().map(|part| part.pixels))?;
-        let encode = move || {
-            let encoder = None;
-            versions::from_pixels(codec::selftest::here(), &picture.source.decoded, &raster, encoder)
-        };
+        let raster = join_parts(&result, made_parts.into_values().map(|part| part.pixels))?;
+        let encode = move || versions::from_pixels(codec::selftest::here(), picture.description(), &raster);
         let version = blocking(encode).await?;
         let file = BlobHash(*blake3::hash(&version.bytes).as_bytes());
         let own_key = self.own_key;
@@ -211,13 +208,13 @@ fn count_parts(pictures_left: u64, device_count: u64) -> u32 {
 
 /// Receives parts until all `height` rows of a picture are here. Returns them by their first row.
 async fn receive_parts(
-    mut part_receiver: mpsc::UnboundedReceiver<Result<MadePart, FilterError>>,
+    mut part_receiver: mpsc::UnboundedReceiver<Result<MadePart, VersionError>>,
     height: u32,
     on_part: &impl Fn(&MadePart),
-) -> Result<BTreeMap<u32, MadePart>, FilterError> {
+) -> Result<BTreeMap<u32, MadePart>, VersionError> {
     let (mut parts_by_row, mut rows_made) = (BTreeMap::new(), 0);
     while rows_made < height {
-        let part = part_receiver.recv().await.unwrap_or(Err(FilterError::Cancelled))?;
+        let part = part_receiver.recv().await.unwrap_or(Err(FilterError::Cancelled.into()))?;
         rows_made += part.rows.len() as u32;
         on_part(&part);
         parts_by_row.insert(part.rows.start, part);

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use crdt::id::PublicKey;
 use filters::{FilterError, Raster, Samples};
 
+use super::wanted_picture::WantedPicture;
 use crate::together::limits::{PART_BYTES_MAX, PART_PIXELS_MAX};
-use crate::together::prepared_picture::PreparedPicture;
+use crate::together::result_rows::ResultForm;
 
 /// Some rows of a filtered picture.
 pub struct MadePart {
@@ -15,17 +16,16 @@ pub struct MadePart {
     pub pixels: Raster,
     /// Number of rows of the whole picture.
     pub picture_height: u32,
-    pub(in crate::together) picture: Arc<PreparedPicture>,
+    pub(in crate::together) picture: Arc<WantedPicture>,
     /// The device that made the rows.
     pub(super) maker: PublicKey,
 }
 
 /// Cuts the rows of a filtered picture into about this number of parts, none of them larger than the limits allow.
-pub(super) fn cut_into_parts(picture: &PreparedPicture, parts_wanted: u32, rows_min: u32) -> Vec<Range<u32>> {
-    // The outline describes the filtered picture before any of its pixels is made.
-    let outline = &picture.outline;
+pub(super) fn cut_into_parts(result: &ResultForm, parts_wanted: u32, rows_min: u32) -> Vec<Range<u32>> {
+    let outline = &result.outline;
     let height = outline.shape.height;
-    let (row_bytes, row_pixels) = (picture.count_bytes(&(0..1)), u64::from(outline.shape.width));
+    let (row_bytes, row_pixels) = (result.count_bytes(&(0..1)), u64::from(outline.shape.width));
     // If cutting would cost much extra work, the picture is cut only as far as the limit on bytes demands.
     let (parts_wanted, part_pixels_max) =
         if outline.is_cheap_in_parts { (parts_wanted, PART_PIXELS_MAX) } else { (1, u64::MAX) };
@@ -38,7 +38,7 @@ pub(super) fn cut_into_parts(picture: &PreparedPicture, parts_wanted: u32, rows_
 
 /// Puts the parts of a picture together, from the top.
 pub(super) fn join_parts(
-    picture: &PreparedPicture,
+    result: &ResultForm,
     mut parts: impl Iterator<Item = Raster>,
 ) -> Result<Raster, FilterError> {
     let Some(mut joined) = parts.next() else { return Err(FilterError::Cancelled) };
@@ -49,6 +49,6 @@ pub(super) fn join_parts(
             _ => return Err(FilterError::Cancelled),
         }
     }
-    let shape = picture.outline.shape;
+    let shape = result.shape();
     Raster::new(shape.width, shape.height, shape.channels, joined.samples)
 }

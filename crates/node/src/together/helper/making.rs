@@ -19,7 +19,7 @@ use tokio::time::timeout;
 use super::{HelperService, denied, refusal, refusal_of_error};
 use crate::run::Handle;
 use crate::together::limits::{PART_BYTES_MAX, PART_TIME_MAX, PAUSE_MAX};
-use crate::together::prepared_picture::to_bytes;
+use crate::together::result_rows::to_bytes;
 use crate::version_audit::{StopOnDrop, StoppableDecoder, stoppable_decoder};
 
 /// How often a paused part checks whether this machine's own commands have ended.
@@ -135,7 +135,7 @@ impl PartTools {
     ) -> Result<Vec<u8>, Refusal> {
         let picture = service.picture(self, request, recipe)?;
         let rows: Range<u32> = request.rows.0..request.rows.1;
-        if rows.end > picture.outline.shape.height || picture.count_bytes(&rows) > PART_BYTES_MAX {
+        if rows.end > picture.result.shape().height || picture.result.count_bytes(&rows) > PART_BYTES_MAX {
             return Err(denied("these rows are not there, or too many"));
         }
         let row_count = rows.len() as u64;
