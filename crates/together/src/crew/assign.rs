@@ -24,7 +24,10 @@ struct Choice {
 impl Crew {
     /// Gives parts to the devices that can take more, first to those that have fewest.
     pub(super) fn assign_parts(&mut self, now_ms: u64) {
+        // A part goes to two devices at most, and a device that takes one over is not idle any more. So this ends.
+        let mut choices = 0..2 * self.open_parts.len() + self.devices.len();
         while let Some(Choice { device, part, taken_from }) = self.next_choice(now_ms) {
+            debug_assert!(choices.next().is_some(), "part {part} is passed to and fro");
             if let Some(former) = taken_from {
                 self.remove_assignment(now_ms, &former, part);
                 self.actions.push_back(Action::Withdraw { device: former, part });
@@ -56,7 +59,7 @@ impl Crew {
         }
         // Devices with the same number of parts come in the order of their keys.
         candidates.sort();
-        candidates.into_iter().find_map(|(parts, device)| self.choose_part(now_ms, device, parts == 0))
+        candidates.into_iter().find_map(|(_, device)| self.choose_part(now_ms, device))
     }
 
     /// How many parts keep this device busy. If its only part is made and on its way, it is free: over a slow link that takes seconds.
@@ -70,7 +73,9 @@ impl Crew {
         }
     }
 
-    fn choose_part(&self, now_ms: u64, device: PublicKey, is_idle: bool) -> Option<Choice> {
+    fn choose_part(&self, now_ms: u64, device: PublicKey) -> Option<Choice> {
+        // A device whose part is on its way is not idle. What it took over would count as queued there, and be taken back.
+        let is_idle = self.work_of(&device).next().is_none();
         if let Some(part) = self.unassigned_part(now_ms, &device, is_idle) {
             return Some(Choice { device, part, taken_from: None });
         }

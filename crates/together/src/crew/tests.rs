@@ -1,5 +1,8 @@
 //! Tests of the rules by which a crew hands out parts.
 
+use rand::{Rng as _, SeedableRng as _};
+use rand_chacha::ChaCha8Rng;
+
 use super::*;
 
 const A: PublicKey = PublicKey([1; 32]);
@@ -83,6 +86,41 @@ fn a_device_gets_one_more_part_while_its_last_is_on_its_way() {
     assert_eq!(actions(&mut crew), [Action::Assign { device: A, part: 1 }]);
     crew.handle(300, Event::Progress { device: A, part: 1, thousandths: u64::MAX });
     assert_eq!(actions(&mut crew), []);
+}
+
+/// Other devices state their progress, so events come in any order and with any numbers. Handing out parts must come to an end.
+#[test]
+fn no_events_make_a_crew_hand_out_parts_without_end() {
+    for seed in 0..300 {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let (mut crew, mut assigned, mut now_ms) = (Crew::new(), vec![(A, 0)], 0);
+        for new_part in 0..200 {
+            now_ms += rng.gen_range(0..300);
+            let (device, part) = assigned[rng.gen_range(assigned.len().saturating_sub(5)..assigned.len())];
+            let event = match rng.gen_range(0..12) {
+                0 => {
+                    let device = PublicKey([rng.gen_range(1..4); 32]);
+                    Event::DeviceJoined { device, parts_at_once: rng.gen_range(1..3), is_own: false }
+                }
+                1 | 2 => Event::PartAdded { part: new_part, pixels: rng.gen_range(1..2000) },
+                3 => Event::CheckBegun { device, part },
+                4..=6 => Event::PartMade { device, part },
+                7 => Event::Tick,
+                _ => Event::Progress {
+                    device,
+                    part,
+                    thousandths: [0, 500, 999, u64::MAX][rng.gen_range(0..4)],
+                },
+            };
+            crew.handle(now_ms, event);
+            for action in actions(&mut crew) {
+                if let Action::Assign { device, part } = action {
+                    assert!(crew.work_of(&device).count() <= 2, "seed {seed}");
+                    assigned.push((device, part));
+                }
+            }
+        }
+    }
 }
 
 /// A quick idle device makes the part of a slow one again. The first result counts, and the other device is told to stop.
