@@ -43,7 +43,15 @@ class Member:
         pinned = ["taskset", "--cpu-list", str(processor)]
         self.program = [*environment, *pinned, calotype, "--home", name, "--no-lan", "--no-mdns"]
         up = ["up", "--user", name, "--password-file", "pw", "--register", "--ready-file", f"{name}.ready"]
-        self.process = subprocess.Popen(self.program + up, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with open(f"{name}.log", "w") as log:
+            self.process = subprocess.Popen(self.program + up, stdout=subprocess.DEVNULL, stderr=log)
+
+    def end(self, show_log):
+        self.process.terminate()
+        code = self.process.wait()
+        if show_log:
+            with open(f"{self.name}.log") as log:
+                print(f"{self.name} ended with {code}:\n{log.read()}", file=sys.stderr)
 
     def is_ready(self):
         return os.path.exists(f"{self.name}.ready")
@@ -126,7 +134,7 @@ def main(calotype, count, recipe, rounds, kind):
         with open(path, "w") as file:
             print(text, file=file)
     pictures = make_pictures(calotype, int(count), kind)
-    members = []
+    members, gains = [], None
 
     def start(name, central, processor):
         members.append(Member(calotype, name, central, processor))
@@ -146,8 +154,7 @@ def main(calotype, count, recipe, rounds, kind):
         gains = measure(together, apart, alone, recipe, int(rounds))
     finally:
         for member in members:
-            member.process.terminate()
-            member.process.wait()
+            member.end(show_log=gains is None)
     for name, each in zip(["apart", "alone"], zip(*gains)):
         figures = f"{statistics.median(each):.2f} x ({min(each):.2f} to {max(each):.2f})"
         print(f"{count} pictures, {len(together)} members together beside {name}: {figures}")

@@ -9,6 +9,7 @@ import os
 import select
 import signal
 import subprocess
+import tempfile
 import time
 from dataclasses import dataclass
 
@@ -58,10 +59,11 @@ class Run:
         self.seconds = []
         # The commands that have not ended, by a file descriptor that becomes readable when they do.
         self.running = {}
+        self.messages = tempfile.TemporaryFile("w+")
 
     def start(self):
         for command in self.job.commands:
-            process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=self.messages)
             self.running[os.pidfd_open(process.pid)] = process
 
     def stop(self):
@@ -82,7 +84,8 @@ class Run:
                 os.close(descriptor)
                 process = self.running.pop(descriptor)
                 if process.wait() != 0:
-                    raise subprocess.CalledProcessError(process.returncode, process.args)
+                    self.messages.seek(0)
+                    raise RuntimeError(f"{process.args} ended with {process.returncode}:\n{self.messages.read()}")
         self.clock += time.monotonic() - began
         self.stop()
 
