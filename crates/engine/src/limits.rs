@@ -57,6 +57,12 @@ pub const FREE_ROUNDS: u32 = 3;
 pub const SMALL_BYTES: u64 = 256 * 1024;
 /// Most larger blobs that are fetched from one peer at once.
 pub const FETCHES_PER_PEER: usize = 4;
+/// Bytes per second that a peer must have delivered for each larger blob that is fetched from it at once. On a narrower
+/// line they come one by one: each is then whole sooner, and other members can take it from here.
+pub(crate) const FETCH_BYTES_PER_S: u64 = 256 * 1024;
+/// Milliseconds after which a fetch that waits for a frame makes way for another peer that holds the blob. They double
+/// with each failed fetch of that blob, so that it arrives even if all its holders are slow.
+pub const SLOW_FRAME_MS: u64 = 20_000;
 /// Most larger blobs that are fetched at once from all peers.
 pub const FETCHES_MAX: usize = 16;
 /// Most small blobs that are fetched from one peer at once: two requests under way and one being stored.

@@ -70,6 +70,11 @@ impl Engine {
         self.transfer.held_elsewhere(blob)
     }
 
+    /// The devices, linked or not, that have said since the start that they hold these bytes, or were sent all of them.
+    pub fn copies(&self, blob: &BlobHash) -> impl Iterator<Item = PublicKey> {
+        self.transfer.copies(blob)
+    }
+
     /// Number of refused messages and ops (signed edits), by kind: one of [`crate::REFUSED_KINDS`] or of
     /// [`crdt::op::Refusal::KINDS`].
     pub fn refused(&self) -> &BTreeMap<&'static str, u64> {

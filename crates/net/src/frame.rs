@@ -45,15 +45,21 @@ pub(crate) async fn read(
     max: usize,
     progress: Duration,
 ) -> Result<ReadItem, FrameError> {
+    read_while(io, max, progress, || false).await
+}
+
+/// As [`read`], but each time that no piece has come for `progress`, `may_wait` says whether to wait that long again.
+pub(crate) async fn read_while(
+    io: &mut (impl AsyncRead + Unpin),
+    max: usize,
+    progress: Duration,
+    mut may_wait: impl FnMut() -> bool,
+) -> Result<ReadItem, FrameError> {
     let mut length_bytes = [0; 4];
     let mut length_bytes_read = 0;
     while length_bytes_read < length_bytes.len() {
         let read = io.read(&mut length_bytes[length_bytes_read..]);
-        let n = timeout(progress, read).await.map_err(|_| FrameError::Stalled)??;
-        if n == 0 {
-            return Err(FrameError::Ended);
-        }
-        length_bytes_read += n;
+        length_bytes_read += next_piece(read, progress, &mut may_wait).await?;
     }
     let claimed_length = u32::from_be_bytes(length_bytes);
     if claimed_length == END_MARK {
@@ -71,13 +77,26 @@ pub(crate) async fn read(
             frame.reserve_exact(left.min(FIRST_RESERVE_BYTES.max(frame.len())));
         }
         let mut rest_of_frame = (&mut *io).take(left as u64);
-        let read = rest_of_frame.read_buf(&mut frame);
-        let n = timeout(progress, read).await.map_err(|_| FrameError::Stalled)??;
-        if n == 0 {
-            return Err(FrameError::Ended);
-        }
+        next_piece(rest_of_frame.read_buf(&mut frame), progress, &mut may_wait).await?;
     }
     Ok(ReadItem::Frame(frame))
+}
+
+/// Waits for one read, and returns the number of its bytes.
+async fn next_piece(
+    read: impl Future<Output = io::Result<usize>>,
+    progress: Duration,
+    may_wait: &mut impl FnMut() -> bool,
+) -> Result<usize, FrameError> {
+    tokio::pin!(read);
+    loop {
+        match timeout(progress, &mut read).await {
+            Ok(Ok(0) | Err(_)) => return Err(FrameError::Ended),
+            Ok(Ok(n)) => return Ok(n),
+            Err(_) if may_wait() => {}
+            Err(_) => return Err(FrameError::Stalled),
+        }
+    }
 }
 
 /// Writes all bytes; `progress` limits the wait for each piece.

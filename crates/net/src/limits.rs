@@ -18,6 +18,11 @@ pub const REQUEST_FRAME_BYTES_MAX: usize = 256 * 1024 + 64;
 /// Requests of one peer that are answered at the same time; further ones wait, unread, in their streams. We also send one peer no
 /// more at the same time, so that requests between honest peers never wait there.
 pub const REQUESTS_AT_ONCE_MAX: usize = 8;
+/// Bytes that a link must bring while an answer stands still, for that answer to count as waiting behind them. Heartbeats
+/// alone are a tenth of this.
+pub(crate) const BUSY_LINK_BYTES: u64 = 4 * 1024;
+/// Bytes that may arrive on a link before the next frame of an answer. More cannot have been ahead of it.
+pub(crate) const AHEAD_BYTES_MAX: u64 = (STREAMS_MAX * WINDOW_BYTES) as u64;
 
 /// Payload of one gossip message.
 pub const GOSSIP_PAYLOAD_BYTES_MAX: usize = 1024 * 1024;

@@ -6,6 +6,7 @@
 //!
 //! If a stream ends without the mark, the request has failed: the multiplexer yamux does not tell a reset from an ordinary end.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::io::AsyncWriteExt as _;
@@ -15,7 +16,7 @@ use tokio::time::timeout;
 use crate::frame::{self, FrameError};
 use crate::link::STREAM_REQUEST;
 use crate::peers::LinkHandle;
-use crate::transport::Stream;
+use crate::transport::{Meter, Stream};
 use crate::{ReplyError, RequestError, limits};
 
 /// Sends the answer to a request. If this is dropped unfinished, the asker gets [`RequestError::BrokenOff`].
@@ -31,6 +32,13 @@ pub struct Responder {
 impl Responder {
     pub(crate) fn new(stream: Stream, progress: Duration, permit: OwnedSemaphorePermit) -> Self {
         Self { stream, progress, _permit: permit }
+    }
+
+    /// Lets the answer wait for the asker as long as the link lasts. An asker reports what it has read only every 128 KiB,
+    /// so on a narrow line a long answer seems to stand still while its bytes move.
+    #[must_use]
+    pub fn patient(self) -> Self {
+        Self { progress: Duration::MAX, ..self }
     }
 
     /// Sends one reply frame (at most [`limits::REQUEST_FRAME_BYTES_MAX`] bytes, may be empty); waits while
@@ -68,17 +76,29 @@ pub struct Replies {
     stream: Option<(Stream, OwnedSemaphorePermit)>,
     /// How long the stream may stand still, see `Times::progress`.
     progress: Duration,
+    /// Counts the bytes of the whole link.
+    meter: Arc<Meter>,
 }
 
 impl Replies {
     /// The next reply frame; `None` after the peer's end mark. After an error there is nothing more. If you stop reading, 256 KiB
     /// wait in our memory, and then the peer waits too, for at most 30 s. If the peer sends nothing for 30 s, the answer ends
-    /// with [`RequestError::Stalled`].
+    /// with [`RequestError::Stalled`], unless other bytes of the link arrive meanwhile: on a narrow line it waits behind those.
     ///
     /// Not cancel-safe: a frame given up half-way spoils the rest.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, RequestError>> {
         let (stream, _) = self.stream.as_mut()?;
-        match frame::read(stream, limits::REQUEST_FRAME_BYTES_MAX, self.progress).await {
+        let meter = &self.meter;
+        let first_count = meter.bytes_in();
+        let mut last_count = first_count;
+        let is_behind_others = || {
+            let count = meter.bytes_in();
+            let is_busy = count - std::mem::replace(&mut last_count, count) >= limits::BUSY_LINK_BYTES;
+            is_busy && count - first_count <= limits::AHEAD_BYTES_MAX
+        };
+        match frame::read_while(stream, limits::REQUEST_FRAME_BYTES_MAX, self.progress, is_behind_others)
+            .await
+        {
             Ok(frame::ReadItem::Frame(frame)) => Some(Ok(frame)),
             Ok(frame::ReadItem::EndMark) => {
                 let (mut stream, _) = self.stream.take()?;
@@ -119,5 +139,5 @@ pub(crate) async fn send_request(
     let mut stream = stream.ok_or(RequestError::NotLinked)?;
     frame::write_all(&mut stream, &[STREAM_REQUEST], progress).await?;
     frame::write(&mut stream, body, progress).await?;
-    Ok(Replies { stream: Some((stream, permit)), progress })
+    Ok(Replies { stream: Some((stream, permit)), progress, meter: link.meter().clone() })
 }

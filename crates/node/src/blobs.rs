@@ -10,7 +10,7 @@
 mod blocking_pool;
 mod serving;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::wire::{Answer, Call, decode_answer, encode_call};
@@ -19,13 +19,12 @@ use net::{Net, Replies};
 use store::{Blobs, CHUNK_BYTES, Part, PartError};
 
 use crate::run::{Handle, Input, Node};
-use crate::traffic_counters::BlobTraffic;
 
 pub use blocking_pool::blocking;
 pub use serving::{discard_if_damaged, serve_chunk_list, serve_chunks};
 
-/// How long one frame of an answer may take before the blob is fetched from another peer.
-const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
+/// How often a fetch that waits for a frame looks for a better source.
+const SOURCE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Chunks asked for in one request: 16 MiB.
 const CHUNKS_PER_REQUEST: u32 = 64;
 
@@ -56,7 +55,7 @@ pub async fn fetch(
     blob: BlobHash,
     size: u64,
 ) -> Outcome {
-    let source = BlobSource { net, peer, blob_traffic: handle.blob_traffic.clone() };
+    let source = BlobSource { net, peer, handle, blobs: vec![blob] };
     match source.fetch(&handle.blobs, album, blob, size).await {
         Ok(()) => Outcome::Done,
         // The blob may have come in another way meanwhile.
@@ -65,29 +64,41 @@ pub async fn fetch(
     }
 }
 
-/// The peer from which blobs are fetched, and the counter of its bytes.
-pub(super) struct BlobSource {
+/// The peer from which some blobs are fetched.
+pub(super) struct BlobSource<'a> {
     pub net: Net,
     pub peer: PublicKey,
-    pub blob_traffic: BlobTraffic,
+    pub handle: &'a Handle,
+    pub blobs: Vec<BlobHash>,
 }
 
-impl BlobSource {
+impl BlobSource<'_> {
     pub async fn request(&self, call: &Call) -> Result<Replies, Outcome> {
         let body = encode_call(call);
-        self.blob_traffic.sent(self.peer, body.len());
+        self.handle.blob_traffic.sent(self.peer, body.len());
         self.net.request(self.peer, body).await.map_err(|_| Outcome::Broken)
     }
 
-    /// The next frame of an answer; `None` at its end.
+    /// The next frame of an answer; `None` at its end. It may take any time while bytes move, unless another peer has the blob.
     pub async fn next_frame(&self, replies: &mut Replies) -> Result<Option<Vec<u8>>, Outcome> {
-        match tokio::time::timeout(FRAME_TIMEOUT, replies.next()).await {
-            Ok(None) => Ok(None),
-            Ok(Some(Ok(frame))) => {
-                self.blob_traffic.received(self.peer, frame.len());
-                Ok(Some(frame))
+        let frame = tokio::select! {
+            frame = replies.next() => frame.transpose().map_err(|_| Outcome::Broken)?,
+            () = self.wait_for_better_source() => return Err(Outcome::Broken),
+        };
+        Ok(frame.inspect(|frame| self.handle.blob_traffic.received(self.peer, frame.len())))
+    }
+
+    async fn wait_for_better_source(&self) {
+        let start = Instant::now();
+        loop {
+            tokio::time::sleep(SOURCE_CHECK_INTERVAL).await;
+            let (blobs, waited_ms) = (self.blobs.clone(), start.elapsed().as_millis() as u64);
+            let has_better = move |node: &mut Node| {
+                blobs.iter().any(|blob| node.engine.has_better_source(blob, waited_ms))
+            };
+            if self.handle.with(has_better).await.unwrap_or(true) {
+                return;
             }
-            Ok(Some(Err(_))) | Err(_) => Err(Outcome::Broken),
         }
     }
 

@@ -11,7 +11,7 @@ use super::holder::{Holder, State};
 use super::{Fetch, Transfer, WantedBlob};
 use crate::event::{FetchId, Outcome};
 use crate::limits::{
-    FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, SMALL_BYTES, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
+    FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
 };
 use crate::{Action, Engine};
 
@@ -25,16 +25,26 @@ impl Engine {
         for peer in peers {
             self.ask_holdings(now, peer);
             if self.transfer.paused_until == 0 {
-                self.fetch_from(peer);
+                self.fetch_from(now, peer);
             }
         }
     }
 
     /// Starts to fetch blobs that a peer holds, previews first, until a limit is reached or none is left.
-    fn fetch_from(&mut self, peer: PublicKey) {
-        while let Some(action) = self.transfer.start_next_fetch(peer) {
+    fn fetch_from(&mut self, now: u64, peer: PublicKey) {
+        // Each device begins with another original, so that members soon have different ones to give to each other.
+        let first = BlobHash(self.me.as_ref().map_or([0; 32], |me| me.author.certificate.device.0));
+        while let Some(action) = self.transfer.start_next_fetch(now, peer, first) {
             self.outbox.push(action);
         }
+    }
+
+    /// Whether a fetch that has waited so long for one frame should be given up, because another peer holds its blob.
+    /// Otherwise a peer could hold a blob back by sending a byte now and then.
+    pub fn has_better_source(&self, blob: &BlobHash, waited_ms: u64) -> bool {
+        let Some(want) = self.transfer.wants.get(blob) else { return false };
+        let is_slow = waited_ms >= SLOW_FRAME_MS << want.broken_fetches.min(8);
+        is_slow && self.transfer.holders.values().any(|holder| holder.offers(blob))
     }
 
     /// A fetch has ended. If the blob came, the shell is told so for each album that waited for it.
@@ -56,11 +66,11 @@ impl Engine {
 impl Transfer {
     /// Books the next fetch from a peer, and returns the action that starts it. `None` if there is nothing to fetch or
     /// no room.
-    fn start_next_fetch(&mut self, peer: PublicKey) -> Option<Action> {
+    fn start_next_fetch(&mut self, now: u64, peer: PublicKey, first: BlobHash) -> Option<Action> {
         let holder = self.holders.get_mut(&peer)?;
         let is_unfetched = |blob: &BlobHash| self.wants.get(blob).is_some_and(|want| want.fetch.is_none());
-        // `held_blobs` lists all previews before the originals.
-        let blob = holder.held_blobs().find(is_unfetched)?;
+        // All previews are listed before the originals.
+        let blob = holder.held_blobs_from(first).find(is_unfetched)?;
         let want = self.wants.get_mut(&blob)?;
         // There always is one: a holder forgets a blob when no album that the peer may read names it (`Holder::recheck`).
         let album = holder.common_album(want)?;
@@ -68,7 +78,7 @@ impl Transfer {
         let size = holder.size_to_fetch(&blob, want.size);
         let (max_from_peer, max_in_all) = match size <= SMALL_BYTES {
             true => (SMALL_FETCHES_PER_PEER, SMALL_FETCHES_MAX),
-            false => (FETCHES_PER_PEER, FETCHES_MAX),
+            false => (holder.large_fetches_max(), FETCHES_MAX),
         };
         let from_peer = holder.fetches.counter_for_size(size);
         let in_all = self.fetch_counts.counter_for_size(size);
@@ -82,19 +92,24 @@ impl Transfer {
         self.last_fetch += 1;
         let fetch = FetchId(self.last_fetch);
         want.fetch = Some(fetch);
-        self.fetches.insert(fetch, Fetch { peer, blob, size, is_link_lost: false });
+        self.fetches.insert(fetch, Fetch { peer, blob, size, started_at: now, is_link_lost: false });
         Some(Action::Fetch { fetch, peer, album, blob, size })
     }
 
     /// Takes a fetch out of the books, and notes what its outcome says of the peer. Returns its blob.
     fn end_fetch(&mut self, now: u64, id: FetchId, outcome: Outcome) -> Option<BlobHash> {
-        let Fetch { peer, blob, size, is_link_lost } = self.fetches.remove(&id)?;
+        let Fetch { peer, blob, size, started_at, is_link_lost } = self.fetches.remove(&id)?;
         *self.fetch_counts.counter_for_size(size) -= 1;
         if outcome == Outcome::NoRoom {
             self.paused_until = now + FETCH_RETRY_MS;
         }
         // If the link was lost and the peer is back, its new holder knows nothing of this fetch.
         if !is_link_lost && let Some(holder) = self.holders.get_mut(&peer) {
+            if outcome == Outcome::Done && size > SMALL_BYTES {
+                // The fetches from one peer share its line.
+                let bytes = size.saturating_mul(holder.fetches.large as u64);
+                holder.bytes_per_s = bytes.saturating_mul(1000) / now.saturating_sub(started_at).max(1);
+            }
             *holder.fetches.counter_for_size(size) -= 1;
             if outcome == Outcome::Done {
                 self.copies.entry(blob).or_default().insert(peer);
@@ -105,6 +120,7 @@ impl Transfer {
         }
         if let Some(want) = self.wants.get_mut(&blob) {
             want.fetch = None;
+            want.broken_fetches = want.broken_fetches.saturating_add(u8::from(outcome == Outcome::Broken));
         }
         Some(blob)
     }

@@ -16,7 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crdt::id::{AlbumId, BlobHash};
 
 use super::{FetchCounts, WantedBlob};
-use crate::limits::{HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES};
+use crate::limits::{
+    FETCH_BYTES_PER_S, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES,
+};
 
 /// What is known of one peer.
 #[derive(Default)]
@@ -38,6 +40,8 @@ pub(crate) struct Holder {
     pub(crate) asking: BTreeMap<AlbumId, Vec<BlobHash>>,
     /// Number of transfers from it that are under way.
     pub(crate) fetches: FetchCounts,
+    /// Bytes per second at which larger blobs came from it last; 0 before the first.
+    pub(crate) bytes_per_s: u64,
 }
 
 /// What is known of one peer about one wanted blob.
@@ -173,6 +177,25 @@ impl Holder {
     /// The wanted blobs that it says it holds, previews first.
     pub(crate) fn held_blobs(&self) -> impl Iterator<Item = BlobHash> {
         self.held_blobs.iter().map(|(_, blob)| *blob)
+    }
+
+    /// As [`Holder::held_blobs`], but the originals begin at `first` and wrap around.
+    pub(crate) fn held_blobs_from(&self, first: BlobHash) -> impl Iterator<Item = BlobHash> {
+        let lowest = (true, BlobHash([0; 32]));
+        let previews = self.held_blobs.range(..lowest);
+        let originals =
+            self.held_blobs.range((true, first)..).chain(self.held_blobs.range(lowest..(true, first)));
+        previews.chain(originals).map(|(_, blob)| *blob)
+    }
+
+    /// Whether it has said that it holds the blob, which is not being fetched from it.
+    pub(crate) fn offers(&self, blob: &BlobHash) -> bool {
+        self.records.get(blob).is_some_and(|record| matches!(record.state, State::Holds { .. }))
+    }
+
+    /// How many larger blobs may be fetched from it at once.
+    pub(crate) fn large_fetches_max(&self) -> usize {
+        (self.bytes_per_s / FETCH_BYTES_PER_S).clamp(1, FETCHES_PER_PEER as u64) as usize
     }
 
     /// Whether it holds the blob or has not said yet.

@@ -56,6 +56,8 @@ pub(crate) struct WantedBlob {
     pub(crate) albums: SmallSet<AlbumId>,
     /// The transfer that brings it.
     fetch: Option<FetchId>,
+    /// Number of its fetches that broke off.
+    broken_fetches: u8,
 }
 
 /// A blob that is being fetched.
@@ -63,6 +65,8 @@ struct Fetch {
     peer: PublicKey,
     blob: BlobHash,
     size: u64,
+    /// When it began, in the milliseconds of [`crate::Engine::handle`].
+    started_at: u64,
     /// The link over which it was started is gone. The shell has still to report how it ended.
     is_link_lost: bool,
 }
@@ -117,7 +121,8 @@ impl Transfer {
             holder.set_state(blob, State::Fetching);
         }
         let fetch = old_fetch.map(|(id, _)| *id);
-        self.wants.insert(blob, WantedBlob { size, is_preview, albums: SmallSet::default(), fetch });
+        let want = WantedBlob { size, is_preview, albums: SmallSet::default(), fetch, broken_fetches: 0 };
+        self.wants.insert(blob, want);
     }
 
     /// Notes that an album no longer names this blob.
@@ -217,6 +222,11 @@ impl Transfer {
         let coming: BTreeSet<BlobHash> =
             held_blobs.chain(fetched_blobs).filter(|blob| self.wants.contains_key(blob)).collect();
         coming.len() as u64
+    }
+
+    /// The devices, linked or not, that are known to hold a blob that is here.
+    pub(crate) fn copies(&self, blob: &BlobHash) -> impl Iterator<Item = PublicKey> {
+        self.copies.get(blob).into_iter().flat_map(|holders| holders.iter().copied())
     }
 
     /// Whether a linked peer is known to hold a blob that is here.

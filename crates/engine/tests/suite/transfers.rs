@@ -3,7 +3,9 @@
 use crdt::Draft;
 use crdt::fact::{Fact, Image, Role};
 use crdt::id::{AlbumId, BlobHash, Incarnation};
-use engine::limits::{FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MS, SMALL_BYTES};
+use engine::limits::{
+    FETCH_RETRY_MS, FETCHES_MAX, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MS, SLOW_FRAME_MS, SMALL_BYTES,
+};
 use engine::wire::{Call, encode_answer};
 use engine::{Action, Event, FetchId, Outcome, Strategy};
 
@@ -73,8 +75,56 @@ fn many_holders_do_not_raise_the_limit() {
     }
     let coming = fetches(&have(&mut alice, &all, true));
     let previews: Vec<BlobHash> = names.iter().map(|name| people::blob(&format!("{name} small"))).collect();
-    let small = coming.iter().filter(|(_, _, blob, _)| previews.contains(blob)).count();
-    assert_eq!((small, coming.len() - small), (names.len(), FETCHES_MAX));
+    let (small, large): (Vec<_>, Vec<_>) =
+        coming.into_iter().partition(|(_, _, blob, _)| previews.contains(blob));
+    assert_eq!((small.len(), large.len()), (names.len(), 6), "one from each, until its speed is known");
+    let next = large.iter().map(|(fetch, ..)| fetches(&end(&mut alice, *fetch, Outcome::Done)).len());
+    assert_eq!(next.sum::<usize>(), FETCHES_MAX);
+}
+
+#[test]
+fn originals_come_one_by_one_over_a_narrow_line() {
+    for (ms_for_300_kb, at_once) in [(8_000, 1), (500, 2), (10, FETCHES_PER_PEER)] {
+        let mut alice = SingleEngine::new();
+        let actions = bob_adds(&mut alice, &["a.jpg", "b.jpg", "c.jpg", "d.jpg", "e.jpg", "f.jpg"]);
+        let coming = fetches(&have(&mut alice, &actions, true));
+        assert_eq!(coming.len(), 6 + 1, "all previews and one original");
+        alice.wait(ms_for_300_kb);
+        assert_eq!(fetches(&end(&mut alice, coming[6].0, Outcome::Done)).len(), at_once);
+    }
+}
+
+#[test]
+fn originals_begin_at_a_place_that_depends_on_the_device() {
+    let mut alice = SingleEngine::new();
+    let names: Vec<String> = (0..100).map(|number| format!("{number}.jpg")).collect();
+    let actions = bob_adds(&mut alice, &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let (_, _, first, _) = *fetches(&have(&mut alice, &actions, true)).last().unwrap();
+    let key = BlobHash(alice.engine.me().unwrap().author.certificate.device.0);
+    let originals = || names.iter().map(|name| people::blob(name));
+    assert_eq!(Some(first), originals().filter(|blob| *blob >= key).min());
+    assert_ne!(Some(first), originals().min());
+}
+
+#[test]
+fn a_slow_source_is_left_only_for_another_and_ever_later() {
+    let mut alice = SingleEngine::new();
+    let blob = people::blob("a.jpg");
+    let actions = bob_adds(&mut alice, &["a.jpg"]);
+    let (fetch, ..) = *fetches(&have(&mut alice, &actions, true)).last().unwrap();
+    assert!(!alice.engine.has_better_source(&blob, u64::MAX), "nobody else has it");
+    alice.engine.edit(alice.now, alice.album, vec![people::grant(b'c', Role::Viewer)], vec![]).unwrap();
+    let mut actions = alice.drain();
+    actions.extend(alice.link(b'c'));
+    have(&mut alice, &actions, true);
+    assert!(!alice.engine.has_better_source(&blob, SLOW_FRAME_MS - 1));
+    assert!(alice.engine.has_better_source(&blob, SLOW_FRAME_MS));
+    let [(_, source, ..)] = fetches(&end(&mut alice, fetch, Outcome::Broken))[..] else { panic!() };
+    assert_ne!(source, bob());
+    let actions = alice.wait(FETCH_RETRY_MS);
+    have(&mut alice, &actions, true);
+    assert!(!alice.engine.has_better_source(&blob, 2 * SLOW_FRAME_MS - 1));
+    assert!(alice.engine.has_better_source(&blob, 2 * SLOW_FRAME_MS));
 }
 
 /// 300 blobs are wanted, and one request can ask for 256. Until it is answered the engine sleeps, though the rest is

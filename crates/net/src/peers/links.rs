@@ -56,6 +56,10 @@ impl LinkHandle {
         &self.details.opener
     }
 
+    pub(crate) fn meter(&self) -> &Arc<Meter> {
+        &self.details.meter
+    }
+
     pub(super) fn close(&self, reason: &str) {
         self.close_reason.send_replace(Some(reason.to_owned()));
     }

@@ -189,3 +189,47 @@ async fn silence_ends_an_exchange_and_not_the_link() {
     assert_eq!(replies.next().await, Some(Err(RequestError::Stalled)));
     assert_eq!(node.net.links().len(), 1);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_answer_waits_behind_the_other_bytes_of_its_link() {
+    let progress = Duration::from_millis(500);
+    let mut node = Node::start_with(1, Times { progress, ..times() }).await;
+    let (mut liar, _to_sub, _to_pub) = Liar::linked(2, &mut node).await;
+    let mut ahead = node.net.request(liar.key, vec![1]).await.unwrap();
+    let mut stream_ahead = liar.link.incoming.recv().await.unwrap();
+    let mut behind = node.net.request(liar.key, vec![2]).await.unwrap();
+    let mut stream_behind = liar.link.incoming.recv().await.unwrap();
+    let narrow_line = async {
+        let frame = [&8192u32.to_be_bytes()[..], &[7; 8192]].concat();
+        let start = Instant::now();
+        let mut ticks = tokio::time::interval(progress / 25);
+        while start.elapsed() < 3 * progress {
+            ticks.tick().await;
+            stream_ahead.write_all(&frame).await.unwrap();
+            assert!(matches!(ahead.next().await, Some(Ok(_))));
+        }
+        stream_behind.write_all(&[0, 0, 0, 1, 9]).await.unwrap();
+    };
+    assert_eq!(tokio::join!(behind.next(), narrow_line).0, Some(Ok(vec![9])));
+    assert_eq!(behind.next().await, Some(Err(RequestError::Stalled)), "now nothing moves");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_patient_answer_waits_as_long_as_its_link_lasts() {
+    let progress = Duration::from_millis(200);
+    let mut node = Node::start_with(1, Times { progress, ..times() }).await;
+    let (liar, _to_sub, _to_pub) = Liar::linked(2, &mut node).await;
+    let _unread = liar.open_request(&[0, 0, 0, 1, 7]).await;
+    let mut reply = node.asked().await.2.patient();
+    let sent = async {
+        loop {
+            if let Err(error) = reply.send(&vec![0; FRAME_MAX]).await {
+                return error;
+            }
+        }
+    };
+    tokio::pin!(sent);
+    assert!(timeout(3 * progress, &mut sent).await.is_err());
+    node.net.block(liar.key);
+    assert_eq!(timeout(DEADLINE, sent).await.unwrap(), ReplyError::Gone);
+}

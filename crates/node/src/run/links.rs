@@ -80,7 +80,7 @@ impl Node {
             net::Event::Request { peer, body, reply } => {
                 self.last_call += 1;
                 let call = CallId(self.last_call);
-                self.pending_calls.insert(call, reply);
+                self.pending_calls.insert(call, reply.patient());
                 self.feed(Event::Called { call, peer, body });
             }
         }

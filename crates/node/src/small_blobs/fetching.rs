@@ -29,7 +29,8 @@ pub(super) async fn fetch_group(
     group: &[SmallBlob],
 ) -> Option<Vec<Outcome>> {
     let Some(net) = net else { return Some(vec![Outcome::Broken; group.len()]) };
-    let source = BlobSource { net, peer, blob_traffic: handle.blob_traffic.clone() };
+    let source =
+        BlobSource { net, peer, handle, blobs: group.iter().map(|small_blob| small_blob.blob).collect() };
     let mut received = source.request_group(group).await?;
     // The blobs that came with the right hash are stored together, with one disk sync.
     let positions: Vec<usize> =
@@ -84,7 +85,7 @@ enum AnswerEnd {
     RequestUnknown,
 }
 
-impl BlobSource {
+impl BlobSource<'_> {
     /// Requests these blobs, and returns what came for each. `None` if the peer does not know such requests.
     async fn request_group(&self, group: &[SmallBlob]) -> Option<Vec<Received>> {
         let mut received = vec![Received::NOTHING; group.len()];
@@ -106,8 +107,8 @@ impl BlobSource {
         group: &[SmallBlob],
         received: &mut [Received],
     ) -> Result<AnswerEnd, Outcome> {
-        let blobs = group.iter().map(|small_blob| small_blob.blob).collect();
-        let mut replies = self.request(&Call::Blobs { album: group[0].album, blobs }).await?;
+        let mut replies =
+            self.request(&Call::Blobs { album: group[0].album, blobs: self.blobs.clone() }).await?;
         while let Some(frame) = self.next_frame(&mut replies).await? {
             // In place of blobs a peer may send a refusal, which is JSON.
             if frame.first() == Some(&b'{')

@@ -17,7 +17,7 @@ use crate::run::Handle;
 
 /// Bytes in front of each blob in a frame: its position and its length.
 const ENTRY_HEADER_BYTES: usize = 8;
-/// Bytes after which a frame takes no further blob. A whole frame must arrive within seconds, also over a slow link.
+/// Bytes after which a frame takes no further blob. Older programs wait only 10 s for a whole frame.
 const FRAME_BYTES: usize = 32 << 10;
 
 /// Answers with these blobs, each with its position in the request, and returns those that were sent. Blobs that cannot be read
