@@ -103,6 +103,7 @@ mod trash;
 pub mod ui;
 mod unblock;
 mod undo;
+mod unsent;
 pub mod up;
 pub mod usage;
 mod verify;

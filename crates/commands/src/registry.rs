@@ -135,6 +135,7 @@ commands! {
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     complete: asks Names answers Names(NameList);
     seen: asks Seen answers Away(MissedChanges);
+    unsent: asks Unsent answers NotSent(UnsentImages);
     central: asks TrustCentral answers Trusted(TrustedCentral);
     prompt: says Prompt answers Prompt(PromptFacts);
     shutdown: says Shutdown;

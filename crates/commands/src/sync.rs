@@ -1,9 +1,10 @@
 //! `sync`: waits until all members who are online have the same album.
 //!
 //! The node exchanges changes by itself all the time. This command only has it compare the album with the connected devices,
-//! and then polls until all have the same and the images that they have are here, or until the time is up.
+//! and then polls until all have the same album and each other's files, or until the time is up.
 
 use engine::Standing;
+use node::delivery::{self, Arrived, Delivery, ImageFilter};
 use tokio::time::{Instant, sleep};
 
 use crate::api::Progress;
@@ -12,11 +13,14 @@ use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How long the command goes on after the last file has moved. Its node may end with it, and a `sync` on the other side has
+/// still to ask whether the file has arrived.
+const LINGER: Duration = Duration::from_millis(500);
 
 /// Wait until all members who are online have the same album and all its images
 ///
-/// calotype does this by itself all the time; the command only waits for it. Ends with 0 when all have the same, with 7
-/// when time ran out, and with 6 when no other member is online.
+/// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
+/// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype sync --timeout 10s
@@ -27,7 +31,8 @@ pub struct Sync {
     /// How long to wait
     #[arg(long = "timeout", value_name = "TIME", default_value = "30s", value_parser = parse_duration_ms)]
     pub timeout_ms: u64,
-    /// Whether it is fine if nobody is online or there is no album. Commands that sync after a change set this.
+    /// Whether it is fine if nobody is online or there is no album. Commands that sync after a change set this. Of the files here, it
+    /// then waits only for those that were just added.
     #[arg(skip)]
     pub quiet: bool,
 }
@@ -39,17 +44,37 @@ fn parse_duration_ms(text: &str) -> Result<u64, String> {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct SyncReport {
     pub album: String,
-    /// Whether all members who are online have the same album as this node, and all images that they have are here.
+    /// Whether all members who are online have the same album as this node, and each has the files that the other has.
     pub synced: bool,
     /// A hash of the album's state; equal on two devices if they have the same album.
     pub digest: String,
-    /// Names of the members who are online and have the same album.
+    /// Names of the members who are online and have the same album and the files that are here.
     pub compared: Vec<String>,
-    /// Names of the members who are online and do not have the same album yet, as far as this node knows.
+    /// Names of the members who are online and do not have all that yet, as far as this node knows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited: Vec<String>,
     /// Images that are not downloaded yet.
     pub pending_images: u64,
+    /// The members' devices that lack files which are here.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<MemberBehind>,
+}
+
+/// A member's device that has `images` out of the `of` images here.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MemberBehind {
+    pub user: String,
+    pub images: u64,
+    pub of: u64,
+    pub missing_bytes: u64,
+}
+
+impl MemberBehind {
+    /// `bob has 3 of 40 images, 12.5 MB to go`
+    fn line(&self) -> String {
+        let (images, of) = (human::group_digits(self.images), human::count(self.of, "image", "images"));
+        format!("{} has {images} of {of}, {} to go", clean(&self.user), human::bytes(self.missing_bytes))
+    }
 }
 
 impl Command for Sync {
@@ -71,23 +96,51 @@ impl Command for Sync {
             Err(_) if quiet => return reply_done("nothing to sync"),
             Err(failure) => return Err(failure),
         };
+        let filter: ImageFilter = if quiet { delivery::is_new } else { |_, _| true };
+        let mut delivery = Delivery::new(node, id, filter);
+        // The most bytes that were missing, here and at the others together.
+        let mut total_bytes = 0;
         loop {
-            let state = node.with(move |node| read_state(node, id)).await?;
+            let mut state = node.with(move |node| read_state(node, id)).await?;
+            delivery.update().await?;
+            state.report.add_delivery(&delivery);
             let is_late = Instant::now() >= deadline;
             let is_nobody_online = state.has_other_members && !state.is_anybody_online;
             let is_done = state.report.synced && !is_nobody_online;
             let gives_up_quietly = quiet && (is_late || !state.is_anybody_reachable);
+            if is_done && !quiet && total_bytes > 0 {
+                sleep(LINGER).await;
+            }
             if is_done || gives_up_quietly {
                 return Ok(Reply::Synced(state.report));
             }
             if is_late {
                 return Err(timeout_failure(state.report, is_nobody_online, timeout_ms));
             }
-            let images_here = state.image_count - state.report.pending_images;
-            let progress = Progress::new("syncing", images_here, state.image_count, "images");
-            let _ = progress_sender.try_send(progress);
+            let behind = &state.report.behind;
+            let bytes_left =
+                behind.iter().fold(state.coming_bytes, |sum, it| sum.saturating_add(it.missing_bytes));
+            total_bytes = total_bytes.max(bytes_left);
+            let unit = if total_bytes == 0 { "nothing" } else { "bytes" };
+            let helpers = behind.iter().map(MemberBehind::line).collect();
+            let progress = Progress::new("syncing", total_bytes - bytes_left, total_bytes, unit);
+            let _ = progress_sender.try_send(Progress { helpers, ..progress });
             sleep(POLL_INTERVAL).await;
         }
+    }
+}
+
+impl SyncReport {
+    /// Has the report wait also for the members who lack files.
+    fn add_delivery(&mut self, delivery: &Delivery) {
+        let mut awaited = delivery.awaited();
+        self.synced &= awaited.is_empty();
+        self.compared.retain(|user| !awaited.contains(user));
+        awaited.extend(self.awaited.drain(..));
+        self.awaited = awaited.into_iter().collect();
+        let member =
+            |Arrived { user, images, of, missing_bytes }| MemberBehind { user, images, of, missing_bytes };
+        self.behind = delivery.behind().into_iter().map(member).collect();
     }
 }
 
@@ -99,7 +152,7 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
         Failure::new(Code::Unreachable, message, "it goes on by itself as soon as one of them is; see /peers")
     } else {
         let message = format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000));
-        Failure::new(Code::Partial, message, "it goes on by itself; --timeout 2min waits longer")
+        Failure::new(Code::Partial, message, "it goes on while calotype runs; --timeout 10min waits longer")
     };
     Failure { reply: Reply::Synced(report).for_failure(), ..failure }
 }
@@ -112,7 +165,12 @@ struct SyncState {
     is_anybody_online: bool,
     /// Whether another member is online, or has an address that can be tried.
     is_anybody_reachable: bool,
-    image_count: u64,
+    /// Bytes of the images that are missing here and can come now.
+    coming_bytes: u64,
+}
+
+pub(crate) fn has_other_members(node: &Node, album: &Album) -> bool {
+    album.members().any(|member| member.role > Role::None && Some(member.user) != node.user())
 }
 
 fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
@@ -120,14 +178,13 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
     let standing = node.engine.standing(&id);
     // Files that are missing here, and that can come now.
     let obtainable_count = node.engine.obtainable(&id);
-    let me = node.user();
     let linked: Vec<_> = node.engine.linked().collect();
     let Some(album) = node.engine.album(&id) else {
         // The album was left since the command began, or is being read again after a failed write.
         let report = SyncReport { album: id.hex(), ..SyncReport::default() };
         return SyncState { report, ..SyncState::default() };
     };
-    let has_other_members = album.members().any(|member| member.role > Role::None && Some(member.user) != me);
+    let has_other_members = has_other_members(node, album);
     let all_equal = standing.iter().all(|(_, standing)| *standing == Standing::Equal);
     let names_of_users = |are_equal: bool| {
         let peers = standing.iter().filter(|(_, standing)| (*standing == Standing::Equal) == are_equal);
@@ -137,14 +194,21 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         names.dedup();
         names
     };
-    let pending_images = album.images().filter(|view| !node.engine.is_here(&view.image.hash)).count();
+    let (mut pending_images, mut coming_bytes) = (0, 0u64);
+    for view in album.images().filter(|view| !node.engine.is_here(&view.image.hash)) {
+        pending_images += 1;
+        if node.engine.may_come(&view.image.hash) {
+            coming_bytes = coming_bytes.saturating_add(view.image.size);
+        }
+    }
     let report = SyncReport {
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,
         digest: album.digest().hex(),
         compared: names_of_users(true),
         awaited: names_of_users(false),
-        pending_images: pending_images as u64,
+        pending_images,
+        behind: Vec::new(),
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -153,7 +217,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         has_other_members,
         is_anybody_online,
         is_anybody_reachable: has_other_members && (is_anybody_online || has_address),
-        image_count: album.image_count() as u64,
+        coming_bytes,
     }
 }
 
@@ -174,7 +238,8 @@ impl Show for SyncReport {
             0 => String::new(),
             n => format!("; {} to download", human::count(n, "image", "images")),
         };
-        format!("{out}{images}\n").into()
+        let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
+        format!("{out}{images}\n{behind}").into()
     }
 
     fn shortfall(&self) -> Option<Failure> {

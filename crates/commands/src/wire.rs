@@ -16,6 +16,7 @@ const REQUESTS: &str = r#"
 "doctor"
 {"net":{"reset":true}}
 {"sync":{"album":null,"timeout_ms":30000,"quiet":false}}
+{"unsent":{"only_new":true,"timeout_ms":300}}
 {"block":{"peer":"bob"}}
 {"unblock":{"peer":"bob"}}
 "watch"

@@ -30,6 +30,7 @@ pub mod code;
 mod config;
 pub mod control;
 mod copied_home;
+pub mod delivery;
 pub mod devices;
 pub mod diagnose;
 #[cfg(test)]

@@ -7,17 +7,21 @@
 use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
-use commands::api::{Code, Request, Result};
+use commands::api::{Code, Request, Result, Unsent};
 use commands::control::Control;
 use commands::names::Spelling;
 use commands::settings::Settings;
-use commands::ui::Ui;
+use commands::ui::{Ui, render_reply};
 use node::{self, RunningNode};
 
 /// How long to wait for another process that has locked the home.
 pub const LOCK_WAIT: Duration = Duration::from_secs(5);
 /// How long each try waits for the lock. Then it is checked again whether there is a node to connect to.
 const LOCK_TRY: Duration = Duration::from_millis(100);
+/// How long members have to say which new files they hold, after a command has waited for them. In milliseconds.
+const CONFIRM_MS: u64 = 300;
+/// How long the prompt and the gallery wait at their end for members to get the user's files, in milliseconds.
+const LEAVE_MS: u64 = 2_000;
 
 /// A connection to the node.
 pub struct Host {
@@ -64,20 +68,35 @@ impl Host {
         }
     }
 
-    /// As [`Host::close`], after a command that may have changed an album. A node in this process is about to end,
-    /// so it first gets `sync`: the request that waits until other members have the change (`None` if nothing was changed). The
-    /// wait ends early at Ctrl-C, if nobody is online, or at the timeout in the request (`SYNC_MS`). A node of another process
-    /// goes on running, and needs no such wait.
-    pub async fn close_after(self, sync: Option<Request>, interrupt: &mut Interrupt) {
+    /// Before [`Host::close`], after a command that has changed an album. A node in this process is about to end, so it first
+    /// gets `sync`: the request that waits until other members have the change. The wait ends early at Ctrl-C, if nobody is
+    /// online, or at the timeout in the request (`SYNC_MS`). Then the user is told of new files that nobody has. A node of another
+    /// process goes on running, and needs no such wait.
+    pub async fn pass_on_change(&self, sync: Option<Request>, ui: &Ui, interrupt: &mut Interrupt) {
+        let mut timeout_ms = 0;
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             tokio::select! {
                 // The change is stored here whatever comes of this, and others get it the next time that they meet.
                 // `ask_at_once` waits for the answer too; it only shows no progress.
-                _ = self.control.ask_at_once(sync) => {}
+                _ = self.control.ask_at_once(sync) => timeout_ms = CONFIRM_MS,
                 () = interrupt.pressed() => {}
             }
         }
+        self.warn_of_unsent(Unsent { only_new: true, timeout_ms }, ui).await;
+    }
+
+    /// As [`Host::close`], at the end of the prompt or the gallery. Tells the user first of their files that nobody else has.
+    pub async fn leave(self, ui: &Ui) {
+        self.warn_of_unsent(Unsent { only_new: false, timeout_ms: LEAVE_MS }, ui).await;
         self.close().await;
+    }
+
+    async fn warn_of_unsent(&self, request: Unsent, ui: &Ui) {
+        if self.is_own()
+            && let Ok(reply) = self.control.ask_at_once(request.into()).await
+        {
+            ui.print_message(&render_reply(&reply, ui.err, None).notes);
+        }
     }
 
     /// Disconnects. A node of our own finishes its work and ends.

@@ -61,8 +61,10 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     }
     // With the code `partial`, too, a part of the change was made.
     let has_changed = code == 0 || code == Code::Partial.exit_code();
-    let sync = sync_request(&task).filter(|_| !invocation.no_sync && has_changed);
-    host.close_after(sync, &mut interrupt).await;
+    if let Some(sync) = sync_request(&task) {
+        host.pass_on_change((!invocation.no_sync && has_changed).then_some(sync), ui, &mut interrupt).await;
+    }
+    host.close().await;
     Ok(code)
 }
 

@@ -8,6 +8,7 @@ mod bring;
 mod cli;
 mod clips;
 mod decoder;
+mod delivery;
 mod demo;
 mod devices;
 mod everyday;

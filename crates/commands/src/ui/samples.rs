@@ -185,6 +185,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let linked = |lag: Vec<Lag>| PeerEntry { lag, ..peer("bob", "linked") };
     let synced = |ok, compared: &[&str], awaited: &[&str]| {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+        let behind =
+            |user: &&str| MemberBehind { user: (*user).into(), images: 3, of: 40, missing_bytes: 12_500_000 };
         Reply::Synced(SyncReport {
             album: album(),
             synced: ok,
@@ -192,6 +194,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             compared: names(compared),
             awaited: names(awaited),
             pending_images: u64::from(!ok),
+            behind: awaited.iter().map(behind).collect(),
         })
     };
     let list = |images, offset, total, in_album| {
@@ -372,6 +375,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("synced alone", synced(true, &[], &[])),
         ("not synced", synced(false, &["bob"], &["carol"])),
         ("images missing", synced(false, &["bob"], &[])),
+        (
+            "unsent",
+            Reply::NotSent(UnsentImages { albums: vec![UnsentInAlbum { album: album(), images: 40 }] }),
+        ),
         ("nobody reached", synced(false, &[], &[])),
         (
             "exported",

@@ -21,6 +21,13 @@ impl BlobTraffic {
         self.lock().sent(peer, Kind::Blobs, bytes);
     }
 
+    /// Counts a question which blobs a peer has, and its answer.
+    pub(crate) fn asked(&self, peer: PublicKey, question_bytes: usize, answer_bytes: usize) {
+        let mut traffic = self.lock();
+        traffic.sent(peer, Kind::Have, question_bytes);
+        traffic.received(peer, Kind::Have, answer_bytes);
+    }
+
     /// Adds these counts to `traffic`, the table with the engine's counts.
     pub fn add_to(&self, traffic: &mut Traffic) {
         traffic.merge(&self.lock());

@@ -86,7 +86,7 @@ async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery,
     let Server { listener, address, certificate, album } = match prepare(invocation, flags, &node).await {
         Ok(server) => server,
         Err(failure) => {
-            node.close().await;
+            node.close(&invocation.ui()).await;
             return Err(failure);
         }
     };
@@ -120,7 +120,7 @@ async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery,
             () = stop_signal.received() => 0,
         },
     };
-    gallery.node.close().await;
+    gallery.node.close(&invocation.ui()).await;
     Ok(code)
 }
 

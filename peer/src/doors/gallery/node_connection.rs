@@ -12,6 +12,7 @@ use super::super::host::Host;
 use commands::api::{Code, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
 use commands::settings::Settings;
+use commands::ui::Ui;
 
 pub struct NodeConnection {
     settings: Settings,
@@ -101,9 +102,9 @@ impl NodeConnection {
     }
 
     /// Disconnects from the node. A node in this process finishes its work and ends.
-    pub async fn close(&self) {
+    pub async fn close(&self, ui: &Ui) {
         if let Some(host) = self.host.write().await.take() {
-            host.close().await;
+            host.leave(ui).await;
         }
     }
 }

@@ -137,7 +137,7 @@ impl<'a> Prompt<'a> {
         self.news.use_terminal(TerminalUse::Command);
         self.news.stop();
         self.mark_seen().await;
-        self.host.close().await;
+        self.host.leave(&self.ui).await;
         Ok(exit_code)
     }
 

@@ -33,7 +33,7 @@ pub fn run(invocation: &Invocation) -> u8 {
     let code = block_on(async {
         let mut script = Script::start(invocation)?;
         let code = script.run_lines(&ui).await;
-        script.close(code).await;
+        script.close(code, &ui).await;
         Ok(code)
     });
     code.unwrap_or_else(|failure| report_failure(&ui, &failure))
@@ -150,10 +150,13 @@ impl<'a> Script<'a> {
     }
 
     /// Leaves the node. Before that it waits for other members to get the changes, unless `--no-sync` or Ctrl-C says otherwise.
-    async fn close(mut self, exit_code: u8) {
+    async fn close(mut self, exit_code: u8, ui: &Ui) {
         if let Some(host) = self.host {
-            let sync = self.sync.filter(|_| !self.invocation.no_sync && exit_code != CANCELLED);
-            host.close_after(sync, &mut self.interrupt).await;
+            if let Some(sync) = self.sync {
+                let sync = (!self.invocation.no_sync && exit_code != CANCELLED).then_some(sync);
+                host.pass_on_change(sync, ui, &mut self.interrupt).await;
+            }
+            host.close().await;
         }
     }
 }

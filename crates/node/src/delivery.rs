@@ -1,0 +1,233 @@
+//! Finds out which images of this machine the linked members of an album have, for commands that wait until they do.
+//!
+//! That a file was sent says little: it may lie in a buffer, or find a full disk. So a task for each member's device asks it
+//! by `have` requests, which older programs answer too, until it has all or the [`Delivery`] is dropped.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crdt::ImageView;
+use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
+use engine::limits::HAVE_MAX;
+use engine::wire::{Answer, Call, decode_answer, encode_call};
+use messages::Failure;
+use net::Net;
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::run::{Handle, Node, clock_ms};
+use crate::traffic_counters::BlobTraffic;
+
+/// Shortest pause between two rounds of questions to a device.
+const PAUSE_MIN: Duration = Duration::from_millis(50);
+/// Longest pause, for each blob that the device lacks. A question has 67 bytes a blob, so this allows 1.3 kB/s.
+const PAUSE_PER_BLOB: Duration = Duration::from_millis(50);
+/// Below that limit, a pause is this many times as long as the round before it.
+const PAUSE_PER_ROUND: u32 = 10;
+
+/// Chooses the images to ask about.
+pub type ImageFilter = fn(&Node, &ImageView) -> bool;
+
+/// Whether this home's user has added the image since the node started.
+pub fn is_new(node: &Node, view: &ImageView) -> bool {
+    // Both clocks are cut to whole milliseconds.
+    Some(view.user) == node.user() && view.image.at.saturating_add(node.now() + 2) >= clock_ms()
+}
+
+/// An image whose original is here.
+#[derive(PartialEq)]
+struct Image {
+    /// The original, and the preview if it is here, with their sizes.
+    blobs: Vec<(BlobHash, u64)>,
+    is_new: bool,
+}
+
+/// What a device lacked in its last answers.
+struct Answers {
+    asked_about: Arc<[Image]>,
+    /// Positions in `asked_about`, in order.
+    lacking: Vec<usize>,
+    lacking_bytes: u64,
+}
+
+/// A linked device of a member.
+struct Device {
+    user: String,
+    answers: watch::Receiver<Option<Answers>>,
+    _task: AbortOnDropHandle<()>,
+}
+
+/// How far a member's device is.
+pub struct Arrived {
+    /// The member's name.
+    pub user: String,
+    /// Number of images that it has.
+    pub images: u64,
+    /// Number of images that it was asked about.
+    pub of: u64,
+    /// Bytes of the files that it lacks.
+    pub missing_bytes: u64,
+}
+
+/// Follows the images of one album on their way to its members.
+pub struct Delivery {
+    node: Handle,
+    album: AlbumId,
+    filter: ImageFilter,
+    images: watch::Sender<Arc<[Image]>>,
+    /// The album's digest and the engine's missing blobs when `images` was read. While they stay, so does the list.
+    read_at: Option<(Digest, (u64, u64))>,
+    devices: BTreeMap<PublicKey, Device>,
+}
+
+impl Delivery {
+    /// Nobody is asked before the first [`Delivery::update`].
+    pub fn new(node: &Handle, album: AlbumId, filter: ImageFilter) -> Self {
+        let images = watch::Sender::new(Arc::from([]));
+        Self { node: node.clone(), album, filter, images, read_at: None, devices: BTreeMap::new() }
+    }
+
+    /// Takes in which images are here and which members are linked now.
+    pub async fn update(&mut self) -> Result<(), Failure> {
+        let (album, filter, read_at) = (self.album, self.filter, self.read_at);
+        let read = move |node: &mut Node| {
+            let now_at = node.engine.album(&album).map(|album| (album.digest(), node.engine.pending()));
+            let images = (now_at != read_at).then(|| images_here(node, album, filter));
+            (now_at, images, linked_members(node, album), node.net.clone())
+        };
+        let (read_at, images, linked, net) = self.node.with(read).await?;
+        self.read_at = read_at;
+        if let Some(images) = images.filter(|images| *images != *self.images.borrow()) {
+            self.images.send_replace(images);
+        }
+        self.devices.retain(|peer, _| linked.contains_key(peer));
+        let Some(net) = net else { return Ok(()) };
+        for (peer, user) in linked {
+            self.devices.entry(peer).or_insert_with(|| {
+                let (sender, answers) = watch::channel(None);
+                let asker = Asker { net: net.clone(), peer, album, traffic: self.node.blob_traffic.clone() };
+                let task = tokio::spawn(asker.follow(self.images.subscribe(), sender));
+                Device { user, answers, _task: AbortOnDropHandle::new(task) }
+            });
+        }
+        Ok(())
+    }
+
+    /// Whether any member's device is linked.
+    pub fn is_anybody_linked(&self) -> bool {
+        !self.devices.is_empty()
+    }
+
+    /// The members with a linked device that has not confirmed all images.
+    pub fn awaited(&self) -> BTreeSet<String> {
+        let images = self.images.borrow();
+        let has_all =
+            |answers: &Answers| Arc::ptr_eq(&answers.asked_about, &images) && answers.lacking.is_empty();
+        let is_awaited =
+            |device: &&Device| !images.is_empty() && !device.answers.borrow().as_ref().is_some_and(has_all);
+        self.devices.values().filter(is_awaited).map(|device| device.user.clone()).collect()
+    }
+
+    /// The linked devices that have said that they lack images.
+    pub fn behind(&self) -> Vec<Arrived> {
+        let arrived = |device: &Device| {
+            let answers = device.answers.borrow();
+            let answers = answers.as_ref().filter(|answers| !answers.lacking.is_empty())?;
+            let of = answers.asked_about.len() as u64;
+            let images = of - answers.lacking.len() as u64;
+            Some(Arrived { user: device.user.clone(), images, of, missing_bytes: answers.lacking_bytes })
+        };
+        let mut behind: Vec<_> = self.devices.values().filter_map(arrived).collect();
+        behind.sort_by(|a, b| a.user.cmp(&b.user));
+        behind
+    }
+
+    /// Number of images that no linked device has confirmed. Those that are not new count only once all have answered, as they
+    /// have usually reached somebody long ago.
+    pub fn unconfirmed(&self) -> u64 {
+        let images = self.images.borrow();
+        let answers: Vec<_> = self.devices.values().map(|device| device.answers.borrow()).collect();
+        let answers = answers.iter().filter_map(|answers| answers.as_ref());
+        let answers: Vec<_> = answers.filter(|answers| Arc::ptr_eq(&answers.asked_about, &images)).collect();
+        let have_all_answered = !answers.is_empty() && answers.len() == self.devices.len();
+        let is_unconfirmed = |(position, image): &(usize, &Image)| {
+            (image.is_new || have_all_answered)
+                && answers.iter().all(|answers| answers.lacking.binary_search(position).is_ok())
+        };
+        images.iter().enumerate().filter(is_unconfirmed).count() as u64
+    }
+}
+
+fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]> {
+    let views = node.engine.album(&album).into_iter().flat_map(|album| album.images());
+    let image = |view: ImageView| {
+        let preview = view.image.preview.filter(|preview| node.engine.is_here(&preview.hash));
+        let blobs =
+            [(view.image.hash, view.image.size)].into_iter().chain(preview.map(|it| (it.hash, it.size)));
+        Image { blobs: blobs.collect(), is_new: is_new(node, &view) }
+    };
+    views.filter(|view| filter(node, view) && node.engine.is_here(&view.image.hash)).map(image).collect()
+}
+
+/// The linked devices of an album's members, with their users' names.
+fn linked_members(node: &Node, album: AlbumId) -> BTreeMap<PublicKey, String> {
+    let members: BTreeMap<_, _> = node.engine.standing(&album).into_iter().collect();
+    let linked = node.engine.linked().filter(|(peer, _)| members.contains_key(peer));
+    linked.map(|(peer, user)| (peer, node.name_of(&user))).collect()
+}
+
+/// Asks one device.
+struct Asker {
+    net: Net,
+    peer: PublicKey,
+    album: AlbumId,
+    traffic: BlobTraffic,
+}
+
+impl Asker {
+    /// Asks about the blobs that the device has not confirmed, again and again, and reports after each round.
+    async fn follow(self, mut images: watch::Receiver<Arc<[Image]>>, report: watch::Sender<Option<Answers>>) {
+        let mut confirmed = BTreeSet::new();
+        loop {
+            let (asked_about, start) = (images.borrow_and_update().clone(), Instant::now());
+            let blobs = asked_about.iter().flat_map(|image| &image.blobs).map(|(blob, _)| *blob);
+            let open: Vec<_> = blobs.filter(|blob| !confirmed.contains(blob)).collect();
+            for blobs in open.chunks(HAVE_MAX) {
+                // A device that refuses has confirmed nothing.
+                let Some(answers) = self.ask(blobs).await else { break };
+                confirmed
+                    .extend(blobs.iter().zip(answers).filter(|(_, is_held)| *is_held).map(|(blob, _)| *blob));
+            }
+            let (mut lacking, mut lacking_bytes, mut lacking_blobs) = (Vec::new(), 0u64, 0);
+            for (position, image) in asked_about.iter().enumerate() {
+                for (_, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
+                    lacking.push(position);
+                    lacking_bytes = lacking_bytes.saturating_add(*size);
+                    lacking_blobs += 1;
+                }
+            }
+            lacking.dedup();
+            report.send_replace(Some(Answers { asked_about, lacking, lacking_bytes }));
+            if lacking_blobs > 0 {
+                let pause = (start.elapsed() * PAUSE_PER_ROUND).min(PAUSE_PER_BLOB * lacking_blobs);
+                tokio::time::sleep(pause.max(PAUSE_MIN)).await;
+            } else if images.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// For each blob, whether the device holds it.
+    async fn ask(&self, blobs: &[BlobHash]) -> Option<Vec<bool>> {
+        let question = encode_call(&Call::Have { album: self.album, blobs: blobs.to_vec() });
+        let question_bytes = question.len();
+        let mut replies = self.net.request(self.peer, question).await.ok()?;
+        let frame = replies.next().await?.ok()?;
+        // Without its end mark read, the answer would fail on the other side.
+        replies.next().await;
+        self.traffic.asked(self.peer, question_bytes, frame.len());
+        let Ok(Answer::Have(answers)) = decode_answer(&frame) else { return None };
+        Some(answers)
+    }
+}
