@@ -36,7 +36,7 @@ for demo in scripts/demo_*.sh; do
   bash "$demo"
 done
 
-for network in one_lan two_homes stay_in_touch friends odd_networks relayed told_relay; do
+for network in one_lan two_homes stay_in_touch friends odd_networks relayed told_relay narrow_lines; do
   step "scripts/$network.sh"
   bash "scripts/$network.sh"
 done

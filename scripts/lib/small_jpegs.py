@@ -1,4 +1,4 @@
-"""Writes JPEGs of 400×300 pixels and about 19 kB, each with pixels of its own: python3 small_jpegs.py FOLDER [HOW_MANY].
+"""Writes JPEGs of 400×300 pixels and about 19 kB, each with pixels of its own: python3 small_jpegs.py FOLDER [HOW_MANY [WIDTH HEIGHT]].
 
 The pictures are noise. Their Huffman codes are few, so that a file is put together from ready strings of bits.
 """
@@ -7,7 +7,7 @@ import pathlib
 import random
 import sys
 
-WIDTH, HEIGHT = 400, 300
+WIDTH, HEIGHT = map(int, sys.argv[3:5]) if __name__ == "__main__" and len(sys.argv) > 4 else (400, 300)
 # Code: number of zeros before the coefficient, its number of bits.
 AC = {"0": (0, 2), "10": (1, 1), "110": (0, 0), "1110": (0, 3)}
 DC = {"0": 2, "10": 3}
