@@ -11,10 +11,8 @@ CALOTYPE="$(realpath "${CALOTYPE:-$target/calotype}")"
 CALOTYPE_LAB="$(realpath "${CALOTYPE_LAB:-$target/calotype-lab}")"
 
 postgres="$(find /usr/lib/postgresql/*/bin "${PATH//:/ }" -maxdepth 1 -name initdb -printf '%h\n' 2>/dev/null | head -n 1 || true)"
-if [ -z "$postgres" ]; then
-  echo "not run: PostgreSQL is not installed"
-  exit 0
-fi
+source scripts/lib/skip.sh
+[ -n "$postgres" ] || skip "PostgreSQL is not installed"
 
 work="$(mktemp -d)"
 pids=()

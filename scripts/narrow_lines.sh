@@ -12,7 +12,7 @@ cd "$(dirname "$0")/.."
 source scripts/lib/machines.sh
 HOMES="${1:-3}" UPLINK="${2:-2mbit}" PHOTOS="${3:-2}" LIMIT="${4:-240}"
 for tool in tc python3; do
-  command -v "$tool" >/dev/null || fail "no $tool here"
+  command -v "$tool" >/dev/null || skip "no $tool here"
 done
 
 machine server 198.18.0.250

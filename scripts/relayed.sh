@@ -6,8 +6,8 @@
 # More than 15 seconds for each are a failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-command -v nft >/dev/null || { echo "relayed.sh: skipped, no nft here for the routers"; exit 0; }
 source scripts/lib/machines.sh
+command -v nft >/dev/null || skip "no nft here for the routers"
 LIMIT=15
 FIRST=203.0.113.1:7440
 SECOND=203.0.113.2:7440

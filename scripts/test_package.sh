@@ -3,8 +3,9 @@
 # folder, the .tar.gz unpacked; in each the installed programs register somebody, make an album, add and filter a picture.
 # CALOTYPE names the program that is packed, calotype-central lies beside it; else both are those of the last dev build.
 set -euo pipefail
+source "$(dirname "$0")/lib/skip.sh"
 for tool in dpkg dpkg-deb dpkg-shlibdeps strip; do
-  command -v "$tool" >/dev/null || { echo "test_package.sh: SKIPPED, there is no $tool here (apt install dpkg-dev binutils)"; exit 0; }
+  command -v "$tool" >/dev/null || skip "no $tool here (apt install dpkg-dev binutils)"
 done
 # Cargo's things lie in the home that peers.sh exchanges for an empty one.
 own_home="$HOME"

@@ -4,9 +4,9 @@
 # Skips, and says so, where a tool for it is missing.
 
 for tool in nft python3; do
-  command -v "$tool" >/dev/null || { say "skipped, no $tool here"; exit 0; }
+  command -v "$tool" >/dev/null || skip "no $tool here"
 done
-[ -w /dev/net/tun ] || { say "skipped, no /dev/net/tun here"; exit 0; }
+[ -w /dev/net/tun ] || skip "no /dev/net/tun here"
 NODES="$(dirname "$CALOTYPE")/examples/dht_nodes"
 [ -x "$NODES" ] || fail "no program at $NODES: cargo build -p dht --example dht_nodes"
 

@@ -3,14 +3,14 @@
 #
 # Skips, and says so, where this system gives a user no namespaces (not Linux, or user namespaces turned off).
 
+source scripts/lib/skip.sh
 SCRIPT="$(basename "$0")"
 if [ "${CALOTYPE_INSIDE:-}" != "$SCRIPT" ]; then
   for tool in unshare ip nsenter; do
-    command -v "$tool" >/dev/null || { echo "$SCRIPT: skipped, no $tool here"; exit 0; }
+    command -v "$tool" >/dev/null || skip "no $tool here"
   done
   if ! unshare --user --map-root-user --net --mount --pid --mount-proc --fork true 2>/dev/null; then
-    echo "$SCRIPT: skipped, no namespaces for this user here"
-    exit 0
+    skip "no namespaces for this user here"
   fi
   export CALOTYPE_INSIDE="$SCRIPT"
   exec unshare --user --map-root-user --net --mount --pid --mount-proc --fork --kill-child bash "scripts/$SCRIPT" "$@"

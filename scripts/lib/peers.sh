@@ -29,7 +29,7 @@ end_all() {
   done
   if [ "$code" -eq 0 ]; then
     rm -rf "$WORLD"
-    printf '%s: all held in %s s\n' "$(basename "$0")" "$SECONDS"
+    [ -n "${SKIPPED:-}" ] || printf '%s: all held in %s s\n' "$(basename "$0")" "$SECONDS"
   else
     printf '%s: FAILED after %s s; homes and logs: %s\n' "$(basename "$0")" "$SECONDS" "$WORLD" >&2
   fi

@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod common;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 
 use std::fs;
 use std::io::Write as _;
@@ -36,8 +38,10 @@ struct SmallDisk {
 fn run_succeeds(command: &str, args: &[&str]) -> bool {
     match Command::new(command).args(args).output() {
         Ok(output) if output.status.success() => return true,
-        Ok(output) => println!("skipped: {command}: {}", String::from_utf8_lossy(&output.stderr).trim()),
-        Err(e) => println!("skipped: {command}: {e}"),
+        Ok(output) => {
+            crate::skip::skip(&format!("{command}: {}", String::from_utf8_lossy(&output.stderr).trim()))
+        }
+        Err(e) => crate::skip::skip(&format!("{command}: {e}")),
     }
     false
 }

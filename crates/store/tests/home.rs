@@ -2,6 +2,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod common;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -82,7 +84,7 @@ fn a_home_of_another_user_is_refused() {
     let path = home.path().to_path_buf();
     drop(home);
     if std::os::unix::fs::chown(&path, Some(12345), None).is_err() {
-        println!("skipped: only root can give a folder away");
+        crate::skip::skip("only root can give a folder away");
         return;
     }
     let refused = Home::open(&path, Duration::ZERO).unwrap_err();

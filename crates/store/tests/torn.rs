@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod common;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -162,12 +164,12 @@ fn run(program: &str, args: &[&str]) -> bool {
     let output = match Command::new(program).args(args).output() {
         Ok(output) => output,
         Err(e) => {
-            println!("skipped: {program}: {e}");
+            crate::skip::skip(&format!("{program}: {e}"));
             return false;
         }
     };
     if !output.status.success() {
-        println!("skipped: {program}: {}", String::from_utf8_lossy(&output.stderr).trim());
+        crate::skip::skip(&format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim()));
     }
     output.status.success()
 }

@@ -12,7 +12,7 @@ fn calotype_program() -> Option<PathBuf> {
     let program = Path::new(env!("CARGO_BIN_EXE_calotype-lab")).with_file_name("calotype");
     let there = program.is_file();
     if !there {
-        println!("not run: {} is not built", program.display());
+        crate::skip::skip(&format!("{} is not built", program.display()));
     }
     there.then_some(program)
 }

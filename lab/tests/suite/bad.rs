@@ -230,7 +230,7 @@ async fn a_full_disk_refuses_and_loses_nothing() {
         .args(["--pid", &service.process.0.id().to_string(), "--fsize=1048576"])
         .status();
     if !limited.is_ok_and(|status| status.success()) {
-        println!("not run: there is no prlimit");
+        crate::skip::skip("there is no prlimit");
         return;
     }
     let noise =

@@ -15,3 +15,5 @@ mod separate;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;
 mod service;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;

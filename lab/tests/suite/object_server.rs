@@ -23,7 +23,7 @@ impl ObjectServer {
     pub fn start() -> Option<ObjectServer> {
         let folder = tempfile::Builder::new().prefix("calotype-s3-").tempdir().unwrap();
         let Some((process, address)) = run(folder.path(), "127.0.0.1:0") else {
-            println!("not run: MinIO is not installed (no minio in PATH)");
+            crate::skip::skip("MinIO is not installed (no minio in PATH)");
             return None;
         };
         let server = ObjectServer { process, folder, address };

@@ -327,11 +327,11 @@ fn a_full_disk() {
     command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.args(["--map-root-user", "--mount", "sh", "-c", script, env!("CARGO_BIN_EXE_calotype")]);
     let Ok(output) = command.stdin(Stdio::null()).output() else {
-        return println!("not tried: there is no unshare here");
+        return crate::skip::skip("there is no unshare here");
     };
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     if out.starts_with("no mounts here") || err.starts_with("unshare: ") {
-        return println!("not tried: this machine lets nobody mount: {err}");
+        return crate::skip::skip(&format!("this machine lets nobody mount: {err}"));
     }
     let lines: Vec<&str> = out.lines().collect();
     let failed =

@@ -9,6 +9,8 @@ mod docs;
 mod papers;
 mod promises;
 mod redact;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 mod tour;
 mod walk;
 #[path = "../world/mod.rs"]

@@ -237,6 +237,12 @@ fn a_recipe_from_file_to_file() {
     let slow = ["median:20"; 8].join("+");
     let mut child = home.command(&["apply", "large.bmp", "out.png", &slow]).spawn().unwrap();
     let pid = rustix::process::Pid::from_child(&child);
+    // In the background of a script SIGINT is ignored until the program has its own handler.
+    world::wait_for("a handler of SIGINT", || {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap();
+        let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+        (u64::from_str_radix(caught.trim(), 16).unwrap() & 2 != 0).then_some(())
+    });
     rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
     assert!(!child.wait().unwrap().success());
     assert_eq!(std::fs::read(world.path("out.png")).unwrap(), before);

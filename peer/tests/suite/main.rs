@@ -26,6 +26,8 @@ mod open;
 mod peers;
 mod prompt;
 mod roles;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 mod sockets;
 mod stage;
 mod tidy;

@@ -143,7 +143,7 @@ fn a_video_is_painted_by_members_without_ffmpeg() {
     let mut ffmpeg = Command::new("ffmpeg");
     ffmpeg.args(ffmpeg_arguments.split_whitespace()).current_dir(world.path(".")).stdin(Stdio::null());
     if !ffmpeg.status().is_ok_and(|status| status.success()) {
-        return println!("skipped the rest: it needs ffmpeg with libwebp");
+        return crate::skip::skip("it needs ffmpeg with libwebp");
     }
     alice.ok(&["add-image", "long.mp4"]);
     alice.ok(&["stage", "open", "long.mp4"]);

@@ -21,7 +21,7 @@ impl Server {
     /// Starts a server. Returns `None` and prints why if PostgreSQL is not installed; the test is then skipped.
     pub fn start() -> Option<Server> {
         let Some(programs) = programs() else {
-            println!("not run: PostgreSQL is not installed (no initdb in PATH or /usr/lib/postgresql)");
+            crate::skip::skip("PostgreSQL is not installed (no initdb in PATH or /usr/lib/postgresql)");
             return None;
         };
         let folder = tempfile::Builder::new().prefix("calotype-pg-").tempdir().unwrap();
@@ -33,7 +33,7 @@ impl Server {
             .output()
             .unwrap();
         if !initdb.status.success() {
-            println!("not run: initdb: {}", String::from_utf8_lossy(&initdb.stderr));
+            crate::skip::skip(&format!("initdb: {}", String::from_utf8_lossy(&initdb.stderr)));
             return None;
         }
         let process = run(&programs, folder.path());

@@ -6,6 +6,8 @@
 mod rules;
 #[path = "../server/mod.rs"]
 mod server;
+#[path = "../../../../scripts/lib/skip.rs"]
+mod skip;
 mod world;
 
 use std::sync::Arc;

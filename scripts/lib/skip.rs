@@ -1,0 +1,25 @@
+//! How a Rust test says that it cannot run here. Test programs include this file by `#[path]`; `skip.sh` is the same for scripts.
+//!
+//! `cargo test` hides what a passing test prints. So the reason also goes into the file that `CALOTYPE_SKIPS` names, which
+//! `scripts/check.sh` lists at its end.
+
+#![allow(dead_code, reason = "each test program uses a part of it")]
+
+use std::io::Write as _;
+
+/// The test lacks a program or a right. With `CI=true` that is a failure: `.ci/run` has to provide it.
+pub fn skip(reason: &str) {
+    assert!(std::env::var_os("CI").is_none_or(|value| value != "true"), "skipped in CI: {reason}");
+    skip_optional(reason);
+}
+
+/// The test lacks something that is no part of the project and cannot be installed.
+pub fn skip_optional(reason: &str) {
+    let thread = std::thread::current();
+    let line = format!("{}: {}\n", thread.name().unwrap_or("a test"), reason.trim().replace('\n', " "));
+    print!("skipped: {line}");
+    if let Some(path) = std::env::var_os("CALOTYPE_SKIPS") {
+        let file = std::fs::OpenOptions::new().append(true).create(true).open(path);
+        file.and_then(|mut file| file.write_all(line.as_bytes())).expect("the list of skips can be written");
+    }
+}
