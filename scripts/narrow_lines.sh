@@ -80,5 +80,6 @@ ip link set wire down
 for ((n = 2; n <= HOMES; n++)); do
   works "home$n" export "$WORLD/export$n" >/dev/null
   diff -r "$WORLD/export1" "$WORLD/export$n" || fail "home$n has other files"
+  ends "home$n"
 done
 held "every file is whole in every home"
