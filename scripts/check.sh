@@ -11,8 +11,19 @@ step() {
   printf '\n== %s (%ss)\n' "$1" "$SECONDS"
 }
 
+# Tests and scripts that cannot run here add a line to this file (scripts/lib/skip.rs, skip.sh).
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+export CALOTYPE_SKIPS="$work/skips"
+touch "$CALOTYPE_SKIPS"
+
 step "format"
 cargo fmt --all --check
+
+step "scripts and dependencies"
+bash scripts/lint.sh shell
+bash scripts/lint.sh python
+bash scripts/lint.sh dependencies
 
 step "lints"
 cargo clippy --workspace --all-targets --locked -- -D warnings
@@ -25,9 +36,6 @@ RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --quiet
 
 CALOTYPE="${CARGO_TARGET_DIR:-target}/debug/calotype"
 export CALOTYPE
-step "demo"
-"$CALOTYPE" demo
-
 step "packages"
 bash scripts/test_package.sh
 
@@ -36,9 +44,21 @@ for demo in scripts/demo_*.sh; do
   bash "$demo"
 done
 
-for network in one_lan two_homes stay_in_touch friends odd_networks relayed told_relay narrow_lines; do
+# These allow a join only seconds, so nothing runs beside them.
+for network in one_lan two_homes; do
   step "scripts/$network.sh"
   bash "scripts/$network.sh"
 done
 
-printf '\nall checks passed in %s s\n' "$SECONDS"
+# These mostly wait, each in a network of its own. The output of each is printed in one piece.
+step "networks, side by side"
+# shellcheck disable=SC2016 # expanded by the inner shell
+printf '%s\n' stay_in_touch narrow_lines friends odd_networks relayed told_relay |
+  xargs -P 3 -n 1 bash -c 'bash "scripts/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
+
+if [ -s "$CALOTYPE_SKIPS" ]; then
+  printf '\nwhat ran has passed in %s s; %s skipped:\n' "$SECONDS" "$(sort -u "$CALOTYPE_SKIPS" | wc -l)"
+  sort -u "$CALOTYPE_SKIPS" | sed 's/^/  /'
+else
+  printf '\nall checks passed in %s s, nothing skipped\n' "$SECONDS"
+fi
