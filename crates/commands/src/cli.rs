@@ -16,17 +16,10 @@ use crate::{Color, CommonCommand, apply, central, completions, demo, fsck, galle
 /// Without a command calotype opens its prompt, where every command is typed with a slash (/addImage). A pipe on
 /// standard input is a script of such lines.
 #[derive(Debug, Parser)]
-#[command(
-    name = "calotype",
-    version,
-    subcommand_value_name = "COMMAND",
-    disable_help_subcommand = true,
-    help_template = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}"
-)]
+#[command(name = "calotype", version, subcommand_value_name = "COMMAND", disable_help_subcommand = true)]
 #[command(before_help = "Examples:
   calotype                              opens the prompt; type /register NAME there
-  calotype register alice               the same from the shell
-  calotype create-album trip
+  calotype create-album trip            every command works in the shell too
   calotype add-image ~/Pictures/trip
   calotype get-images --json | jq '.images[].name'
   calotype add-image --help             explains a command, with an example")]
@@ -77,8 +70,9 @@ pub struct ProcessFlags {
     /// Folder with your keys, albums and images [env: CALOTYPE_HOME]
     #[arg(long, global = true, value_name = "DIR")]
     pub home: Option<PathBuf>,
-    /// Central server (default: the one where your account is; for a new account `embedded`, which runs on this
-    /// machine, in CALOTYPE_CENTRAL_DIR) [env: CALOTYPE_CENTRAL]
+    /// Central server (default: your account's) [env: CALOTYPE_CENTRAL]
+    ///
+    /// For a new account the default is `embedded`, which runs on this machine, in CALOTYPE_CENTRAL_DIR.
     #[arg(long, global = true, value_name = "HOST:PORT")]
     pub central: Option<String>,
     /// Colours: auto means on a terminal [env: NO_COLOR, CLICOLOR_FORCE]
@@ -101,8 +95,9 @@ pub struct NodeFlags {
     /// How changes are sent to other members (default: op)
     #[arg(long, value_name = "HOW")]
     pub replication: Option<Replication>,
-    /// Address for other machines to connect to (default: none can, until you invite somebody or use a central server
-    /// elsewhere)
+    /// Address for other machines to connect to
+    ///
+    /// By default none can, until you invite somebody or use a central server elsewhere.
     #[arg(long, value_name = "ADDR:PORT")]
     pub listen: Option<std::net::SocketAddr>,
     /// Stay closed to the local network, also for people you invite

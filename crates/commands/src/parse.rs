@@ -4,7 +4,7 @@
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
-use clap::{CommandFactory, FromArgMatches};
+use clap::{ArgAction, CommandFactory, FromArgMatches};
 
 use crate::{Cli, PromptLine, names};
 
@@ -31,7 +31,16 @@ where
 
 /// The parser of the shell's command line.
 pub fn shell_parser() -> clap::Command {
-    with_spellings_and_headings(Cli::command())
+    // clap would spread the long help of flags over a hundred lines. The manual page has it.
+    let command = with_spellings_and_headings(Cli::command()).mut_args(|arg| match arg.get_id().as_str() {
+        "help" => arg.action(ArgAction::HelpShort).help("Print help"),
+        _ => arg,
+    });
+    let names: Vec<&str> = command.get_subcommands().map(clap::Command::get_name).collect();
+    let commands = crate::ui::help::shell_overview(&names);
+    command.help_template(format!(
+        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{{before-help}}Commands:\n{commands}\nOptions:\n{{options}}"
+    ))
 }
 
 /// The parser of a line at the prompt or in a script.

@@ -100,7 +100,12 @@ fn every_command_has_help_and_an_example_that_parses() {
 
 #[test]
 fn the_top_level_help_leads_with_commands() {
-    let help = shell_parser().term_width(100).render_help().to_string();
+    let help =
+        shell_parser().term_width(100).try_get_matches_from(["calotype", "--help"]).unwrap_err().to_string();
+    assert!(help.lines().count() <= 60, "{help}");
+    for command in shell_parser().get_subcommands() {
+        assert!(help.split_whitespace().any(|word| word == command.get_name()), "{}", command.get_name());
+    }
     let position_of = |heading: &str| help.find(&format!("\n{heading}\n")).unwrap();
     assert!(
         position_of("Examples:") < position_of("Commands:")

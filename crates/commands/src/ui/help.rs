@@ -24,6 +24,11 @@ const GROUPS: [(&str, &str); 7] = [
     ("prompt", "help"),
 ];
 
+/// The commands that only the shell has. They come last in `cli.rs`.
+const SHELL_GROUP: (&str, &str) = ("shell", "up");
+/// The groups that `calotype --help` shows first.
+const EVERYDAY_GROUPS: [&str; 3] = ["albums", "images", "people"];
+
 /// The commands of the prompt by group.
 fn groups() -> Vec<(&'static str, Vec<&'static clap::Command>)> {
     let mut groups: Vec<(&str, Vec<&clap::Command>)> = Vec::new();
@@ -62,6 +67,32 @@ pub fn overview(paint: Paint) -> String {
         "{out}\n/help images says what those commands do, /help addImage explains one.\n\
          Any other line is chat, which all members see; /say TEXT sends any text.\n"
     )
+}
+
+/// The commands of the shell by group, for `calotype --help`. `shell_commands` has those that the prompt lacks too.
+pub(crate) fn shell_overview(shell_commands: &[&str]) -> String {
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+    for name in shell_commands {
+        let begun_group =
+            GROUPS.iter().chain([&SHELL_GROUP]).find(|(_, first_command)| first_command == name);
+        groups.extend(begun_group.map(|(group, _)| (*group, Vec::new())));
+        if let Some((_, names)) = groups.last_mut() {
+            names.push(name);
+        }
+    }
+    groups.sort_by_key(|(group, _)| !EVERYDAY_GROUPS.contains(group));
+    let mut lines: Vec<String> = Vec::new();
+    for (group, names) in groups {
+        let mut line = format!("  {group:<GROUP_COLUMNS$}");
+        for name in names {
+            if line.len() + name.len() > COLUMNS {
+                lines.push(std::mem::replace(&mut line, " ".repeat(2 + GROUP_COLUMNS)));
+            }
+            line.push_str(&format!("{name} "));
+        }
+        lines.push(line);
+    }
+    lines.iter().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
 /// A line of the overview. The first one of a group begins with the group's name.
