@@ -15,7 +15,7 @@ mod row_filters;
 
 use std::io::Write;
 
-use flate2::{Compress, Compression, FlushCompress, Status};
+use flate2::{Compress, Compression, FlushCompress};
 use rayon::prelude::*;
 
 use row_filters::filter_rows;
@@ -120,19 +120,22 @@ fn joined_checksum(before: u32, band: &Band) -> u32 {
 }
 
 /// Compresses a band. Only the last one ends the stream.
+///
+/// It must be done in one call. Unlike zlib, miniz_oxide does not go on with a flush that a full buffer has interrupted: once it
+/// has all input, the next call hands out the waiting bytes and returns with room left, but without the band's last block
+/// (`compress_inner` in its `deflate/core.rs`).
 fn deflate(bytes: &[u8], is_last: bool) -> Vec<u8> {
-    let mut compress = Compress::new(Compression::fast(), false);
     let flush = if is_last { FlushCompress::Finish } else { FlushCompress::Sync };
-    let mut out = Vec::with_capacity(bytes.len() / 2 + 64);
+    // Enough for bytes that cannot be compressed, whose codes have up to 9 bits.
+    let mut room = bytes.len() + bytes.len() / 8 + 128;
     loop {
-        let rest = &bytes[compress.total_in() as usize..];
-        let status = compress.compress_vec(rest, &mut out, flush).expect("all bytes can be deflated");
-        // It is done when room is left: zlib asks for another call as long as the output is full.
-        let is_done = status == Status::StreamEnd || !is_last && out.len() < out.capacity();
-        if is_done {
+        let mut out = Vec::with_capacity(room);
+        let mut compress = Compress::new(Compression::fast(), false);
+        compress.compress_vec(bytes, &mut out, flush).expect("all bytes can be deflated");
+        if out.len() < out.capacity() {
             return out;
         }
-        out.reserve(bytes.len() / 4 + 64);
+        room *= 2;
     }
 }
 
