@@ -36,6 +36,8 @@ part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test calls -- $
 part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test torn -- $SHOW"
 part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test db flipped -- $SHOW"
 part heal 15 "flips, .* healed" "HEAL_FLIPS=100 cargo test -p calotype --test suite heal:: -- $SHOW"
+part read-back 40 "not run|test result: .* [1-9][0-9]* passed" \
+  "READ_BACK_TIMES=50 cargo test --workspace --test read_back --test suite read_back -- $SHOW"
 part phones 15 "not run|byte for byte" "bash scripts/phone_folder.sh"
 part gallery 10 "not run|nothing on the console" "bash scripts/gallery_browser.sh"
 part lab-api 15 "not run|generated" "bash scripts/lab_api.sh 1000"

@@ -11,6 +11,9 @@ mod music;
 mod object_server;
 mod object_store;
 mod older;
+mod read_back;
+#[path = "../../../proptests/readers/mod.rs"]
+mod readers;
 mod separate;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;

@@ -24,6 +24,11 @@ pub fn wav_song(seconds: f64) -> Vec<u8> {
         let (bass, tune) = (0.3 * wave(55.0), 0.2 * wave(if time % 2.0 < 1.0 { 440.0 } else { 523.25 }));
         [beat + bass + tune, beat + bass - tune].map(|it| (it * 20_000.0) as i16)
     });
+    wav_file(samples)
+}
+
+/// A WAV file of stereo, from left and right samples in turn.
+pub fn wav_file(samples: impl Iterator<Item = i16>) -> Vec<u8> {
     let samples: Vec<u8> = samples.flat_map(i16::to_le_bytes).collect();
     let size = samples.len() as u32;
     let head = [
@@ -47,7 +52,7 @@ fn json_of((status, body): (u16, Vec<u8>)) -> Value {
 }
 
 /// Uploads a song and returns its number.
-async fn upload_song(client: &Client, file: &[u8]) -> i64 {
+pub async fn upload_song(client: &Client, file: &[u8]) -> i64 {
     let answer = client.post("/music?name=Queen%20-%20One.wav", "audio/wav", file).await.unwrap();
     answer.json::<Value>().await.unwrap()["music_id"].as_i64().unwrap()
 }
@@ -57,7 +62,7 @@ async fn get_json(client: &Client, path: &str) -> Value {
 }
 
 /// Waits until the work on a song has ended. Checks that the progress never goes back, and is 100 only when the song is done.
-async fn wait_for_end(client: &Client, id: i64) -> Value {
+pub async fn wait_for_end(client: &Client, id: i64) -> Value {
     let mut last = 0;
     until("the end of the song", async || {
         let now = get_json(client, &format!("/music/{id}")).await;

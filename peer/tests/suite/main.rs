@@ -25,6 +25,9 @@ mod newer;
 mod open;
 mod peers;
 mod prompt;
+mod read_back;
+#[path = "../../../proptests/readers/mod.rs"]
+mod readers;
 mod roles;
 #[path = "../../../scripts/lib/skip.rs"]
 mod skip;

@@ -322,6 +322,24 @@ fn originals_are_downloaded_as_export_writes_them() {
     assert_eq!(browser.post("api/download", JSON, wish.as_bytes()).status, 404);
 }
 
+#[test]
+fn a_downloaded_zip_is_read_back() {
+    if !crate::readers::are_installed(&["unzip"]) {
+        return;
+    }
+    for mut random in crate::readers::cases(2) {
+        let world = World::new();
+        let (alice, files) = crate::read_back::album_of_photos(&world, &mut random);
+        let gallery = Gallery::start(&alice, &[]);
+        let browser = gallery.enter();
+        let names: Vec<&str> = files.iter().map(|(name, _)| name.as_str()).collect();
+        let wish = json!({"images": these(&alice, &names)});
+        let ready = browser.post("api/download", JSON, wish.to_string().as_bytes()).json();
+        std::fs::write(world.path("trip.zip"), browser.get(ready["path"].as_str().unwrap()).body).unwrap();
+        crate::readers::assert_unzips_to(&world.path("trip.zip"), &files);
+    }
+}
+
 /// A preview is what the recipe makes; nothing is added by looking.
 #[test]
 fn a_filter_is_seen_before_it_is_made() {
