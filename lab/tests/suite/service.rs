@@ -9,7 +9,7 @@ use filters::{Channels, Raster, Recipe, Samples};
 use lab_client::{Client, Image, Workload, WorkloadStatus};
 use messages::Secret;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
 /// How long a test waits for anything.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 

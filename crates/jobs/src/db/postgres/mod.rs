@@ -32,7 +32,7 @@ const NOW_MS: &str = "CREATE OR REPLACE FUNCTION now_ms() RETURNS BIGINT LANGUAG
     SELECT COALESCE(NULLIF(current_setting('calotype.now_ms', true), '')::BIGINT,
                     (extract(epoch FROM statement_timestamp()) * 1000)::BIGINT) $$";
 
-/// A database on a PostgreSQL server, for many programs at a time.
+/// A database on a PostgreSQL server, for many programs at a time. It may be dropped on any thread.
 pub struct Postgres {
     config: Config,
     clock: Option<Clock>,
@@ -178,5 +178,10 @@ impl Drop for LentConnection<'_> {
 impl Drop for Postgres {
     fn drop(&mut self) {
         self.ended.store(true, Ordering::Relaxed);
+        // Closing a connection blocks on a runtime of the client's own, which panics on a thread that runs async code.
+        let idle = std::mem::take(&mut self.pool.get_mut().unwrap_or_else(PoisonError::into_inner).idle);
+        if let Ok(closing) = std::thread::Builder::new().spawn(move || drop(idle)) {
+            let _ = closing.join();
+        }
     }
 }
