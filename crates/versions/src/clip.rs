@@ -69,7 +69,7 @@ pub fn make(
     let OpenedClip { info, metadata, pixel_engine, taken, mut frames, .. } = clip;
     self_test.check_recipe(&pixel_engine, recipe)?;
     self_test.check(ENCODER_CLIP)?;
-    let mut file = BoundedFile(Cursor::new(Vec::new()));
+    let mut file = BoundedFile::default();
     let icc = metadata.icc.clone();
     let mut writer = WebpWriter::new(&mut file, info.plays, metadata);
     // Each frame counts as 100, so that progress within a frame can be shown.
@@ -83,7 +83,7 @@ pub fn make(
     writer.finish()?;
     let first_frame = &filtered.first_frame;
     Ok(Version {
-        bytes: file.0.into_inner(),
+        bytes: file.into_bytes(),
         preview: codec::preview_with_profile(first_frame, codec::PREVIEW_SIDE_MAX, icc.as_deref())?,
         pixels: filtered.pixels,
         media: Media::Webp,
@@ -201,7 +201,14 @@ impl<S: AsyncFn()> Frames for DecodedFrames<S> {
 }
 
 /// A file in memory that refuses to grow beyond [`BYTES_MAX`].
-struct BoundedFile(Cursor<Vec<u8>>);
+#[derive(Default)]
+pub struct BoundedFile(Cursor<Vec<u8>>);
+
+impl BoundedFile {
+    pub fn into_bytes(self) -> Vec<u8> {
+        self.0.into_inner()
+    }
+}
 
 impl Write for BoundedFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

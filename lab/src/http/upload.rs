@@ -183,8 +183,8 @@ pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHead
     blocking(move || {
         let probe = codec::probe(&bytes, &codec::Limits::default());
         let probe = probe.map_err(|error| crate::error::explained(&error))?;
-        let codec::Probe { media, width, height, decoded_bytes, .. } = probe;
-        Ok((bytes, PictureHeader { media, width, height, decoded_bytes }))
+        let codec::Probe { media, width, height, decoded_bytes, frames_ignored, .. } = probe;
+        Ok((bytes, PictureHeader { media, width, height, decoded_bytes, has_more_frames: frames_ignored }))
     })
     .await?
 }

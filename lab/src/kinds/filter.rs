@@ -1,5 +1,5 @@
 //! The usual kind of work on a picture: one job applies a *recipe* (a chain of filters, such as `blur:2+sepia`) to the
-//! whole picture.
+//! whole picture, or to each frame of a *clip* (an animated GIF or WebP).
 //!
 //! The service calls [`plan`] twice: first without outputs, to get the job, and then with the job's output, to get the
 //! result. A worker calls [`run_job`].
@@ -8,11 +8,15 @@ use std::ops::ControlFlow;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use codec::Decoded;
-use filters::Recipe;
+use codec::clip::{GifWriter, WebpWriter};
+use codec::{ClipWriter, Decoded, Media};
+use filters::{ClipFilter, Recipe};
 use lab_client::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+use versions::VersionError;
+use versions::clip::{BoundedFile, OpenedClip};
 
 use super::{
     JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
@@ -59,63 +63,133 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     let recipe: Recipe = recipe.parse().map_err(|error| explained(&error))?;
     let file = context.load(&hash).await?;
     let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
-    drop(file);
-    let make_result = if is_for_album { make_version } else { make_file };
-    let (bytes, result) = blocking(move || make_result(&picture.decoded, &recipe)).await??;
+    let (media, has_more_frames) = (picture.decoded.probe.media, picture.decoded.probe.frames_ignored);
+    let (bytes, result) = if has_more_frames && versions::clip::may_be_clip(&file) {
+        drop(picture);
+        filter_clip(file, media, recipe, is_for_album, &context).await?
+    } else {
+        drop(file);
+        let make_result = if is_for_album { make_version } else { make_file };
+        blocking(move || make_result(&picture.decoded, &recipe)).await??
+    };
     let hash = context.store(&bytes).await?;
     Ok(to_json(PictureResult { hash, ..result }))
 }
 
-fn damage_note(source: &Decoded) -> Option<String> {
-    source.damaged.as_ref().map(|why| format!("the source is damaged: {why}"))
+/// A file, and its description, whose `hash` is still empty.
+type ResultFile = (Vec<u8>, PictureResult);
+
+fn result_file(
+    bytes: Vec<u8>,
+    media: Media,
+    (width, height): (u32, u32),
+    note: Option<String>,
+) -> ResultFile {
+    let (size, media) = (bytes.len() as i64, media.mime().into());
+    (bytes, PictureResult { hash: String::new(), size, media, width, height, note, version: None })
 }
 
-/// Applies the recipe and encodes the result. Returns the file and its description, whose `hash` is still empty.
-fn make_file(source: &Decoded, recipe: &Recipe) -> Result<(Vec<u8>, PictureResult)> {
+fn damage_note(why: &str) -> String {
+    format!("the source is damaged: {why}")
+}
+
+/// What the user should know about the result of a still picture.
+fn still_note(source: &Decoded) -> Option<String> {
+    let only_first = "the source has several frames or pages; only the first was filtered";
+    let only_first = source.probe.frames_ignored.then(|| only_first.to_owned());
+    source.damaged.as_deref().map(damage_note).or(only_first)
+}
+
+/// Applies the recipe and encodes the result.
+fn make_file(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
     let raster = recipe.apply(&source.raster, &mut |_| ControlFlow::Continue(()));
     let raster = raster.map_err(|error| explained(&error))?;
     let media = result_media(source.probe.media, &raster);
     let encoded = codec::encode_file(media, &raster, &source.metadata).map_err(|error| explained(&error))?;
-    let result = PictureResult {
-        hash: String::new(),
-        size: encoded.bytes.len() as i64,
-        media: media.mime().into(),
-        width: raster.width,
-        height: raster.height,
-        note: damage_note(source),
-        version: None,
-    };
-    Ok((encoded.bytes, result))
+    Ok(result_file(encoded.bytes, media, (raster.width, raster.height), still_note(source)))
 }
 
-/// As [`make_file`], for an album, where a filtered picture is called a *version*. This also makes the preview, and what
-/// other members of the album need to verify the result.
-fn make_version(source: &Decoded, recipe: &Recipe) -> Result<(Vec<u8>, PictureResult)> {
+/// As [`make_file`], for an album, where a filtered picture is called a *version*.
+fn make_version(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
     let newest_encoder = None;
     let never_cancel = &mut |_, _| ControlFlow::Continue(());
     let album_version = versions::make(codec::selftest::here(), source, recipe, newest_encoder, never_cancel)
         .map_err(|error| explained(&error))?;
-    let (media, width, height) =
-        (album_version.media.mime().to_owned(), album_version.width, album_version.height);
+    Ok(version_file(album_version, still_note(source)))
+}
+
+/// The result for an album: with the preview, and what other members of the album need to verify it.
+fn version_file(album_version: versions::Version, note: Option<String>) -> ResultFile {
+    let (media, width, height) = (album_version.media, album_version.width, album_version.height);
     let version = Version {
         pixels: store::hex(&album_version.pixels),
         pixel_engine: album_version.pixel_engine,
         encoder: album_version.encoder,
-        media: media.clone(),
+        media: media.mime().into(),
         width,
         height,
         taken: album_version.taken,
         preview: STANDARD.encode(album_version.preview),
     };
-    let size = album_version.bytes.len() as i64;
-    let result = PictureResult {
-        hash: String::new(),
-        size,
-        media,
-        width,
-        height,
-        note: damage_note(source),
-        version: Some(version),
+    let (bytes, result) = result_file(album_version.bytes, media, (width, height), note);
+    (bytes, PictureResult { version: Some(version), ..result })
+}
+
+/// Filters all frames of a GIF or WebP. That can take minutes, so it stops when the job is dropped.
+async fn filter_clip(
+    file: Vec<u8>,
+    media: Media,
+    recipe: Recipe,
+    is_for_album: bool,
+    context: &JobContext,
+) -> Result<ResultFile> {
+    let stop = CancellationToken::new();
+    let _stop_on_drop = stop.clone().drop_guard();
+    let stop_reading = stop.clone();
+    let clip = versions::clip::open(&context.decoder, &file, async move || stop_reading.cancelled().await);
+    let Some(clip) = clip.await.map_err(|error| explained(&error))? else {
+        // It says that it is animated, and has one frame.
+        let mut picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
+        picture.decoded.probe.frames_ignored = false;
+        let make_result = if is_for_album { make_version } else { make_file };
+        return blocking(move || make_result(&picture.decoded, &recipe)).await?;
     };
-    Ok((album_version.bytes, result))
+    drop(file);
+    let go_on = move || if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
+    let made = blocking(move || match is_for_album {
+        true => make_clip_version(clip, &recipe, go_on),
+        false => make_clip_file(clip, media, recipe, go_on),
+    });
+    made.await?.map_err(|error| explained(&error))
+}
+
+/// A GIF stays a GIF, and a WebP a WebP.
+fn make_clip_file(
+    clip: OpenedClip,
+    media: Media,
+    recipe: Recipe,
+    go_on: impl Fn() -> ControlFlow<()>,
+) -> std::result::Result<ResultFile, VersionError> {
+    let OpenedClip { info, metadata, mut frames, .. } = clip;
+    let mut file = BoundedFile::default();
+    let mut writer: Box<dyn ClipWriter> = match media {
+        Media::Gif => Box::new(GifWriter::new(&mut file, info.plays)),
+        _ => Box::new(WebpWriter::new(&mut file, info.plays, metadata)),
+    };
+    let mut filter = ClipFilter::new(recipe);
+    let filtered = versions::clip::filter_clip(&mut *frames, &mut filter, &mut *writer, &mut |_, _| go_on())?;
+    writer.finish()?;
+    drop(writer);
+    let note = frames.damaged().as_deref().map(damage_note);
+    Ok(result_file(file.into_bytes(), media, (filtered.width, filtered.height), note))
+}
+
+fn make_clip_version(
+    clip: OpenedClip,
+    recipe: &Recipe,
+    go_on: impl Fn() -> ControlFlow<()>,
+) -> std::result::Result<ResultFile, VersionError> {
+    let version = versions::clip::make(codec::selftest::here(), clip, recipe, &mut |_, _| go_on())?;
+    let note = version.damaged.then(|| damage_note("frames are missing"));
+    Ok(version_file(version, note))
 }

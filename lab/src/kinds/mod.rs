@@ -143,7 +143,7 @@ fn to_json(value: impl Serialize) -> Value {
     serde_json::to_value(value).unwrap_or_default()
 }
 
-/// The file format of a result. A JPEG stays one, unless the result has transparency; anything else becomes PNG.
+/// The file format of a still result. A JPEG stays one, unless the result has transparency; anything else becomes PNG.
 fn result_media(source: Media, raster: &filters::Raster) -> Media {
     if source == Media::Jpeg && !raster.channels.has_alpha() { Media::Jpeg } else { Media::Png }
 }

@@ -219,7 +219,8 @@ async function showResults(results, workload) {
     const path = `/images/${file.result_id}`;
     const link = makeElement('a', { href: path, download: file.result_name, title: `Download ${file.result_name}` });
     link.append(makeElement('img', { src: path, alt: file.result_name, loading: 'lazy' }));
-    return makeElement('figure', {}, link, makeElement('figcaption', { textContent: file.result_name }));
+    const caption = file.error ? `${file.result_name} (${file.error})` : file.result_name;
+    return makeElement('figure', {}, link, makeElement('figcaption', { textContent: caption }));
   }));
   if (ended.length > RESULTS_SHOWN_MAX) results.append(makeElement('p', { textContent: `and ${ended.length - RESULTS_SHOWN_MAX} more, which “Download all” has too` }));
 }

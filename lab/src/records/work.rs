@@ -49,6 +49,8 @@ pub struct PictureHeader {
     pub height: u32,
     /// Size of the decoded pixels, in bytes.
     pub decoded_bytes: u64,
+    /// It has more than one frame or page.
+    pub has_more_frames: bool,
 }
 
 /// Records a picture and queues its first jobs. Repeating the same upload changes nothing.
@@ -63,6 +65,9 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
     }
     // The memory that a worker needs, estimated: the decoder's planes, the pixels and the result take about four times the pixels.
     let memory = upload.header.decoded_bytes * 4 + upload.size as u64;
+    // The file of a filtered clip grows in memory, and can be many times as large as a lossy source.
+    let clip_bytes = (upload.size as u64 * 16).min(versions::clip::BYTES_MAX as u64);
+    let memory = if upload.header.has_more_frames { memory + clip_bytes } else { memory };
     let task = PictureTask {
         id: upload.id.clone(),
         hash: upload.hash.clone(),

@@ -5,6 +5,7 @@
 mod album;
 mod bad;
 mod classic;
+mod clips;
 mod ending;
 mod equalize;
 mod many;

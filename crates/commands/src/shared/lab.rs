@@ -49,7 +49,7 @@ impl Lab {
     ) -> Result<Option<Image>> {
         let bytes = read_image_bytes(node, source.hash).await?;
         if versions::clip::may_be_clip(&bytes) {
-            // Of a clip (a picture that moves) the service would take only the first frame. So this machine makes the version.
+            // Of a clip (a picture that moves) an older service takes only the first frame. So this machine makes the version.
             return match apply_recipe(node, &bytes, &self.recipe, progress_sender).await? {
                 Some(version) => store_version(node, source, &self.recipe, version).await.map(Some),
                 None => Ok(None),
