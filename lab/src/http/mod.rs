@@ -15,6 +15,7 @@ mod music;
 mod page;
 mod preview;
 mod status;
+mod unread_body;
 mod upload;
 mod users;
 mod workloads;
@@ -23,7 +24,7 @@ mod zip_file;
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
 use axum::http::{Method, StatusCode};
-use axum::middleware::map_response;
+use axum::middleware::{from_fn, map_response};
 use axum::routing::{delete, get, post};
 use messages::Code;
 
@@ -70,6 +71,7 @@ pub fn router(lab: Lab) -> Router {
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX as usize))
         .layer(map_response(answer::refusal_as_json))
+        .layer(from_fn(unread_body::discard_after_route))
         .with_state(lab)
 }
 

@@ -4,6 +4,7 @@
 
 mod album;
 mod bad;
+mod bodies;
 mod classic;
 mod clips;
 mod ending;
