@@ -23,7 +23,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::data_location::{DataLocation, OpenedBy};
 use crate::error::{self, Result};
-use crate::http;
+use crate::http::{self, TrustLocal};
 use crate::state::Lab;
 use crate::studio::Studio;
 use crate::worker::local::keep_workers;
@@ -47,12 +47,17 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(600);
 #[command(after_help = "Example:
   calotype-lab serve
   calotype-lab serve --http 0.0.0.0:8480 --workers 0
+  calotype-lab serve --trust-local=no
   calotype-lab serve --database postgres://lab@db.local/lab
   calotype-lab serve --database postgres://lab@db.local/lab --bytes s3://pictures")]
 pub struct Serve {
     /// Address to listen on (port 0: any free port)
     #[arg(long, value_name = "ADDRESS", default_value_t = SocketAddr::from(([127, 0, 0, 1], PORT)))]
     http: SocketAddr,
+    /// Whether whoever connects from this machine may create accounts, and use songs and be a worker without a token. Behind a
+    /// proxy say no, as everybody then connects from this machine
+    #[arg(long, value_name = "yes|no", default_value = "yes", ignore_case = true)]
+    trust_local: TrustLocal,
     #[command(flatten)]
     location: DataLocation,
     /// How many workers to start on this machine
@@ -81,14 +86,14 @@ impl Serve {
         if let Some(file) = &self.ready_file {
             write_ready_file(file, address)?;
         }
-        println!("calotype-lab is ready: http://{address} (data: {location})");
-        if !address.ip().is_loopback() {
-            println!(
-                "  connections from other machines are not encrypted: use it only in a network that you trust"
-            );
-        }
+        let ip = address.ip().to_canonical();
+        let trust_local =
+            if ip.is_loopback() || ip.is_unspecified() { self.trust_local } else { TrustLocal::No };
+        // In one write, as a script may close the pipe after the first line.
+        let message = start_message(address, &location, trust_local);
+        print!("{message}");
 
-        let router = http::router(lab.clone());
+        let router = http::router(lab.clone(), trust_local);
         let connections = TaskTracker::new();
         let workers = keep_workers(address, self.workers, self.models.as_deref(), &lab.own_workers_token);
         tokio::select! {
@@ -102,6 +107,26 @@ impl Serve {
         let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, connections.wait()).await;
         Ok(())
     }
+}
+
+/// Says where the service is, and whom it trusts.
+fn start_message(address: SocketAddr, location: &str, trust_local: TrustLocal) -> String {
+    let mut message = format!("calotype-lab is ready: http://{address} (data: {location})\n");
+    message += match trust_local {
+        TrustLocal::Yes => concat!(
+            "  it trusts whoever connects from this machine: they can create accounts, and use songs and be workers without a token\n",
+            "  behind a proxy that is everybody: turn it off with --trust-local=no\n",
+        ),
+        TrustLocal::No => concat!(
+            "  it trusts nobody without a password or a token, not even on this machine\n",
+            "  make them with `calotype-lab user add NAME` and `calotype-lab user worker-token`\n",
+        ),
+    };
+    if !address.ip().is_loopback() {
+        message +=
+            "  connections from other machines are not encrypted: use it only in a network that you trust\n";
+    }
+    message
 }
 
 /// Writes the ready file. It is renamed into place, so that whoever waits for it never sees half of it.

@@ -13,7 +13,8 @@ use crate::error::Result;
 
 /// Manage accounts and workers' tokens
 ///
-/// On the service's own machine, logging in with a new name creates an account. People on other machines need one that you create here.
+/// On the service's own machine, logging in with a new name creates an account. People on other machines need one that you create here;
+/// with `serve --trust-local=no` everybody does.
 #[derive(Args)]
 #[command(after_help = "Example:
   calotype-lab user add ann

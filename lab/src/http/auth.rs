@@ -2,7 +2,7 @@
 //! succeeds.
 //!
 //! Usually a request has a token from a login: in its Authorization header, or in the web page's cookie. Some things are
-//! allowed without a token, but only from the service's own machine ([`is_local`]).
+//! allowed without a token, but only from the service's own machine, and not with `--trust-local=no` ([`is_trusted`]).
 
 use std::net::SocketAddr;
 
@@ -54,7 +54,7 @@ impl FromRequestParts<Lab> for AccountOrLocal {
             Ok(Account(account)) => Ok(AccountOrLocal(account)),
             // With a token, say what is wrong with it instead of going on without.
             Err(error) if bearer(&parts.headers).is_some() => Err(error),
-            Err(_) if is_local(&parts.extensions, &parts.headers) && !is_from_web_page(&parts.headers) => {
+            Err(_) if is_trusted(&parts.extensions, &parts.headers) && !is_from_web_page(&parts.headers) => {
                 Ok(AccountOrLocal(LOCAL_ACCOUNT.into()))
             }
             Err(error) => Err(error),
@@ -91,9 +91,24 @@ fn cookie(headers: &HeaderMap) -> Option<&str> {
     pairs.find_map(|(name, value)| (name == COOKIE).then_some(value))
 }
 
-/// Whether a request comes from this machine, not through a proxy on it. The Host header must name this machine: otherwise a
+/// Whether requests from this machine may do some things without a token: the option `--trust-local`.
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum TrustLocal {
+    #[value(alias = "true")]
+    Yes,
+    #[value(alias = "false")]
+    No,
+}
+
+/// Whether a request needs no token where one from this machine needs none. Only [`TrustLocal::No`] keeps out all who come through
+/// a proxy: nginx by default adds no header, and puts the service's own address into Host.
+pub fn is_trusted(extensions: &Extensions, headers: &HeaderMap) -> bool {
+    extensions.get() == Some(&TrustLocal::Yes) && is_local(extensions, headers)
+}
+
+/// Whether a request seems to come from this machine, not through a proxy on it. The Host header must name this machine: otherwise a
 /// foreign web page whose own domain name points to 127.0.0.1 could ask through its visitor's browser.
-pub fn is_local(extensions: &Extensions, headers: &HeaderMap) -> bool {
+fn is_local(extensions: &Extensions, headers: &HeaderMap) -> bool {
     // A service that listens on `[::]` sees 127.0.0.1 as `::ffff:127.0.0.1`.
     let is_loopback = extensions
         .get()

@@ -9,7 +9,7 @@ use messages::Code;
 use serde::Deserialize;
 
 use super::upload::read_body;
-use super::{BODY_BYTES_MAX, bearer, is_local};
+use super::{BODY_BYTES_MAX, bearer, is_trusted};
 use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
 use crate::records;
@@ -64,7 +64,7 @@ pub async fn store(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Opens a worker's connection. A worker that connects to `localhost` needs no token. Web pages are refused, as browsers let any
+/// Opens a worker's connection. A worker that is trusted as local needs no token. Web pages are refused, as browsers let any
 /// page open a WebSocket to this machine.
 pub async fn worker(
     State(lab): State<Lab>,
@@ -75,7 +75,7 @@ pub async fn worker(
     if headers.contains_key(header::ORIGIN) {
         return Err(error::new(Code::Denied, "a web page cannot be a worker", ""));
     }
-    if bearer(&headers).is_some() || !is_local(&extensions, &headers) {
+    if bearer(&headers).is_some() || !is_trusted(&extensions, &headers) {
         check_worker_token(&lab, &headers).await.map_err(explain_refusal)?;
     }
     let connection = connection.max_message_size(MESSAGE_BYTES_MAX).max_frame_size(MESSAGE_BYTES_MAX);
@@ -89,7 +89,7 @@ fn explain_refusal(error: Error) -> Error {
         return error;
     }
     let hint = "make one on the service's machine: calotype-lab user worker-token";
-    error::new(Code::Auth, "a worker from another machine needs a token", hint)
+    error::new(Code::Auth, "this worker needs a token", hint)
 }
 
 #[cfg(test)]

@@ -45,7 +45,8 @@ pub async fn events(
             () = client.closed() => {}
         }
     });
-    Ok(Sse::new(ReceiverStream(received_events)).into_response())
+    // Without this header nginx holds events back until its buffer is full.
+    Ok(([("x-accel-buffering", "no")], Sse::new(ReceiverStream(received_events))).into_response())
 }
 
 async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender<Event>) -> Result<()> {

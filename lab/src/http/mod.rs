@@ -21,23 +21,24 @@ mod users;
 mod workloads;
 mod zip_file;
 
-use axum::Router;
 use axum::extract::DefaultBodyLimit;
 use axum::http::{Method, StatusCode};
 use axum::middleware::{from_fn, map_response};
 use axum::routing::{delete, get, post};
+use axum::{Extension, Router};
 use messages::Code;
 
 use crate::error::{self, Error};
 use crate::state::Lab;
-use auth::{Account, AccountOrLocal, COOKIE, bearer, is_local};
+use auth::{Account, AccountOrLocal, COOKIE, bearer, is_trusted};
 
+pub use auth::TrustLocal;
 pub use download::percent_encode;
 
 /// Longest request, in bytes: the largest picture file that is accepted, and 1 MiB for the form around it.
 pub const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
 
-pub fn router(lab: Lab) -> Router {
+pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
     Router::new()
         .route("/login", get(users::login).post(users::login))
         .route("/logout", delete(users::logout))
@@ -72,6 +73,7 @@ pub fn router(lab: Lab) -> Router {
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX as usize))
         .layer(map_response(answer::refusal_as_json))
         .layer(from_fn(unread_body::discard_after_route))
+        .layer(Extension(trust_local))
         .with_state(lab)
 }
 

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use messages::{Code, Secret};
 use serde_json::{Value, json};
 
-use super::{Account, COOKIE, bearer, is_local};
+use super::{Account, COOKIE, bearer, is_trusted};
 use crate::error::{self, Result, internal};
 use crate::state::Lab;
 
@@ -24,7 +24,7 @@ pub async fn login(State(lab): State<Lab>, request: Request) -> Result<Response>
         )
     })?;
     // On the service's own machine, the first login with a new name creates its account.
-    let may_create_account = is_local(request.extensions(), request.headers());
+    let may_create_account = is_trusted(request.extensions(), request.headers());
     let token = lab.login(&user, password, may_create_account).await?;
     let cookie = format!("{COOKIE}={}; Path=/; HttpOnly; SameSite=Strict", token.0);
     let cookie =

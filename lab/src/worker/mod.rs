@@ -54,7 +54,7 @@ pub struct Worker {
     /// How many jobs to run at once (default: one for each processor)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     jobs: Option<u16>,
-    /// File with a token. A service on another machine asks for it; `calotype-lab user worker-token` makes one there
+    /// File with a token. A service on another machine, or with --trust-local=no, asks for it; `calotype-lab user worker-token` makes one there
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     /// Folder with your own models for taking songs apart (docs/sound.md). Give all workers the same ones

@@ -14,6 +14,7 @@ mod music;
 mod object_server;
 mod object_store;
 mod older;
+mod proxy;
 mod read_back;
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;

@@ -1,0 +1,189 @@
+//! The service behind a real nginx, and whom it trusts.
+
+use std::io::{BufRead as _, BufReader};
+use std::net::TcpListener;
+use std::process::{Command, Stdio};
+
+use lab_client::Client;
+use messages::{Code, Secret};
+use serde_json::Value;
+
+use crate::classic::send_request;
+use crate::music::{upload_song, wait_for_end, wav_song};
+use crate::readers::{are_installed, output_of};
+use crate::service::{
+    PATIENCE, PROGRAM, Running, Service, bytes, completed, decoded, filtered, png, raster, until, upload,
+    worker, workload,
+};
+
+const GUIDE: &str = include_str!("../../../docs/lab.md");
+/// The least that passes requests on.
+const BARE_BLOCK: &str = "server { listen 10.8.0.1:8080; location / { proxy_pass http://127.0.0.1:8480; } }";
+
+struct Nginx {
+    _process: Running,
+    _reserved_port: TcpListener,
+    /// Where it speaks HTTP. It speaks HTTPS on the socket `tls` in the service's folder.
+    address: String,
+}
+
+impl Nginx {
+    /// Runs a `server` block, in which only the addresses and the folder of the certificate are replaced.
+    async fn start(service: &Service, block: &str) -> Nginx {
+        // nginx cannot choose a free port. So one is held at 127.0.0.1, and nginx takes it at another address of this machine.
+        let reserved_port = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = format!("127.0.0.80:{}", reserved_port.local_addr().unwrap().port());
+        let folder = service.path().display();
+        let block = block
+            .replace("127.0.0.1:8480", &service.address)
+            .replace("10.8.0.1:8080", &address)
+            .replace("listen 443", &format!("listen unix:{folder}/tls"))
+            .replace("/etc/ssl/lab", &folder.to_string());
+        let temporary =
+            ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|it| format!("{it}_temp_path {it};"));
+        let config = format!(
+            "daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {} {block} }}",
+            temporary.join(" ")
+        );
+        std::fs::write(service.path().join("nginx.conf"), config).unwrap();
+        let mut nginx = Command::new("nginx");
+        nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(service.path());
+        let mut process = Running(nginx.spawn().unwrap());
+        // It writes this file when it listens.
+        until("nginx", async || {
+            assert!(process.0.try_wait().unwrap().is_none(), "nginx has ended");
+            service.path().join("pid").exists().then_some(())
+        })
+        .await;
+        Nginx { _process: process, _reserved_port: reserved_port, address }
+    }
+
+    /// Checks that somebody without a password or a token can do nothing.
+    async fn assert_keeps_strangers_out(&self) {
+        let login = Client::new(&self.address).unwrap().login("eve", &Secret("a password".into())).await;
+        assert_eq!(login.unwrap_err().code, Code::Auth);
+        for (method, path) in [("GET", "/music"), ("POST", "/music"), ("POST", "/reset?forget=true")] {
+            assert_eq!(send_request(&self.address, method, path, &[], b"").0, 401, "{method} {path}");
+        }
+    }
+}
+
+/// Runs `calotype-lab user` on the service's data.
+fn user(service: &Service, words: &[&str]) -> Vec<u8> {
+    let mut command = Command::new(PROGRAM);
+    output_of(command.args(["user", "--data", "data"]).args(words).current_dir(service.path()))
+}
+
+async fn new_account(service: &Service, nginx: &Nginx) -> Client {
+    std::fs::write(service.path().join("password"), "a password").unwrap();
+    user(service, &["add", "ann", "--password-file", "password"]);
+    Client::new(&nginx.address).unwrap().login("ann", &Secret("a password".into())).await.unwrap()
+}
+
+async fn assert_is_refused_as_worker(address: &str) {
+    let mut stranger = worker(address, "stranger", &[]);
+    let status = until("the worker's end", async || stranger.0.try_wait().unwrap()).await;
+    assert_eq!(status.code(), Some(Code::Auth.exit_code().into()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn everything_works_through_the_nginx_block_of_the_guide() {
+    if !are_installed(&["nginx", "openssl", "curl"]) {
+        return;
+    }
+    let section = GUIDE.split_once("## Behind a proxy").unwrap().1;
+    let serve = section.lines().find_map(|line| line.strip_prefix("$ calotype-lab serve ")).unwrap();
+    let block = section.split_once("```nginx").unwrap().1.split_once("```").unwrap().0;
+    let service = Service::start(0, &serve.split(' ').collect::<Vec<_>>());
+    let certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=lab.example.org \
+        -keyout key.pem -out certificate.pem";
+    let made =
+        Command::new("openssl").args(certificate.split_whitespace()).current_dir(service.path()).output();
+    assert!(made.unwrap().status.success());
+    let nginx = Nginx::start(&service, block).await;
+    nginx.assert_keeps_strangers_out().await;
+    assert_is_refused_as_worker(&nginx.address).await;
+
+    // More than the megabyte that nginx takes by default.
+    let ann = new_account(&service, &nginx).await;
+    let (source, order) = (raster(60, 40, 1), workload(&ann, "invert").await);
+    let id = upload(&ann, &order.workload_id, &[png(&source), vec![0; 3 << 20]].concat()).await.image_id;
+    // There is no worker yet, so this event comes while the stream is open.
+    let mut events = ann.get(&format!("/files/{id}/events")).await.unwrap();
+    assert_eq!(events.next_event().await.unwrap().unwrap().name, "progress");
+
+    let token = service.path().join("token");
+    std::fs::write(&token, user(&service, &["worker-token"])).unwrap();
+    let _worker = worker(&nginx.address, "far", &["--token-file", token.to_str().unwrap()]);
+    while events.next_event().await.unwrap().unwrap().name != "done" {}
+    assert!(decoded(&bytes(&ann, &format!("/files/{id}/content")).await) == filtered(&source, "invert"));
+
+    let song = wav_song(1.0);
+    let id = upload_song(&ann, &song).await;
+    ann.post(&format!("/music/{id}"), "application/json", b"").await.unwrap();
+    assert_eq!(wait_for_end(&ann, id).await["final"], format!("http://{}/music/{id}/mix.wav", nginx.address));
+
+    // As a browser does it: by HTTPS, with the cookie of the login.
+    let curl = |words: &[&str]| {
+        let options =
+            "-q -sS --fail --noproxy * --unix-socket tls --cacert certificate.pem -b cookies -c cookies";
+        output_of(Command::new("curl").args(options.split(' ')).args(words).current_dir(service.path()))
+    };
+    curl(&["-u", "ann:a password", "https://lab.example.org/login"]);
+    let done: Value =
+        serde_json::from_slice(&curl(&[&format!("https://lab.example.org/music/{id}")])).unwrap();
+    assert_eq!(done["final"], format!("https://lab.example.org/music/{id}/mix.wav"));
+    assert_eq!(curl(&[done["final"].as_str().unwrap()]).len(), song.len());
+}
+
+/// Through a bare `proxy_pass` a request looks exactly like one from the service's machine.
+#[tokio::test(flavor = "multi_thread")]
+async fn without_local_trust_a_bare_proxy_lets_no_stranger_in_and_own_workers_work() {
+    if !are_installed(&["nginx"]) {
+        return;
+    }
+    let service = Service::start(1, &["--trust-local=no"]);
+    let nginx = Nginx::start(&service, BARE_BLOCK).await;
+    nginx.assert_keeps_strangers_out().await;
+    assert_is_refused_as_worker(&service.address).await;
+    let ann = new_account(&service, &nginx).await;
+    let order = workload(&ann, "invert").await;
+    upload(&ann, &order.workload_id, &png(&raster(60, 40, 1))).await;
+    assert_eq!(completed(&ann, &order.workload_id).await.filtered_images.len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proxy_that_buffers_passes_events_on_at_once() {
+    if !are_installed(&["nginx"]) {
+        return;
+    }
+    let service = Service::start(0, &[]);
+    let nginx = Nginx::start(&service, BARE_BLOCK).await;
+    let ann = new_account(&service, &nginx).await;
+    let id =
+        upload(&ann, &workload(&ann, "invert").await.workload_id, &png(&raster(60, 40, 1))).await.image_id;
+    let first_event = async { ann.get(&format!("/files/{id}/events")).await.unwrap().next_event().await };
+    let first_event = tokio::time::timeout(PATIENCE, first_event).await;
+    assert_eq!(first_event.expect("nginx holds the event back").unwrap().unwrap().name, "progress");
+}
+
+#[test]
+fn the_service_says_at_its_start_whom_it_trusts() {
+    let said = |words: &[&str]| {
+        let data = tempfile::tempdir().unwrap();
+        let mut serve = Command::new(PROGRAM);
+        serve
+            .args(["serve", "--http", "127.0.0.1:0", "--workers", "0", "--data"])
+            .arg(data.path())
+            .args(words);
+        let mut service = Running(serve.stdout(Stdio::piped()).spawn().unwrap());
+        let mut lines = BufReader::new(service.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+        lines.next().unwrap();
+        service.signal("TERM");
+        lines.collect::<Vec<_>>().join("\n")
+    };
+    let (by_default, without) = (said(&[]), said(&["--trust-local", "no"]));
+    assert!(by_default.contains("trusts whoever connects from this machine"), "{by_default}");
+    assert!(by_default.contains("--trust-local=no") && GUIDE.contains(&by_default), "{by_default}");
+    assert!(without.contains("trusts nobody"), "{without}");
+}
