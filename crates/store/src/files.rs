@@ -6,6 +6,8 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::Path;
 
+use tempfile::NamedTempFile;
+
 use crate::Hash;
 
 /// Mode of the home and every folder in it.
@@ -52,6 +54,27 @@ pub fn sync_user_dir(path: &Path) -> io::Result<()> {
     }
 }
 
+/// Gives a complete temporary file its name, unless something has that name already (`AlreadyExists`).
+pub fn rename_without_replacing(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
+    match temp.persist_noclobber(dest) {
+        Ok(_) => Ok(()),
+        Err(e) if e.error.kind() == io::ErrorKind::AlreadyExists => Err(e.error),
+        // That needs RENAME_NOREPLACE or hard links. exFAT through FUSE and some network disks have neither, and each refuses
+        // with an error of its own. Any other cause will fail the second way too.
+        Err(e) => rename_over_placeholder(e.file, dest),
+    }
+}
+
+/// Takes the name with an empty file, which every file system does atomically, and then replaces that. A crash in between leaves
+/// the empty file; a mere look whether the name is free could cost somebody else's.
+fn rename_over_placeholder(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
+    File::create_new(dest)?;
+    temp.persist(dest).map(drop).map_err(|e| {
+        let _ = fs::remove_file(dest);
+        e.error
+    })
+}
+
 /// Whether an error means that there is no room: the disk or the user's quota is full, or the file may not grow any
 /// more (`ulimit -f`). SQLite's failures are sorted in the same way (`db::sqlite`).
 pub(crate) fn is_full(e: &io::Error) -> bool {
@@ -71,6 +94,25 @@ pub(crate) fn remove_if_there(path: &Path) -> io::Result<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_placeholder_replaces_nothing_and_does_not_stay() {
+        let folder = tempfile::tempdir().unwrap();
+        let dest = folder.path().join("a.jpg");
+        let temp_with = |text: &str| {
+            let temp = NamedTempFile::new_in(folder.path()).unwrap();
+            fs::write(&temp, text).unwrap();
+            temp
+        };
+        let vanished = temp_with("lost");
+        fs::remove_file(&vanished).unwrap();
+        assert!(rename_over_placeholder(vanished, &dest).is_err() && !dest.exists());
+        rename_over_placeholder(temp_with("first"), &dest).unwrap();
+        let refused = rename_over_placeholder(temp_with("second"), &dest).unwrap_err();
+        assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
+        assert_eq!(fs::read_to_string(&dest).unwrap(), "first");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    }
 
     #[test]
     fn hex_goes_both_ways_and_takes_nothing_else() {

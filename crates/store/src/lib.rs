@@ -40,7 +40,7 @@ pub use db::{
     Loaded, OP_BYTES_MAX, OpenError, ReadError, Rebuilt, Recovered, Trouble, VALUE_BYTES_MAX, VerifyReport,
     Write, open_database,
 };
-pub use files::{hex, sync_user_dir, unhex};
+pub use files::{hex, rename_without_replacing, sync_user_dir, unhex};
 pub use home::{Home, HomeError, PRIVATE_BYTES_MAX, PrivateError};
 
 /// 32 bytes of BLAKE3: the name of an album, an op's header or a blob.

@@ -12,6 +12,8 @@ mod delivery;
 mod demo;
 mod devices;
 mod everyday;
+#[cfg(target_os = "linux")]
+mod exfat;
 mod finding;
 mod gallery;
 mod heal;

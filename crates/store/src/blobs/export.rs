@@ -13,7 +13,7 @@ use tempfile::NamedTempFile;
 use crate::blobs::paths::write_error;
 use crate::blobs::verify::read_pieces;
 use crate::blobs::{BlobError, Blobs};
-use crate::{Hash, sync_user_dir};
+use crate::{Hash, rename_without_replacing, sync_user_dir};
 
 /// Threads that write copies: while one waits for the disk, the others read and hash.
 const THREADS: usize = 4;
@@ -90,11 +90,11 @@ impl UnnamedCopy<'_> {
         let write_failed = write_error(dest, size);
         temp.as_file().sync_all().map_err(&write_failed)?;
         let renamed = match overwrite {
-            true => temp.persist(dest).map_err(|e| e.error),
-            false => temp.persist_noclobber(dest).map_err(|e| e.error),
+            true => temp.persist(dest).map(drop).map_err(|e| e.error),
+            false => rename_without_replacing(temp, dest),
         };
         match renamed {
-            Ok(_) => Ok(size),
+            Ok(()) => Ok(size),
             Err(e) if e.kind() == io::ErrorKind::AlreadyExists => {
                 Err(BlobError::Exists { path: dest.into() })
             }

@@ -6,7 +6,7 @@ use std::io::{BufWriter, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use store::{BlobError, Blobs, sync_user_dir};
+use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
 use tempfile::NamedTempFile;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
@@ -25,7 +25,8 @@ pub struct ArchiveWriter {
 impl ArchiveWriter {
     pub fn open(path: PathBuf) -> Result<Self> {
         if path.symlink_metadata().is_ok() {
-            return Err(write_failure(&BlobError::Exists { path }));
+            let message = BlobError::Exists { path }.to_string();
+            return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
         }
         let folder = path.parent().unwrap_or(Path::new("/"));
         // The file belongs to the person: others may read it as far as the umask allows.
@@ -98,7 +99,7 @@ impl ImageWriter for ArchiveWriter {
             let mut file = self.zip.finish()?.into_inner().map_err(std::io::IntoInnerError::into_error)?;
             file.flush()?;
             file.as_file().sync_all()?;
-            file.persist_noclobber(path).map_err(|error| error.error)?;
+            rename_without_replacing(file, path)?;
             sync_user_dir(path.parent().unwrap_or(Path::new("/")))
         };
         move_into_place().map_err(|error| archive_failure(path, &error))
