@@ -1,9 +1,9 @@
-//! A private DHT for tests and trials: `dht_nodes ADDRESS:PORT…` serves a node at each address. All know each other.
-//! The nodes check no signatures: clients have to check what they get.
+//! A private DHT for tests and trials: `dht_nodes [--silent=PERCENT] ADDRESS:PORT…` serves a node at each address. As in the
+//! public DHT, each knows its neighbours and a few nodes farther away. Silent nodes are named by the others, and never answer; the
+//! first node is not among them. The nodes check no signatures: clients have to check what they get.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, SocketAddrV4};
-use std::sync::Arc;
 
 use dht::bencode::{Dict, Value, decode, dict, encode};
 use tokio::net::UdpSocket;
@@ -15,27 +15,46 @@ const NAMED_NODES: usize = 8;
 
 #[tokio::main]
 async fn main() -> std::io::Result<()> {
-    let mut sockets = Vec::new();
-    for address in std::env::args().skip(1) {
-        sockets.push(UdpSocket::bind(address).await?);
+    let (mut sockets, mut silent_percent) = (Vec::new(), 0);
+    for argument in std::env::args().skip(1) {
+        match argument.strip_prefix("--silent=") {
+            Some(percent) => silent_percent = percent.parse().map_err(std::io::Error::other)?,
+            None => sockets.push(UdpSocket::bind(argument).await?),
+        }
     }
     println!("{} nodes", sockets.len());
-    serve(sockets).await;
+    serve(sockets, silent_percent).await;
     Ok(())
 }
 
 /// Serves a node at each socket until the future is dropped.
-pub async fn serve(sockets: Vec<UdpSocket>) {
+pub async fn serve(sockets: Vec<UdpSocket>, silent_percent: usize) {
     let all = sockets.iter().filter_map(|socket| match socket.local_addr() {
         Ok(SocketAddr::V4(address)) => Some((node_id(&address), address)),
         _ => None,
     });
-    let all: Arc<Vec<([u8; 20], SocketAddrV4)>> = Arc::new(all.collect());
-    let mut nodes = tokio::task::JoinSet::new();
-    for socket in sockets {
-        nodes.spawn(run_node(socket, all.clone()));
+    let all: Vec<([u8; 20], SocketAddrV4)> = all.collect();
+    let (mut nodes, mut silent_sockets) = (tokio::task::JoinSet::new(), Vec::new());
+    for (n, socket) in sockets.into_iter().enumerate() {
+        let Ok(SocketAddr::V4(me)) = socket.local_addr() else { continue };
+        if n > 0 && (n + 1) * silent_percent / 100 > n * silent_percent / 100 {
+            silent_sockets.push(socket);
+        } else {
+            nodes.spawn(run_node(socket, me, routing_table(&me, &all)));
+        }
     }
     nodes.join_all().await;
+}
+
+/// The nodes that one node knows: eight for each number of first bits that their ids share with its own (BEP 5).
+fn routing_table(me: &SocketAddrV4, all: &[([u8; 20], SocketAddrV4)]) -> Vec<([u8; 20], SocketAddrV4)> {
+    let first_bits = |id: &[u8; 20]| u64::from_be_bytes(std::array::from_fn(|at| id[at]));
+    let own_bits = first_bits(&node_id(me));
+    let distance = |node: &([u8; 20], SocketAddrV4)| first_bits(&node.0) ^ own_bits;
+    let mut others: Vec<_> = all.iter().copied().filter(|(_, address)| address != me).collect();
+    others.sort_by_key(distance);
+    let buckets = others.chunk_by(|a, b| distance(a).leading_zeros() == distance(b).leading_zeros());
+    buckets.flat_map(|bucket| bucket.iter().take(NAMED_NODES).copied()).collect()
 }
 
 /// The id of a node. Any will do, if the ids are spread evenly.
@@ -44,14 +63,13 @@ fn node_id(address: &SocketAddrV4) -> [u8; 20] {
     digest.as_ref()[..20].try_into().unwrap_or_default()
 }
 
-/// Answers queries. `all` are the ids and addresses of all nodes.
-async fn run_node(socket: UdpSocket, all: Arc<Vec<([u8; 20], SocketAddrV4)>>) {
-    let Ok(SocketAddr::V4(me)) = socket.local_addr() else { return };
+/// Answers queries. `known` are the ids and addresses of the nodes that this one can name.
+async fn run_node(socket: UdpSocket, me: SocketAddrV4, known: Vec<([u8; 20], SocketAddrV4)>) {
     let mut values: BTreeMap<Vec<u8>, Dict> = BTreeMap::new();
     let mut buffer = [0; 2_048];
     loop {
         let Ok((len, SocketAddr::V4(from))) = socket.recv_from(&mut buffer).await else { continue };
-        if let Some(answer) = answer_query(&buffer[..len], (&me, &from), &all, &mut values) {
+        if let Some(answer) = answer_query(&buffer[..len], (&me, &from), &known, &mut values) {
             let _ = socket.send_to(&encode(&Value::Dict(answer)), from).await;
         }
     }
@@ -60,7 +78,7 @@ async fn run_node(socket: UdpSocket, all: Arc<Vec<([u8; 20], SocketAddrV4)>>) {
 fn answer_query(
     packet: &[u8],
     (me, from): (&SocketAddrV4, &SocketAddrV4),
-    all: &[([u8; 20], SocketAddrV4)],
+    known: &[([u8; 20], SocketAddrV4)],
     values: &mut BTreeMap<Vec<u8>, Dict>,
 ) -> Option<Dict> {
     let packet = decode(packet)?;
@@ -72,7 +90,7 @@ fn answer_query(
     match packet.get(&b"q"[..])?.bytes()? {
         name @ (b"find_node" | b"get") => {
             let target = argument("target")?.bytes()?.to_vec();
-            let mut others: Vec<_> = all.iter().filter(|(_, address)| address != me).collect();
+            let mut others = known.to_vec();
             others.sort_by_key(|(id, _)| id.iter().zip(&target).map(|(a, b)| a ^ b).collect::<Vec<u8>>());
             let nodes = others
                 .iter()

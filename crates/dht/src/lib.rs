@@ -3,10 +3,10 @@
 //! A value is stored under the hash of the public key that signed it (its *target*), by the nodes whose ids are nearest
 //! to that hash. To store something there, one needs a *token* of each node. Nodes give them with their answers.
 //!
-//! The client only sends queries and never answers any. So it stores and forwards nothing for strangers, and no node
-//! remembers it. Nodes may lie: a value counts only with a valid signature, and everything that is kept has a limit.
+//! The client only sends queries and never answers any. So it stores and forwards nothing for strangers. Nodes that
+//! store its values may still name its address to others. Nodes may lie: a value counts only with a valid signature, and everything that is kept has a limit.
 //!
-//! [`Dht::get`] and [`Dht::put`] first find the nodes nearest to the target (`search`), unless those are still remembered
+//! [`Dht::get`] and [`Dht::put`] first find the nodes nearest to the target (`search`, `candidates`), unless those are still remembered
 //! (`state`), and ask them (`socket`). `packet` and `bencode` have the format.
 //!
 //! ```no_run
@@ -19,6 +19,7 @@
 
 #[doc(hidden)]
 pub mod bencode;
+mod candidates;
 mod packet;
 mod search;
 mod socket;
@@ -28,9 +29,10 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::Instant;
 
+use candidates::StorageNode;
 use packet::Answer;
-use search::StorageNode;
 use socket::{Inner, NO_ITEM, read_packets};
 use state::most_reported_address;
 
@@ -88,7 +90,8 @@ impl Dht {
         search::find_nearest(&self.inner, target, Some(*key)).await.item
     }
 
-    /// Stores a value under this key. Returns how many nodes accepted it; they keep it for about two hours.
+    /// Stores a value under this key. Returns how many nodes accepted it. They may drop it after two hours (BEP 44);
+    /// libtorrent keeps it until it needs the room.
     pub async fn put(&self, key: &SigningKey, item: Item) -> usize {
         if item.value.len() > VALUE_BYTES_MAX {
             return 0;
@@ -104,7 +107,6 @@ impl Dht {
         };
         let mut queries = JoinSet::new();
         for StorageNode { contact, token } in nodes {
-            let Some(token) = token else { continue };
             let (inner, key, item) = (self.inner.clone(), key.clone(), item.clone());
             queries.spawn(async move {
                 let query = |transaction| packet::put_query(transaction, &inner.own_id, &key, &item, &token);
@@ -123,6 +125,16 @@ impl Dht {
     /// The address at which most of the nodes that answered see this machine; `None` until two of them agree.
     pub fn public_address(&self) -> Option<PublicAddress> {
         most_reported_address(&self.inner.state().address_reports, self.inner.port)
+    }
+
+    /// Whether any node has answered since then.
+    pub fn has_answer_since(&self, since: Instant) -> bool {
+        self.inner.state().last_answer_at.is_some_and(|at| at >= since)
+    }
+
+    /// Whether a node that stores values has answered since then. Many entry nodes only name other nodes.
+    pub fn has_storage_since(&self, since: Instant) -> bool {
+        self.inner.state().last_token_at.is_some_and(|at| at >= since)
     }
 
     /// To be called when this machine is in another network. Forgets at which address nodes saw it, and the tokens that

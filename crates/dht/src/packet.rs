@@ -80,7 +80,7 @@ fn encode_query(transaction: [u8; 4], name: &str, own_id: &Id, mut arguments: Di
     let packet = dict([
         ("a", Value::Dict(arguments)),
         ("q", name.into()),
-        // Read-only: we answer no queries, so nodes should not remember us (BEP 43).
+        // Read-only: we answer no queries, so nodes should not name us to others (BEP 43). libtorrent does after a `put`.
         ("ro", Value::Int(1)),
         ("t", transaction[..].into()),
         ("y", "q".into()),

@@ -1,12 +1,12 @@
 //! Searches the BitTorrent DHT for the nodes whose ids are nearest to a *target*, the id under which a value (an *item*) is
 //! stored. Those nodes keep the item. [`crate::Dht::get`] and [`crate::Dht::put`] call [`find_nearest`].
 //!
-//! 1. The search starts from the nodes that answered in earlier searches. If these are too few, or none of them answers, it asks
-//!    the *entry nodes*, whose addresses the client was given at its start.
-//! 2. It asks the nearest nodes that it knows, a few at a time. Each answer names nodes that are nearer, and may have the item.
-//! 3. It ends when the nearest nodes were all asked, shortly after the first item has come, or when its time is over.
+//! 1. The search starts from the nodes that answered in earlier searches. If these are too few, or too few of them answer, it
+//!    asks the *entry nodes*, whose addresses the client was given at its start.
+//! 2. It asks the nodes that [`Candidates`] chooses. Each answer names nodes that are nearer, and may have the item.
+//! 3. It ends when the nearest nodes have answered or are given up, shortly after the first item has come, or when its time is
+//!    over.
 
-use std::collections::BTreeMap;
 use std::net::{SocketAddr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,23 +14,16 @@ use std::time::Duration;
 use ed25519_dalek::VerifyingKey;
 use tokio::net::lookup_host;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::candidates::{Candidates, StorageNode};
 use crate::packet::{self, Answer, Contact, Id, Item};
-use crate::socket::{Inner, NO_ITEM};
+use crate::socket::{Inner, NO_ITEM, QueryPermit};
 
-/// Number of nodes that are asked to store a value: those nearest to its target.
-const NEAREST_NODES: usize = 16;
-/// Number of nodes that one search asks at the same time.
-const QUERIES_AT_ONCE_MAX: usize = 8;
-/// Largest number of nodes that one search asks, however many the answers name.
-const ASKED_NODES_MAX: usize = 128;
-/// Largest number of nodes that one search remembers; if there are more, the farthest is dropped.
-const CANDIDATES_MAX: usize = 256;
-/// With fewer nodes than this remembered from earlier searches, a search also asks the entry nodes.
-const REMEMBERED_NODES_MIN: usize = 8;
-/// Largest number of addresses to try if the host name of an entry node has several.
-const ENTRY_ADDRESSES_MAX: usize = 2;
+/// A search that knows fewer nodes than this also needs the entry nodes: it asks them, and waits for them.
+const ENOUGH_NODES: usize = 8;
+/// Largest number of addresses to ask if the host name of an entry node has several.
+const ENTRY_ADDRESSES_MAX: usize = 4;
 /// How long to wait for the DNS to resolve the host name of an entry node.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Longest duration of a search.
@@ -45,237 +38,173 @@ pub struct SearchResult {
     pub nearest_nodes: Vec<StorageNode>,
 }
 
-/// A node near a target, with the token that it requires for storing a value there.
-#[derive(Clone)]
-pub struct StorageNode {
-    pub contact: Contact,
-    pub token: Option<Vec<u8>>,
-}
-
 /// Finds the nodes nearest to a target and, given a `key`, the newest item that it signed.
 pub async fn find_nearest(inner: &Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> SearchResult {
-    let mut search = Search::new(target);
-    let remembered_nodes: Vec<Contact> = inner.state().nodes.iter().copied().collect();
-    remembered_nodes.iter().for_each(|node| search.add_candidate(*node));
-    let mut queries = JoinSet::new();
-    let mut asked_entry_nodes = remembered_nodes.len() < REMEMBERED_NODES_MIN;
-    if asked_entry_nodes {
-        ask_entry_nodes(inner, target, &mut queries);
-    }
-    let mut newest_item: Option<Item> = None;
+    let mut search = Search::new(inner, target, key);
     let mut deadline = Instant::now() + SEARCH_TIMEOUT;
-    loop {
-        search.start_queries(inner, key, &mut queries);
-        match timeout_at(deadline, queries.join_next()).await {
-            Ok(Some(Ok(result))) => {
-                if let Some(item) = search.on_result(inner, result)
-                    && newest_item.as_ref().is_none_or(|newest| item.seq > newest.seq)
-                {
-                    newest_item = Some(item);
+    while !search.is_complete() {
+        let now = Instant::now();
+        let (next_node, next_slow) = (search.candidates.next_to_ask(now), search.candidates.next_slow(now));
+        tokio::select! {
+            biased;
+            // Nearer nodes may have been missed, so these are not remembered.
+            () = sleep_until(deadline) => return search.into_result(),
+            Some(Ok((node, answer))) = search.queries.join_next() => {
+                search.on_result(node, answer);
+                if search.newest_item.is_some() {
                     deadline = deadline.min(Instant::now() + NEWER_ITEM_WAIT);
                 }
             }
-            // The task of a query panicked.
-            Ok(Some(Err(_))) => {}
-            // No query is left, and none of the remembered nodes answered.
-            Ok(None) if !asked_entry_nodes && search.nearest_nodes().is_empty() => {
-                asked_entry_nodes = true;
-                ask_entry_nodes(inner, target, &mut queries);
+            Some(named) = search.entry_queries.join_next() => {
+                named.into_iter().flatten().for_each(|node| search.candidates.add(node));
             }
-            // There is nobody left to ask.
-            Ok(None) => {
-                inner.state().remember_nearest_nodes(target, search.nearest_nodes());
-                break;
+            // The permit comes first, so that the wait for it does not make a node look slow.
+            Some(permit) = inner.query_permit(), if next_node.is_some() => {
+                if let Some(node) = next_node {
+                    search.ask(node, permit);
+                }
             }
-            // The time is over. Nearer nodes may have been missed, so these are not remembered.
-            Err(_) => break,
+            () = sleep_until(next_slow.unwrap_or(deadline)) => {}
+        }
+        if search.candidates.is_settled() && !search.has_enough_nodes() {
+            search.ask_entry_nodes_once();
         }
     }
-    SearchResult { item: newest_item, nearest_nodes: search.nearest_nodes() }
+    let result = search.into_result();
+    inner.state().remember_nearest_nodes(target, result.nearest_nodes.clone());
+    result
 }
 
-/// A node that a search has heard of.
-struct Candidate {
-    contact: Contact,
-    progress: Progress,
-}
-
-/// How far a search has got with a node.
-enum Progress {
-    NotAsked,
-    Asked,
-    Answered {
-        /// The token that the node requires for storing a value.
-        token: Option<Vec<u8>>,
-    },
-}
-
-struct Search {
+struct Search<'a> {
+    inner: &'a Arc<Inner>,
     target: Id,
-    /// The nodes by their distance to the target. Those that do not answer are removed.
-    candidates: BTreeMap<Id, Candidate>,
-    /// Number of nodes that were asked.
-    asked_nodes: usize,
+    key: Option<VerifyingKey>,
+    candidates: Candidates,
+    /// Each gives the node that was asked, and its answer if one came.
+    queries: JoinSet<(Contact, Option<Answer>)>,
+    /// Each gives the nodes that an entry node has named.
+    entry_queries: JoinSet<Vec<Contact>>,
+    asked_entry_nodes: bool,
+    newest_item: Option<Item>,
 }
 
-/// The result of asking one node.
-struct QueryResult {
-    /// The distance and the address of the node. `None` for an entry node, whose id is not known when it is asked.
-    asked: Option<(Id, SocketAddrV4)>,
-    /// `None` if the node did not answer.
-    answer: Option<Answer>,
-}
-
-impl Search {
-    fn new(target: Id) -> Self {
-        Self { target, candidates: BTreeMap::new(), asked_nodes: 0 }
-    }
-
-    /// The distance between an id and the target, as the DHT defines it: both combined by exclusive or.
-    fn distance(&self, id: &Id) -> Id {
-        std::array::from_fn(|at| id[at] ^ self.target[at])
-    }
-
-    fn add_candidate(&mut self, contact: Contact) {
-        let distance = self.distance(&contact.id);
-        self.candidates.entry(distance).or_insert(Candidate { contact, progress: Progress::NotAsked });
-        if self.candidates.len() > CANDIDATES_MAX {
-            self.candidates.pop_last();
-        }
-    }
-
-    /// The next node to ask, with its distance: the nearest one that was not asked yet. `None` once the
-    /// [`NEAREST_NODES`] nearest ones were asked, or [`ASKED_NODES_MAX`] in all.
-    fn next_to_ask(&mut self) -> Option<(Id, Contact)> {
-        if self.asked_nodes >= ASKED_NODES_MAX {
-            return None;
-        }
-        let mut nearest = self.candidates.iter_mut().take(NEAREST_NODES);
-        let (distance, candidate) =
-            nearest.find(|(_, candidate)| matches!(candidate.progress, Progress::NotAsked))?;
-        candidate.progress = Progress::Asked;
-        self.asked_nodes += 1;
-        Some((*distance, candidate.contact))
-    }
-
-    /// Asks further nodes, until [`QUERIES_AT_ONCE_MAX`] queries are under way or nobody is left to ask.
-    fn start_queries(
-        &mut self,
-        inner: &Arc<Inner>,
-        key: Option<VerifyingKey>,
-        queries: &mut JoinSet<QueryResult>,
-    ) {
-        while queries.len() < QUERIES_AT_ONCE_MAX
-            && let Some((distance, node)) = self.next_to_ask()
-        {
-            let (inner, target) = (inner.clone(), self.target);
-            queries.spawn(async move {
-                let answer = ask_node(&inner, node.address, target, key).await;
-                QueryResult { asked: Some((distance, node.address)), answer }
-            });
-        }
-    }
-
-    /// Notes whether a node has answered, and makes candidates of the nodes that it names. Returns the item in its answer.
-    fn on_result(&mut self, inner: &Inner, QueryResult { asked, answer }: QueryResult) -> Option<Item> {
-        let Some(answer) = answer else {
-            if let Some((distance, address)) = asked {
-                self.candidates.remove(&distance);
-                inner.state().forget_node(address);
-            }
-            return None;
+impl<'a> Search<'a> {
+    fn new(inner: &'a Arc<Inner>, target: Id, key: Option<VerifyingKey>) -> Self {
+        let mut search = Self {
+            inner,
+            target,
+            key,
+            candidates: Candidates::new(target),
+            queries: JoinSet::new(),
+            entry_queries: JoinSet::new(),
+            asked_entry_nodes: false,
+            newest_item: None,
         };
-        if let Some((distance, _)) = asked
-            && let Some(candidate) = self.candidates.get_mut(&distance)
-        {
-            candidate.progress = Progress::Answered { token: answer.token };
-            inner.state().remember_node(candidate.contact);
+        let remembered_nodes: Vec<Contact> = inner.state().nodes.iter().copied().collect();
+        remembered_nodes.iter().for_each(|node| search.candidates.add(*node));
+        if remembered_nodes.len() < ENOUGH_NODES {
+            search.ask_entry_nodes_once();
         }
-        answer.nodes.into_iter().for_each(|node| self.add_candidate(node));
-        answer.item
+        search
     }
 
-    /// The nearest of the nodes that answered.
-    fn nearest_nodes(&self) -> Vec<StorageNode> {
-        let answered = self.candidates.values().filter_map(|candidate| match &candidate.progress {
-            Progress::Answered { token } => {
-                Some(StorageNode { contact: candidate.contact, token: token.clone() })
+    fn has_enough_nodes(&self) -> bool {
+        self.candidates.storage_nodes().len() >= ENOUGH_NODES
+    }
+
+    /// Entry nodes that are gone delay only a search that has found too few others.
+    fn is_complete(&self) -> bool {
+        self.candidates.is_settled() && (self.entry_queries.is_empty() || self.has_enough_nodes())
+    }
+
+    fn ask(&mut self, node: Contact, permit: QueryPermit) {
+        self.candidates.on_asked(node, Instant::now());
+        let (inner, target, key) = (self.inner.clone(), self.target, self.key);
+        self.queries.spawn(async move { (node, ask_node(&inner, &permit, node.address, target, key).await) });
+    }
+
+    fn ask_entry_nodes_once(&mut self) {
+        if std::mem::replace(&mut self.asked_entry_nodes, true) {
+            return;
+        }
+        for entry_node in self.inner.entry_nodes.clone() {
+            self.entry_queries.spawn(ask_entry_node(self.inner.clone(), entry_node, self.target));
+        }
+    }
+
+    /// Notes whether a node has answered, and takes the nodes and the item in its answer.
+    fn on_result(&mut self, asked: Contact, answer: Option<Answer>) {
+        let Some(answer) = answer else {
+            self.candidates.on_silence(asked);
+            self.inner.state().forget_node(asked.address);
+            // The remembered nodes may all be gone, and it would take long to try each of them.
+            if self.candidates.storage_nodes().is_empty() {
+                self.ask_entry_nodes_once();
             }
-            Progress::NotAsked | Progress::Asked => None,
-        });
-        answered.take(NEAREST_NODES).collect()
+            return;
+        };
+        // Others may still name a node by an id that it has given up.
+        let node = Contact { id: answer.id.unwrap_or(asked.id), ..asked };
+        self.candidates.on_answer(node, answer.token);
+        self.inner.state().remember_node(node);
+        answer.nodes.into_iter().for_each(|named| self.candidates.add(named));
+        if let Some(item) = answer.item
+            && self.newest_item.as_ref().is_none_or(|newest| item.seq > newest.seq)
+        {
+            self.newest_item = Some(item);
+        }
+    }
+
+    fn into_result(self) -> SearchResult {
+        SearchResult { nearest_nodes: self.candidates.storage_nodes(), item: self.newest_item }
     }
 }
 
 /// Asks a node for the item at a target, and for nodes that are nearer to it.
 async fn ask_node(
     inner: &Inner,
+    permit: &QueryPermit,
     node: SocketAddrV4,
     target: Id,
     key: Option<VerifyingKey>,
 ) -> Option<Answer> {
     let get_query = |transaction| packet::get_query(transaction, &inner.own_id, &target);
-    let answer = inner.ask(node, key.as_ref(), get_query).await?;
+    let answer = inner.ask_now(permit, node, key.as_ref(), get_query).await?;
     if !answer.is_refusal {
         return Some(answer);
     }
     // The node stores no values, but it can still name other nodes.
     let find_query = |transaction| packet::find_node_query(transaction, &inner.own_id, &target);
-    inner.ask(node, NO_ITEM, find_query).await
+    let answer = inner.ask_now(permit, node, NO_ITEM, find_query).await?;
+    Some(Answer { token: None, ..answer })
 }
 
-/// Asks the entry nodes for nodes, by `find_node` alone: they may not know other queries.
-fn ask_entry_nodes(inner: &Arc<Inner>, target: Id, queries: &mut JoinSet<QueryResult>) {
-    for entry_node in inner.entry_nodes.clone() {
+/// Asks an entry node for nodes, by `find_node` alone: it may not know other queries. All of its addresses are asked at once,
+/// and the first that names nodes counts.
+async fn ask_entry_node(inner: Arc<Inner>, entry_node: String, target: Id) -> Vec<Contact> {
+    let resolved = timeout(RESOLVE_TIMEOUT, lookup_host(&entry_node)).await;
+    // No addresses if the name cannot be resolved, or not in time.
+    let addresses = resolved.into_iter().flatten().flatten().filter_map(|address| match address {
+        SocketAddr::V4(address) => Some(address),
+        SocketAddr::V6(_) => None,
+    });
+    let mut queries = JoinSet::new();
+    for address in addresses.take(ENTRY_ADDRESSES_MAX) {
         let inner = inner.clone();
         queries.spawn(async move {
-            let resolved = timeout(RESOLVE_TIMEOUT, lookup_host(&entry_node)).await;
-            // No addresses if the name cannot be resolved, or not in time.
-            let addresses = resolved.into_iter().flatten().flatten().filter_map(|address| match address {
-                SocketAddr::V4(address) => Some(address),
-                SocketAddr::V6(_) => None,
-            });
-            let mut answer = None;
-            for address in addresses.take(ENTRY_ADDRESSES_MAX) {
-                let query = |transaction| packet::find_node_query(transaction, &inner.own_id, &target);
-                answer = inner.ask(address, NO_ITEM, query).await;
-                if let Some(answer) = &mut answer {
-                    // The entry node itself may be one of the nearest nodes.
-                    answer.nodes.extend(answer.id.map(|id| Contact { id, address }));
-                    break;
-                }
-            }
-            QueryResult { asked: None, answer }
+            let query = |transaction| packet::find_node_query(transaction, &inner.own_id, &target);
+            let mut answer = inner.ask(address, NO_ITEM, query).await?;
+            // The entry node itself may be one of the nearest nodes.
+            answer.nodes.extend(answer.id.map(|id| Contact { id, address }));
+            Some(answer.nodes)
         });
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::net::Ipv4Addr;
-
-    use super::*;
-
-    fn node(n: usize) -> Contact {
-        let mut id = [0; 20];
-        id[..8].copy_from_slice(&(n as u64).to_be_bytes());
-        Contact { id, address: SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1) }
-    }
-
-    /// Dishonest nodes can invent ever nearer ones: the number of queries and the memory still have a limit.
-    #[test]
-    fn a_search_has_an_end() {
-        let mut search = Search::new([0; 20]);
-        for n in (1..=CANDIDATES_MAX + 1).rev() {
-            search.add_candidate(node(n));
+    while let Some(result) = queries.join_next().await {
+        if let Ok(Some(named)) = result
+            && !named.is_empty()
+        {
+            return named;
         }
-        assert_eq!(search.candidates.len(), CANDIDATES_MAX);
-        assert!(!search.candidates.contains_key(&node(CANDIDATES_MAX + 1).id));
-        let mut asked = 0;
-        while let Some((distance, _)) = search.next_to_ask() {
-            search.candidates.remove(&distance);
-            asked += 1;
-        }
-        assert_eq!(asked, ASKED_NODES_MAX);
     }
+    Vec::new()
 }

@@ -10,22 +10,25 @@ use std::time::Duration;
 
 use ed25519_dalek::VerifyingKey;
 use tokio::net::UdpSocket;
-use tokio::sync::{Semaphore, oneshot};
-use tokio::time::timeout;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::{Instant, timeout};
 
 use crate::packet::{self, Answer, Id};
 use crate::state::{AddressReport, PendingQuery, State};
 
 /// Largest number of queries that wait for an answer at the same time.
-pub(crate) const QUERIES_AT_ONCE_MAX: usize = 64;
+pub(crate) const QUERIES_AT_ONCE_MAX: usize = 128;
 /// How long to wait for a node's answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_millis(1_500);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Longest packet that is read, in bytes.
 pub(crate) const PACKET_BYTES_MAX: usize = 2_048;
 /// Pause after an error of the socket.
 const SOCKET_PAUSE: Duration = Duration::from_millis(100);
 /// For [`Inner::ask`], if no stored value is expected in the answer.
 pub(crate) const NO_ITEM: Option<&VerifyingKey> = None;
+
+/// Allows one query at a time.
+pub(crate) type QueryPermit = OwnedSemaphorePermit;
 
 /// What the client and all its tasks share.
 pub(crate) struct Inner {
@@ -36,7 +39,7 @@ pub(crate) struct Inner {
     /// The nodes to ask first, as `HOST:PORT`.
     pub(crate) entry_nodes: Vec<String>,
     /// Limits the number of queries that wait for an answer.
-    pub(crate) query_permits: Semaphore,
+    pub(crate) query_permits: Arc<Semaphore>,
     state: Mutex<State>,
 }
 
@@ -50,7 +53,7 @@ impl Inner {
             port,
             own_id: rand::random(),
             entry_nodes,
-            query_permits: Semaphore::new(QUERIES_AT_ONCE_MAX),
+            query_permits: Arc::new(Semaphore::new(QUERIES_AT_ONCE_MAX)),
             state: Mutex::default(),
         })
     }
@@ -78,7 +81,22 @@ impl Inner {
         key: Option<&VerifyingKey>,
         query: impl FnOnce([u8; 4]) -> Vec<u8>,
     ) -> Option<Answer> {
-        let _permit = self.query_permits.acquire().await.ok()?;
+        self.ask_now(&self.query_permit().await?, node, key, query).await
+    }
+
+    /// Waits until one more query may be sent.
+    pub(crate) async fn query_permit(&self) -> Option<QueryPermit> {
+        self.query_permits.clone().acquire_owned().await.ok()
+    }
+
+    /// [`Inner::ask`] for a caller that has a permit.
+    pub(crate) async fn ask_now(
+        &self,
+        _permit: &QueryPermit,
+        node: SocketAddrV4,
+        key: Option<&VerifyingKey>,
+        query: impl FnOnce([u8; 4]) -> Vec<u8>,
+    ) -> Option<Answer> {
         let transaction = rand::random();
         let (answer_sender, answer_receiver) = oneshot::channel();
         self.state().pending_queries.insert(transaction, PendingQuery { node, answer_sender });
@@ -87,8 +105,13 @@ impl Inner {
         let packet = timeout(ANSWER_TIMEOUT, answer_receiver).await.ok()?.ok()?;
         let mut answer = packet::read_answer(&packet, key);
         answer.nodes.retain(|named| may_name_address(*node.ip(), *named.address.ip()));
+        let mut state = self.state();
+        state.last_answer_at = Some(Instant::now());
+        if answer.token.is_some() {
+            state.last_token_at = state.last_answer_at;
+        }
         if let Some(seen_address) = answer.seen_address {
-            self.state().add_address_report(AddressReport { node: *node.ip(), seen_address });
+            state.add_address_report(AddressReport { node: *node.ip(), seen_address });
         }
         Some(answer)
     }
@@ -125,6 +148,10 @@ impl Drop for RemovePendingQuery<'_> {
 /// Whether a node may name another node at this address. A node in the internet must not make us send packets into our
 /// own network.
 pub(crate) fn may_name_address(node: Ipv4Addr, named: Ipv4Addr) -> bool {
-    let is_local = |ip: Ipv4Addr| ip.is_private() || ip.is_loopback() || ip.is_link_local();
     !is_local(named) || is_local(node)
+}
+
+/// Whether an address belongs to a local network. BEP 42 exempts the same addresses.
+pub(crate) fn is_local(ip: Ipv4Addr) -> bool {
+    ip.is_private() || ip.is_loopback() || ip.is_link_local()
 }

@@ -15,8 +15,8 @@ use tokio::time::Instant;
 
 use crate::PublicAddress;
 use crate::bencode::Dict;
+use crate::candidates::StorageNode;
 use crate::packet::{Contact, Id};
-use crate::search::StorageNode;
 
 /// Largest number of nodes to remember: those that answered last.
 pub(crate) const REMEMBERED_NODES_MAX: usize = 256;
@@ -38,6 +38,10 @@ pub(crate) struct State {
     pub(crate) nearest_nodes: BTreeMap<Id, NearestNodes>,
     /// What nodes reported about our address, the latest report last.
     pub(crate) address_reports: VecDeque<AddressReport>,
+    /// When a node last answered.
+    pub(crate) last_answer_at: Option<Instant>,
+    /// When a node last answered with a token.
+    pub(crate) last_token_at: Option<Instant>,
 }
 
 pub(crate) struct PendingQuery {

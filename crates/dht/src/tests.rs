@@ -21,12 +21,16 @@ mod dht_nodes;
 
 /// Starts a DHT of `nodes` nodes, each at its own loopback address. It ends when the returned guard is dropped.
 async fn network(nodes: u8) -> (Vec<String>, ReaderTask) {
+    network_with_silent_nodes(nodes, 0).await
+}
+
+async fn network_with_silent_nodes(nodes: u8, silent_percent: usize) -> (Vec<String>, ReaderTask) {
     let mut sockets = Vec::new();
     for n in 1..=nodes {
         sockets.push(UdpSocket::bind((Ipv4Addr::new(127, 0, 1, n), 0)).await.unwrap());
     }
     let addresses = sockets.iter().map(|socket| socket.local_addr().unwrap().to_string()).collect();
-    (addresses, ReaderTask(tokio::spawn(dht_nodes::serve(sockets)).abort_handle()))
+    (addresses, ReaderTask(tokio::spawn(dht_nodes::serve(sockets, silent_percent)).abort_handle()))
 }
 
 async fn client(entries: &[String]) -> Dht {
@@ -43,7 +47,6 @@ async fn a_stored_value_is_found_and_the_newest_counts() {
     let key = SigningKey::from_bytes(&[7; 32]);
     let (alice, bob) = (client(&entries[..1]).await, client(&entries[29..]).await);
     assert_eq!(bob.get(&key.verifying_key()).await, None);
-    // Each node of this DHT names the same eight nearest nodes.
     assert!(alice.put(&key, item(1, "here")).await >= 8);
     assert_eq!(bob.get(&key.verifying_key()).await, Some(item(1, "here")));
     assert!(alice.put(&key, item(2, "there")).await >= 8);
@@ -66,6 +69,42 @@ async fn dead_entries_do_no_harm() {
     assert_eq!(bob.get(&key.verifying_key()).await, Some(item(1, "here")));
     let nobody = client(&dead).await;
     assert_eq!((nobody.get(&key.verifying_key()).await, nobody.public_address()), (None, None));
+}
+
+#[tokio::test]
+async fn a_value_is_found_among_silent_nodes() {
+    let (entries, _network) = network_with_silent_nodes(100, 40).await;
+    let key = SigningKey::from_bytes(&[9; 32]);
+    let (alice, bob) = (client(&entries[..10]).await, client(&entries[90..]).await);
+    assert!(alice.put(&key, item(1, "here")).await >= 8);
+    assert_eq!(bob.get(&key.verifying_key()).await, Some(item(1, "here")));
+}
+
+/// Silent entry nodes, more than a search asks at once, still have their queries open when it has ended.
+#[tokio::test]
+async fn a_search_does_not_wait_for_entry_nodes() {
+    let (entries, _network) = network(30).await;
+    let (dead, _dead_network) = network_with_silent_nodes(21, 100).await;
+    let dht = client(&[&dead[1..], &entries[..1]].concat()).await;
+    let search = search::find_nearest(&dht.inner, [0; 20], None).await;
+    assert!(search.nearest_nodes.len() >= 8);
+    // The tasks of the search end only when this one lets them run.
+    let pending_queries = &dht.inner.state().pending_queries;
+    let is_awaited = |node: &String| pending_queries.values().any(|query| query.node.to_string() == *node);
+    assert!(dead[1..].iter().all(is_awaited));
+}
+
+#[tokio::test]
+async fn answers_from_before_do_not_count_as_new() {
+    let (entries, _network) = network(3).await;
+    let (dht, before) = (client(&entries).await, Instant::now());
+    let query = |transaction| packet::find_node_query(transaction, &dht.inner.own_id, &[0; 20]);
+    dht.inner.ask(entries[0].parse().unwrap(), NO_ITEM, query).await.unwrap();
+    assert!(dht.has_answer_since(before) && !dht.has_storage_since(before));
+    dht.get(&SigningKey::from_bytes(&[1; 32]).verifying_key()).await;
+    assert!(dht.has_storage_since(before));
+    let later = Instant::now() + std::time::Duration::from_millis(1);
+    assert!(!dht.has_answer_since(later) && !dht.has_storage_since(later));
 }
 
 /// An answer from another node is ignored, even with the right transaction.
