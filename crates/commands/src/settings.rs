@@ -316,7 +316,7 @@ mod tests {
         lan=true (default)
         mdns=true (default)
         internet=true (default)
-        dht=router.bittorrent.com:6881 dht.transmissionbt.com:6881 dht.libtorrent.org:25401 relay.pkarr.org:6881 (default)
+        dht=router.bt.ouinet.work:6881 dht.transmissionbt.com:6881 dht.libtorrent.org:25401 relay.pkarr.org:6881 (default)
         verify=true (default)
         share_work=false (default)
         color=auto (default)

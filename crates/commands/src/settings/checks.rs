@@ -76,7 +76,7 @@ pub(super) fn check_device_name(text: String, origin: &Origin) -> Result<String>
 
 /// Checks that each address is `HOST:PORT`; the failure says where the wrong one comes from.
 pub(super) fn check_dht_nodes(nodes: Vec<String>, origin: &Origin) -> Result<Vec<String>> {
-    let hint = "write them as HOST:PORT, for example dht = [\"router.bittorrent.com:6881\"]; with internet = false none is needed";
+    let hint = "write them as HOST:PORT, for example dht = [\"dht.libtorrent.org:25401\"]; with internet = false none is needed";
     match nodes.iter().find(|node| !is_host_and_port(node)) {
         Some(wrong) => {
             let why = format!("\"{}\" is not the address of a DHT node ({origin})", wrong.escape_debug());

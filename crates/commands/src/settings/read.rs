@@ -13,9 +13,9 @@ use super::{Origin, Settings, WithOrigin};
 use crate::api::Result;
 use crate::{NodeFlags, ProcessFlags};
 
-/// Four nodes, run by different people, through which most programs enter the public DHT.
+/// Four nodes, run by different people, through which other programs also enter the public DHT.
 const DHT_ENTRY_NODES: [&str; 4] = [
-    "router.bittorrent.com:6881", "dht.transmissionbt.com:6881", "dht.libtorrent.org:25401",
+    "router.bt.ouinet.work:6881", "dht.transmissionbt.com:6881", "dht.libtorrent.org:25401",
     "relay.pkarr.org:6881",
 ];
 
