@@ -1,5 +1,5 @@
 # An internet of this script's own: two providers, a long wire between them, and a private DHT of eight nodes. Sourced after
-# machines.sh; nothing leaves this machine.
+# machines.sh; nothing leaves this machine. DHT_NODES gives the DHT another size, DHT_SILENT the percentage of its nodes that never answer.
 #
 # Skips, and says so, where a tool for it is missing.
 
@@ -81,10 +81,10 @@ for end in "west east 1" "east west 2"; do
   ip -n "$here" route add default dev "$there"
 done
 at=()
-for n in 10 11 12 13 14 15 16 17; do
+for ((n = 10; n < 10 + ${DHT_NODES:-8}; n++)); do
   ip -n west addr add "192.0.2.$n/32" dev lo
   at+=("192.0.2.$n:6881")
 done
-ip netns exec west "$NODES" "${at[@]}" >"$WORLD/nodes.log" 2>&1 &
+ip netns exec west "$NODES" "--silent=${DHT_SILENT:-0}" "${at[@]}" >"$WORLD/nodes.log" 2>&1 &
 PID[nodes]=$!
 SETTINGS="dht = [\"${at[0]}\", \"${at[1]}\"]"

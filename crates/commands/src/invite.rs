@@ -115,6 +115,7 @@ impl Command for Invite {
         let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
         // If the central runs on this machine, guests have to be able to connect to it.
         let mut access = reach::open_to_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
+        let dht_asked_at = tokio::time::Instant::now();
         // The code works across the internet only if it has this number.
         let internet_number = hosting::find_free_number(node).await;
         // The central lets somebody open a code only if the album's list calls them owner or curator, so the list has
@@ -129,7 +130,8 @@ impl Command for Invite {
             uses => open_code_for_several(&client, internet_number, uses, album, boxes).await?,
         };
         if let Some(network) = &mut access.network {
-            network.internet = internet_number == Some(own_code.number);
+            let internet = node::internet::check_since(node, dht_asked_at).await;
+            network.note_internet(&internet, internet_number == Some(own_code.number));
         }
         // Kept before it is shown, so that this node can later report what became of the code.
         own_codes::store(node, &own_code).await?;

@@ -48,7 +48,7 @@ pub struct Arguments {
     /// Name of the account to make (asked for otherwise)
     #[arg(long, value_name = "NAME")]
     pub user: Option<String>,
-    /// How long to wait for an answer
+    /// How long to look for the code, and to wait for an answer
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = when::parse_duration)]
     pub timeout: Duration,
 }
@@ -81,6 +81,9 @@ pub struct Begin {
     #[serde(default)]
     pub host: Option<String>,
     pub account: Register,
+    /// How long to look for the code.
+    #[serde(default)]
+    pub timeout_ms: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -119,9 +122,11 @@ pub struct NewAccount {
 impl Command for Begin {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;
+        let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         let inviter_host = tokio::select! {
-            found = visiting::find_host(node, code.number, self.host, CENTRAL_WAIT) => found?,
+            biased;
             () = progress_sender.closed() => return Err(stopped_before_account()),
+            found = find_code(node, code.number, self.host, deadline, progress_sender) => found?,
         };
         let reply = self.account.run(node, progress_sender).await?;
         // Kept for the join that follows: asking the central for a code's number counts against a limit.
@@ -148,7 +153,7 @@ impl Command for Join {
             node.with(|node| (node.codes.located_number.take(), node.codes.located_host.take())).await?;
         // A try that has received an offer goes on, even if the code has ended meanwhile.
         if join_try.offer.is_none() && located_number != Some(code.number) {
-            match visiting::find_host(node, code.number, self.host, CENTRAL_WAIT).await {
+            match find_code(node, code.number, self.host, deadline, progress_sender).await {
                 Ok(found) => inviter_host = found,
                 Err(failure) => {
                     delete_try(node, &code).await?;
@@ -158,7 +163,11 @@ impl Command for Join {
         }
         let session = sign_in(node, self.account, progress_sender).await?;
         let offer = match inviter_host {
-            Some(host) => join_directly(node, &code, &join_try, host, deadline, progress_sender).await,
+            Some(host) => {
+                // The search may have used up the time, and then the routers would be blamed.
+                let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
+                join_directly(node, &code, &join_try, host, deadline, progress_sender).await
+            }
             None => join_at_central(node, &code, join_try, deadline, progress_sender).await,
         };
         let joined = match offer {
@@ -170,6 +179,30 @@ impl Command for Join {
             Some(session) => Failure { reply: Reply::Begun(NewAccount { session }).for_failure(), ..failure },
             None => failure,
         })
+    }
+}
+
+/// Finds where a code is open: `None` means at a central. Across the internet it looks until `deadline`, as the inviter's entry in
+/// the DHT may come late.
+async fn find_code(
+    node: &Handle,
+    number: u32,
+    central: Option<String>,
+    deadline: Instant,
+    progress_sender: &ProgressSender,
+) -> Result<Option<visiting::InviterHost>> {
+    let is_central_named = central.is_some();
+    let not_found = match visiting::find_host(node, number, central, CENTRAL_WAIT).await {
+        Err(failure) if failure.code == Code::NotFound && !is_central_named => failure,
+        other => return other,
+    };
+    if !visiting::may_appear(node, number).await {
+        return Err(not_found);
+    }
+    report_waiting(progress_sender, &format!("no code {number} so far; still looking across the internet"));
+    tokio::select! {
+        host = visiting::wait_for_host(node, number, deadline) => host.map(Some).ok_or(not_found),
+        () = progress_sender.closed() => Err(not_found),
     }
 }
 

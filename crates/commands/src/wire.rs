@@ -39,7 +39,7 @@ const REQUESTS: &str = r#"
 {"invite":{"album":null,"role":"viewer"}}
 "invites"
 {"cancel-invite":{"number":7}}
-{"begin":{"code":"7-carpet-monkey-lamp","host":null,"account":{"user":"bob","password":"pw"}}}
+{"begin":{"code":"7-carpet-monkey-lamp","host":null,"account":{"user":"bob","password":"pw"},"timeout_ms":60000}}
 {"join":{"code":"7-carpet-monkey-lamp","host":null,"account":null,"timeout_ms":60000}}
 {"get-images":{"album":null,"select":{"sort":"rating","reverse":true,"min_rating":4.5,"by":"bob","name":"IMG*","since":1,"filter":{"with":"sepia"},"limit":20,"offset":40}}}
 {"get-metadata":{"album":"trip","select":{"sort":null,"reverse":false,"min_rating":null,"by":null,"name":null,"since":null,"filter":"none","limit":null,"offset":0}}}
@@ -93,6 +93,7 @@ const REQUESTS_OF_OLDER_PROGRAMS: &str = r#"
 {"get-metadata":{"album":null,"select":{"limit":3}}}
 {"add-image":{"album":null,"paths":[],"name":null}}
 {"export":{"album":null,"dir":"/out"}}
+{"begin":{"code":"7-carpet-monkey-lamp","host":null,"account":{"user":"bob","password":"pw"}}}
 {"picture":{"album":null,"name":"a.jpg","source":false}}
 "#;
 

@@ -66,7 +66,7 @@ pub fn diagnose(facts: &Facts) -> Diagnosis {
     check_central(facts, &mut diagnosis);
     check_relays(facts, &mut diagnosis);
     check_guests(facts, &mut diagnosis);
-    internet::check_internet(facts, &mut diagnosis);
+    internet::check_internet(&facts.internet, &mut diagnosis);
     for member in &facts.members {
         check_member(member, facts, &mut diagnosis);
     }

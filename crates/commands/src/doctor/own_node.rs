@@ -11,8 +11,8 @@ use node::CentralChoice;
 use node::code::own_codes::{self, OwnCode};
 use node::diagnose::{AccountState, DiskSpace, Facts, GuestCheck, InternetCheck, RelayCheck};
 use node::firewall::Firewall;
-use node::internet::dht_silence;
 use node::reach;
+use tokio::time::Instant;
 
 use crate::prelude::*;
 
@@ -112,10 +112,10 @@ pub(super) async fn ask_internet(handle: &Handle) -> InternetCheck {
     else {
         return InternetCheck::NotAsked;
     };
-    match internet.public_address(handle).await {
-        Some(public) => InternetCheck::OuterAddress { ip: public.ip, keeps_ports: public.keeps_ports },
-        None => InternetCheck::DhtSilent(dht_silence::find_cause().await),
-    }
+    let began = Instant::now();
+    // This has the DHT asked. The check then judges its answers as it does for `invite`.
+    internet.public_address(handle).await;
+    node::internet::check_since(handle, began).await
 }
 
 /// Whether somebody whom this user has invited could connect to this machine; `None` if no invitation code is open.

@@ -115,6 +115,11 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
         true => format!("{reach}, and across the internet while calotype runs here"),
         false => reach,
     };
+    let internet_note = network.internet_problem.as_ref().map_or_else(String::new, |problem| {
+        let verb = if network.internet { "may" } else { "does" };
+        let (what, next) = (clean(&problem.what), clean(&problem.next));
+        format!("it {verb} not work across the internet: {what}\nfor a guest in another network: {next}\n")
+    });
     let address_note = network.central.as_ref().map_or_else(String::new, |central| {
         let central = clean(central);
         format!("on another machine the address is needed too: {command_line}@{central}\n")
@@ -127,7 +132,7 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
         ),
         false => String::new(),
     };
-    format!("{reach}\n{address_note}{opened_note}")
+    format!("{reach}\n{internet_note}{address_note}{opened_note}")
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ pub use guest_exchange::{
 pub const INTERNET_NUMBERS: std::ops::Range<u32> = 100_000..1_000_000;
 /// Largest number of codes for which this node waits for guests at the same time: those that expire last.
 pub const HOSTED_CODES_MAX: usize = 8;
-/// How long `/invite` waits for the DHT to find a free number.
+/// How long `/invite` searches the DHT for another code with the number that it has drawn.
 const FREE_NUMBER_WAIT: Duration = Duration::from_secs(4);
 /// Interval between two checks for new and ended codes.
 const CODES_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -47,7 +47,7 @@ const EARLY_CHECKS_FOR: Duration = Duration::from_secs(15 * 60);
 const LATE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// How long this node knocks at a guest's addresses.
 const KNOCK_DURATION: Duration = Duration::from_secs(30);
-/// Interval after which this node's addresses are stored again, as the DHT forgets them after two hours.
+/// Interval after which this node's addresses are stored again, as DHT nodes come and go, and may drop them.
 const STORE_AGAIN_AFTER: Duration = Duration::from_secs(20 * 60);
 /// How long to try to remove the addresses from the DHT when a code has ended.
 const REMOVAL_WAIT: Duration = Duration::from_secs(5);
@@ -57,22 +57,23 @@ const REMOVAL_WAIT: Duration = Duration::from_secs(5);
 pub async fn find_free_number(handle: &Handle) -> Option<u32> {
     let internet = handle.with(|node| node.internet.clone()).await.ok()?;
     let dht = internet.dht(handle).await?;
-    let search = async {
-        loop {
-            let number = rand::thread_rng().gen_range(INTERNET_NUMBERS);
-            let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
-            let other_host = points.host.read(dht).await;
-            if dht.nodes().is_empty() {
-                // No DHT node has answered.
-                return None;
-            }
-            // A host whose code has ended leaves an empty list of addresses.
-            if other_host.is_none_or(|other_host| other_host.addresses.is_empty()) {
-                return Some(number);
-            }
+    let began = Instant::now();
+    let number = loop {
+        let number = rand::thread_rng().gen_range(INTERNET_NUMBERS);
+        let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
+        // A search finds an entry long before it is sure that there is none. So the number counts as free if time runs out.
+        let other_host = timeout(FREE_NUMBER_WAIT, points.host.read(dht)).await.ok().flatten();
+        // A host whose code has ended leaves an empty list of addresses.
+        if other_host.is_none_or(|other_host| other_host.addresses.is_empty()) {
+            break number;
+        }
+        if began.elapsed() >= FREE_NUMBER_WAIT * 2 {
+            return None;
         }
     };
-    let number = timeout(FREE_NUMBER_WAIT, search).await.ok().flatten()?;
+    if !dht.has_storage_since(began) {
+        return None;
+    }
     handle.with(|node| node.allow_internet_search()).await.ok()?;
     Some(number)
 }
@@ -156,14 +157,19 @@ async fn wait_for_guests(
     // may be behind.
     let mut newest_read_ms = 0;
     let mut knock_until = began;
+    if dht.public_address().is_none() {
+        // Only the DHT's answers tell our outer address. This search also finds the nodes that will store it.
+        points.host.read(dht).await;
+    }
     loop {
+        // This comes first, as a guest may be looking already.
+        stored.renew_if_needed(handle, dht, points, punch.port()).await;
         let whereabouts = points.guest.read(dht).await;
         if let Some(guest) = whereabouts.filter(|guest| guest.written_ms > newest_read_ms) {
             newest_read_ms = guest.written_ms;
             punch.knock(&guest.addresses);
             knock_until = Instant::now() + KNOCK_DURATION;
         }
-        stored.renew_if_needed(handle, dht, points, punch.port()).await;
         let is_early = began.elapsed() < EARLY_CHECKS_FOR;
         let next_check = Instant::now() + if is_early { EARLY_CHECK_INTERVAL } else { LATE_CHECK_INTERVAL };
         // Until the next check, take the connections that come about.

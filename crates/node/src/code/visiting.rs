@@ -1,8 +1,9 @@
 //! A code that works across the internet, on the side of the person who types it, the *guest* (docs/protocol.md §16). The
-//! inviter's node is the *host*, and runs `hosting.rs`. The command `join` calls two functions in turn:
+//! inviter's node is the *host*, and runs `hosting.rs`. The command `join` takes two steps:
 //!
 //! 1. [`find_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored
-//!    under a key that follows from the code's number (a *meeting point*).
+//!    under a key that follows from the code's number (a *meeting point*). If they are not there yet, [`wait_for_host`] goes on
+//!    looking.
 //! 2. [`join_host`] stores the guest's addresses there too, and *knocks*: it tries to connect until both home routers let a
 //!    connection through ([`net::punch`]). The four messages of `exchange.rs` run on that connection. Then it becomes an
 //!    ordinary connection between members, a *link*.
@@ -28,7 +29,7 @@ use crate::internet::{addresses_for_others, dht_silence};
 use crate::run::{Handle, Node, clock_ms};
 use messages::{Code, Failure};
 
-/// How long to search for the inviter's addresses in the DHT.
+/// How long [`find_host`] searches for the inviter's addresses in the DHT. By then it is clear whether the DHT answers.
 const SEARCH_WAIT: Duration = Duration::from_secs(8);
 /// How long to wait for the first answer on a new connection.
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
@@ -68,10 +69,11 @@ pub async fn find_host(
     if is_named || !INTERNET_NUMBERS.contains(&number) {
         return central_search.await.map(|()| None);
     }
+    let began = Instant::now();
     // Both searches take seconds, so they run at the same time.
     let internet_search = tokio::spawn({
         let handle = handle.clone();
-        async move { search_internet(&handle, number).await }
+        async move { search_internet(&handle, number, began + SEARCH_WAIT).await }
     });
     match central_search.await {
         Ok(()) => {
@@ -82,7 +84,7 @@ pub async fn find_host(
             let is_on = handle.with(|node| node.internet.is_on()).await?;
             match internet_search.await {
                 Ok(Some(host)) => Ok(Some(host)),
-                _ if is_on => Err(code_not_found_failure(handle, number).await),
+                _ if is_on => Err(code_not_found_failure(handle, number, began).await),
                 _ => Err(failure),
             }
         }
@@ -90,11 +92,24 @@ pub async fn find_host(
     }
 }
 
-async fn code_not_found_failure(handle: &Handle, number: u32) -> Failure {
+/// Whether a code that [`find_host`] did not find may still appear in the DHT, so that [`wait_for_host`] is worth calling.
+pub async fn may_appear(handle: &Handle, number: u32) -> bool {
+    INTERNET_NUMBERS.contains(&number) && matches!(handle.with(|node| node.internet.is_on()).await, Ok(true))
+}
+
+/// Looks for the inviter's addresses in the DHT until a time. The inviter's node may need a while to store them, or may only
+/// just be starting.
+pub async fn wait_for_host(handle: &Handle, number: u32, until: Instant) -> Option<InviterHost> {
+    tracing::debug!(number, "still looking for the code");
+    timeout_at(until, search_internet(handle, number, until)).await.ok()?
+}
+
+/// `began` is when the search began.
+async fn code_not_found_failure(handle: &Handle, number: u32, began: Instant) -> Failure {
     let internet = handle.with(|node| node.internet.clone()).await;
     let dht = internet.as_ref().ok().and_then(|internet| internet.opened_dht());
-    if dht.is_none_or(|dht| dht.nodes().is_empty()) {
-        return dht_silence::find_cause().await.failure(number);
+    if dht.is_none_or(|dht| !dht.has_storage_since(began)) {
+        return dht_silence::find_cause_since(dht, began).await.failure(number);
     }
     Failure::new(
         Code::NotFound,
@@ -105,7 +120,7 @@ async fn code_not_found_failure(handle: &Handle, number: u32) -> Failure {
 }
 
 /// Searches in the DHT for an open code with this number. This does not use up a guess.
-async fn search_internet(handle: &Handle, number: u32) -> Option<InviterHost> {
+async fn search_internet(handle: &Handle, number: u32, until: Instant) -> Option<InviterHost> {
     let internet = handle.with(|node| node.internet.clone()).await.ok()?;
     if !internet.is_on() {
         return None;
@@ -114,7 +129,6 @@ async fn search_internet(handle: &Handle, number: u32) -> Option<InviterHost> {
     handle.with(|node| node.allow_internet_search()).await.ok()?;
     let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
     let dht = internet.dht(handle).await?;
-    let until = Instant::now() + SEARCH_WAIT;
     while Instant::now() < until {
         let found = timeout_at(until, points.host.read(dht)).await.ok()?;
         if let Some(whereabouts) = found.filter(|found| !found.addresses.is_empty()) {
@@ -142,6 +156,7 @@ pub async fn join_host(
         // Each attempt uses another port, as routers remember a failed one for a while.
         let Ok(mut punch) = Punch::open() else { break };
         store_own_addresses(dht, &points, punch.port()).await;
+        tracing::debug!(port = punch.port(), "knocking at the inviter");
         punch.knock(&whereabouts.addresses);
         let attempt_end = until.min(Instant::now() + KNOCK_DURATION);
         loop {

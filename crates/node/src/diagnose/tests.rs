@@ -77,6 +77,23 @@ fn a_silent_dht_and_a_router_that_changes_ports_are_found() {
 }
 
 #[test]
+fn a_code_has_the_problem_that_the_doctor_finds() {
+    let outer_address =
+        |keeps_ports| InternetCheck::OuterAddress { ip: [203, 0, 113, 1].into(), keeps_ports };
+    for (internet, has_number) in [
+        (outer_address(true), true),
+        (outer_address(false), true),
+        (InternetCheck::DhtSilent(SilenceCause::WebPage), false),
+        (InternetCheck::DhtSilent(SilenceCause::TooFewNodes), true),
+    ] {
+        let problem = internet.problem_of_code(has_number);
+        assert_eq!(problem, diagnose(&Facts { internet, ..healthy_facts() }).findings.pop());
+    }
+    let kind = |internet: InternetCheck| internet.problem_of_code(false).unwrap().kind;
+    assert_eq!([kind(InternetCheck::NotAsked), kind(outer_address(true))], ["off", "number"]);
+}
+
+#[test]
 fn a_healthy_node_passes_every_check() {
     let diagnosis = diagnose(&healthy_facts());
     assert_eq!(diagnosis.findings, []);

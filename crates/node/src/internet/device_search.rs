@@ -33,7 +33,7 @@ const LATE_CHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// How long to knock at the other device's addresses. It is longer than both intervals, so that both sides knock at the
 /// same time.
 const KNOCK_DURATION: Duration = Duration::from_secs(40);
-/// Interval after which our addresses are stored again. The DHT forgets them, and the other device knocks anew for each
+/// Interval after which our addresses are stored again. DHT nodes may drop them, and the other device knocks anew for each
 /// new copy.
 const STORE_AGAIN_AFTER: Duration = Duration::from_secs(10 * 60);
 

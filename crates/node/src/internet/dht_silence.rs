@@ -3,10 +3,11 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use dht::Dht;
 use messages::{Code, Failure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::is_global;
 use crate::reach;
@@ -24,6 +25,8 @@ pub enum SilenceCause {
     OnlyIpv6,
     /// The machine is offline, the network blocks UDP, or the first DHT nodes to ask are gone.
     Unknown,
+    /// Some nodes answer, but none of them stores anything, or no two tell this machine's address.
+    TooFewNodes,
 }
 
 /// What the user is told: what is wrong, why, and what to do.
@@ -33,7 +36,16 @@ pub struct SilenceTexts {
     pub next: String,
 }
 
-/// Finds the cause. For that it may send one HTTP request, to [`UNUSED_ADDRESS`].
+/// Finds out why the DHT has been of no use since a time.
+pub async fn find_cause_since(dht: Option<&Dht>, since: Instant) -> SilenceCause {
+    if dht.is_some_and(|dht| dht.has_answer_since(since)) {
+        SilenceCause::TooFewNodes
+    } else {
+        find_cause().await
+    }
+}
+
+/// Finds out why no node answers at all. For that it may send one HTTP request, to [`UNUSED_ADDRESS`].
 pub async fn find_cause() -> SilenceCause {
     // These are IPv4 addresses only, without loopback.
     if !reach::own_addresses().is_empty() {
@@ -80,6 +92,11 @@ impl SilenceCause {
                 why: "calotype needs the public DHT to connect across the internet, and uses it over IPv4",
                 next: "use a network with IPv4, for example a phone's hotspot, or a central server that both can reach: calotype --central HOST:PORT"
                     .to_owned(),
+            },
+            Self::TooFewNodes => SilenceTexts {
+                what: "too few nodes of the public DHT answer",
+                why: "calotype needs nodes that tell this machine's address and keep it for others",
+                next: "try again in a minute, or name other nodes in config.toml: dht = [\"HOST:PORT\"]".to_owned(),
             },
             Self::Unknown => SilenceTexts {
                 what: "no node of the public DHT answers",

@@ -15,13 +15,16 @@ pub mod meeting_points;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use crdt::id::InviteId;
 use dht::{Dht, PublicAddress, SigningKey};
 use net::Net;
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
+use tokio::time::{Instant, sleep};
 
 use crate::code::hosting;
+use crate::diagnose::InternetCheck;
 use crate::run::{Handle, Node};
 use crate::{random_bytes, reach};
 use device_search::DeviceSearch;
@@ -35,6 +38,10 @@ const NODES_KEY: &[u8] = b"dht";
 const INTERNET_ALLOWED_KEY: &[u8] = b"internet";
 /// Largest number of this machine's global IPv6 addresses that others are told.
 const GLOBAL_ADDRESSES_MAX: usize = 2;
+/// How long [`Internet::public_address`] waits for DHT nodes.
+const ADDRESS_WAIT: Duration = Duration::from_millis(3_500);
+/// Interval between two looks at their answers.
+const ADDRESS_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// This node's access to the DHT. Cheap to clone.
 #[derive(Clone)]
@@ -86,14 +93,22 @@ impl Internet {
         opened.inspect_err(|error| tracing::warn!(%error, "the internet cannot be used")).ok()
     }
 
-    /// How the DHT nodes see this machine; `None` if they do not answer.
+    /// How the DHT nodes see this machine; `None` if too few answer now.
     pub async fn public_address(&self, handle: &Handle) -> Option<PublicAddress> {
         let dht = self.dht(handle).await?;
-        if dht.public_address().is_none() {
-            // The answers to any query contain this machine's address, so a random key is asked for.
-            dht.get(&SigningKey::from_bytes(&random_bytes()).verifying_key()).await;
+        let began = Instant::now();
+        let enough_answers = async {
+            while address_since(dht, began).is_none() && began.elapsed() < ADDRESS_WAIT {
+                sleep(ADDRESS_POLL_INTERVAL).await;
+            }
+        };
+        // The answers to any query contain this machine's address, so a random key is asked for.
+        let key = SigningKey::from_bytes(&random_bytes()).verifying_key();
+        tokio::select! {
+            _ = dht.get(&key) => {}
+            () = enough_answers => {}
         }
-        dht.public_address()
+        address_since(dht, began)
     }
 
     /// The client of the DHT, if it was opened.
@@ -137,6 +152,23 @@ impl Node {
     }
 }
 
+/// Whether others can find this machine across the internet, judged by the DHT's answers since a time. `invite` and `doctor` both
+/// report this.
+pub async fn check_since(handle: &Handle, since: Instant) -> InternetCheck {
+    let internet = handle.with(|node| node.internet.clone()).await;
+    let Some(internet) = internet.ok().filter(Internet::is_on) else { return InternetCheck::NotAsked };
+    let dht = internet.opened_dht();
+    match dht.and_then(|dht| address_since(dht, since)) {
+        Some(PublicAddress { ip, keeps_ports }) => InternetCheck::OuterAddress { ip, keeps_ports },
+        None => InternetCheck::DhtSilent(dht_silence::find_cause_since(dht, since).await),
+    }
+}
+
+/// This machine's outer address, if a node that could store it has answered since a time.
+fn address_since(dht: &Dht, since: Instant) -> Option<PublicAddress> {
+    dht.public_address().filter(|_| dht.has_storage_since(since))
+}
+
 /// The addresses at which others may reach a port of this machine: that of its router, global IPv6 ones, and those in
 /// its own networks.
 pub fn addresses_for_others(dht: &Dht, port: u16) -> Vec<SocketAddr> {
@@ -158,8 +190,6 @@ fn is_global(ip: &Ipv6Addr) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use tokio::time::timeout;
 
     use super::*;

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::addresses::own_addresses;
 use super::local_central::{find_outside_address, open_embedded_address, why_embedded_is_closed};
 use super::{ReachSettings, is_open_to_lan, read_settings, why_settings_forbid_lan};
+use crate::diagnose::{Finding, InternetCheck};
 use crate::run::Handle;
 use crate::{ANY_PORT, CentralChoice};
 
@@ -49,6 +50,20 @@ pub struct Network {
     /// Whether it also works across the internet, while this node runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub internet: bool,
+    /// Why it does not work across the internet, or may not, in the words of `doctor`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub internet_problem: Option<Box<Finding>>,
+}
+
+impl Network {
+    /// Notes whether the code works across the internet. `has_number` says whether it has got a number by which it is found there.
+    pub fn note_internet(&mut self, check: &InternetCheck, has_number: bool) {
+        self.internet = has_number && matches!(check, InternetCheck::OuterAddress { .. });
+        // A code that works on this machine only has its reason already.
+        if self.closed.is_none() {
+            self.internet_problem = check.problem_of_code(has_number).map(Box::new);
+        }
+    }
 }
 
 /// Lets the local network connect from now on, and returns how a guest gets here. For `code_lifetime`, while the code is
@@ -88,8 +103,9 @@ async fn open_to_lan(
         ports: vec![central.address.port(), node.address.port()],
         opened: !node.was_open || !central.was_open,
         closed: None,
-        // The command `invite` sets this later, once it has announced the code on the internet.
+        // The command `invite` sets these later, once it has asked the DHT.
         internet: false,
+        internet_problem: None,
     })
 }
 

@@ -70,7 +70,7 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         PasswordCommand::Join { code, host, user, timeout_ms } => {
             let account = Register { user: user.unwrap_or_default(), password };
             return Ok(DoorTask::Join(Newcomer {
-                begin: Begin { code, host, account },
+                begin: Begin { code, host, account, timeout_ms },
                 was_asked_for_name,
                 timeout_ms,
             }));

@@ -78,6 +78,7 @@ pub(super) fn network(addresses: &[&str], opened: bool) -> Network {
         opened,
         closed: None,
         internet: opened,
+        internet_problem: None,
     }
 }
 
