@@ -98,8 +98,9 @@ pub const CHANGES_WAITING_MAX: usize = 256;
 
 // How often something may happen: a number at once, and then one more after each interval (`bucket`).
 
-/// Requests that a connection may send at once. A costly request counts as several.
-pub const REQUESTS_BURST: u64 = 256;
+/// Requests that a connection may send at once. A costly request counts as several. A session begins with two for each
+/// album, and earlier programs repeat these every 20 s.
+pub const REQUESTS_BURST: u64 = 4 * ALBUMS_PER_OWNER_MAX as u64;
 /// After this many milliseconds a connection may send one more request. If it sends more, it is read more slowly.
 pub const REQUESTS_INTERVAL_MS: u64 = 20;
 /// This many pushes, albums or devices of an album's members cost as much as one more request.

@@ -219,7 +219,7 @@ impl Registry {
         let devices = self.presence.range((*user, lowest_key)..=(*user, highest_key));
         for (key, presence) in devices.filter(|(_, presence)| presence.is_live(now_ms)) {
             if let Some(session) = self.sessions.get(&presence.session) {
-                deliveries.extend(self.peer_push(album, key, &session.cert, except, pushes_left));
+                deliveries.extend(self.peer_push(album, key, &session.cert, |id| id != except, pushes_left));
             }
         }
         deliveries

@@ -4,6 +4,7 @@
 //! are new, the members of its user's albums get a *push*, a message that they have not asked for. Presence is in memory only.
 //! It ends with the session, or after [`PRESENCE_MS`] unless the device announces again.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
@@ -51,7 +52,7 @@ pub fn check_addresses(addresses: &[String]) -> Result<()> {
 
 impl Registry {
     /// Stores where a device can be reached. The caller must have checked the addresses. If they are new, returns
-    /// pushes for the members of the user's albums.
+    /// pushes for the members of the user's albums: one for each session, however many albums they share.
     pub fn announce(
         &mut self,
         session: SessionId,
@@ -69,28 +70,29 @@ impl Registry {
         }
         let mut deliveries = Vec::new();
         let mut pushes_left = PUSHES_PER_REQUEST_MAX;
+        let mut told = BTreeSet::new();
         for album in self.albums_of_user.get(&user).into_iter().flatten() {
-            deliveries.extend(self.peer_push(album, &key, &cert, session, &mut pushes_left));
+            deliveries.extend(self.peer_push(album, &key, &cert, |id| told.insert(id), &mut pushes_left));
         }
         Ok(deliveries)
     }
 
     /// A push that tells the online members of `album` where a device can be reached. `key` is the device's user and its key.
-    /// Neither the announcing session nor the session `except` gets it. `pushes_left` is the number of pushes that this
+    /// `is_to_tell` chooses among all sessions but the announcing one. `pushes_left` is the number of pushes that this
     /// request may still cause.
     pub(super) fn peer_push(
         &self,
         album: &AlbumId,
         key: &(UserId, PublicKey),
         cert: &Certificate,
-        except: SessionId,
+        mut is_to_tell: impl FnMut(SessionId) -> bool,
         pushes_left: &mut usize,
     ) -> Option<Delivery> {
         let presence = self.presence.get(key)?;
         let members = self.albums.get(album)?.members.keys();
         let mut to: Vec<SessionId> = members
             .flat_map(|member| self.sessions_of_user.get(member).into_iter().flatten().copied())
-            .filter(|&id| id != except && id != presence.session)
+            .filter(|&id| id != presence.session && is_to_tell(id))
             .take(*pushes_left)
             .collect();
         *pushes_left -= to.len();

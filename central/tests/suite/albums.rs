@@ -184,3 +184,29 @@ async fn requests_at_once_get_their_own_answers() {
         done.unwrap();
     }
 }
+
+/// A client takes only so many pushes at once, and an earlier program answers each with a request about every album.
+#[tokio::test]
+async fn an_address_is_pushed_once_however_many_albums_are_shared() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = start_central(folder.path()).await;
+    let (alice, bob, carol) = (Home::new("alice"), Home::new("bob"), Home::new("carol"));
+    let (a, b, c) = tokio::join!(
+        registered_client(&server, &alice),
+        registered_client(&server, &bob),
+        registered_client(&server, &carol)
+    );
+    for member in [&bob, &bob, &bob, &carol, &carol] {
+        let (album, genesis) = alice.genesis();
+        let (list, sig) = alice.list(album, 2, &[(&alice, Role::Owner), (member, Role::Viewer)]);
+        assert!(a.album_put(&list, &sig, &alice.cert, Some(&genesis)).await.unwrap());
+    }
+    a.announce(&["127.0.0.1:4242".to_owned()]).await.unwrap();
+    for client in [b, c] {
+        // This answer comes behind all pushes.
+        client.albums().await.unwrap();
+        let mut pushes = client.pushes().unwrap();
+        let pushes = std::iter::from_fn(|| pushes.try_recv().ok());
+        assert_eq!(pushes.filter(|push| matches!(push, Push::Peer { .. })).count(), 1);
+    }
+}

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use crate::common::*;
-use central::limits::{FRAME_BYTES_MAX, HALF_OPEN_PER_ADDRESS_MAX};
-use central::proto::{Ask, Code, Role};
+use central::limits::{FRAME_BYTES_MAX, HALF_OPEN_PER_ADDRESS_MAX, REQUESTS_BURST};
+use central::proto::{Ask, Code, Request, Role};
 use central::{Client, Server, frame};
 use crdt::keys::Revocation;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -198,10 +198,10 @@ async fn a_client_that_asks_too_fast_is_answered_more_slowly() {
     let client = registered_client(&server, &alice).await;
     let mut flood = RawConnection::connect(&server).await;
     let start = Instant::now();
-    for _ in 0..300 {
+    for _ in 0..REQUESTS_BURST + 44 {
         flood.ask(Ask::Logout).await;
     }
-    // 256 requests are answered at once, the others at 50 a second.
+    // A burst of requests is answered at once, the others at 50 a second.
     assert!(start.elapsed() >= Duration::from_millis(600), "{:?}", start.elapsed());
     check_unaffected(&server, &alice, &client).await;
 }
@@ -209,6 +209,7 @@ async fn a_client_that_asks_too_fast_is_answered_more_slowly() {
 #[tokio::test]
 async fn a_client_that_does_not_read_is_disconnected() {
     const ALBUMS: usize = 60;
+    const PUSHES_PER_ROUND: u16 = 60;
     let folder = tempfile::tempdir().unwrap();
     let server = start_central(folder.path()).await;
     let (alice, bob, carol) = (Home::new("alice"), Home::new("bob"), Home::new("carol"));
@@ -239,17 +240,21 @@ async fn a_client_that_does_not_read_is_disconnected() {
     assert!(deaf.ask(resume).await.error.is_none());
     let here = Ask::Announce { addresses: vec!["127.0.0.1:9".to_owned()], label: None };
     assert!(deaf.ask(here).await.error.is_none());
-    // From here on Bob reads nothing, and Alice causes many pushes to him. She changes connections, because each may
-    // cause only so many at once.
+    // From here on Bob reads nothing. These long answers fill the system's buffers.
+    for id in 100..200 {
+        deaf.send(&Request { id, ask: Ask::Albums { after: None } }.encode()).await;
+    }
+    // Alice causes many pushes to him. She changes connections, because each may cause only so many at once.
     let deadline = Instant::now() + DEADLINE;
     let mut last = a.clone();
     'talk: loop {
         let talker = resumed_client(&server, &alice).await;
-        for round in 0..25_u16 {
+        for _ in 0..REQUESTS_BURST / u64::from(PUSHES_PER_ROUND) {
             assert!(Instant::now() < deadline, "bob is still there");
-            let address =
-                |number| format!("[2001:db8:1111:2222:3333:4444:5555:{number:x}]:{}", 10_000 + round);
-            talker.announce(&(1..=8).map(address).collect::<Vec<_>>()).await.unwrap();
+            for port in 10_000..10_000 + PUSHES_PER_ROUND {
+                let address = |number| format!("[2001:db8:1111:2222:3333:4444:5555:{number:x}]:{port}");
+                talker.announce(&(1..=8).map(address).collect::<Vec<_>>()).await.unwrap();
+            }
             let peers = a.album_peers(&albums[0]).await.unwrap();
             if peers.iter().any(|peer| peer.name == "bob" && peer.addresses.is_empty()) {
                 break 'talk;
