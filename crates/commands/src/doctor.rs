@@ -104,7 +104,7 @@ async fn check_surroundings(
     deadline: Instant,
 ) -> CentralFindings {
     let (findings, own_addresses, internet) = tokio::join!(
-        timeout_at(deadline, ask_central(node, own_node)),
+        timeout_at(deadline, ask_central(node, own_node, deadline)),
         timeout_at(deadline, try_own_addresses(own_node)),
         timeout_at(deadline, ask_internet(node)),
     );

@@ -5,14 +5,16 @@
 //! Its work is in these modules, in the order in which it happens:
 //!
 //! * `reconnecting`: connects again after each loss; `connecting` opens one connection and checks the server's key
-//! * `session`: logs in, and keeps the central and the node up to date with each other through the next three
+//! * `session`: logs in, and keeps the central and the node up to date with each other through the next four
 //! * `own_devices`: the user's other devices
+//! * `album_updates`: for which albums the next two are due
 //! * `album_lists`: who is a member of which album
 //! * `member_devices`: where the members are
 //!
 //! `uninvited` keeps the removals that the central reports, and `for_commands` lends the connection to commands.
 
 mod album_lists;
+mod album_updates;
 mod connecting;
 mod for_commands;
 mod member_devices;
@@ -35,12 +37,12 @@ use crate::more_centrals::{MoreCentrals, NamedRelays};
 use crate::relays::Relays;
 use crate::run::Node;
 
-pub(crate) use album_lists::send_member_lists;
 pub use album_lists::{ListedAlbum, announce_members, fetch_listed_albums};
+pub(crate) use album_updates::AlbumUpdates;
 pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
-pub use member_devices::{find_members, learn_members};
+pub use member_devices::{find_members, learn_members, members_of};
 pub use own_devices::compare_devices;
 pub use reconnecting::run;
 pub(crate) use reconnecting::{RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN};

@@ -18,7 +18,7 @@ use engine::Access;
 /// without end.
 const EXPECTED_MAX: usize = 1_024;
 /// How long an expected device keeps its place after it was last named, if another one needs a place. Until an album has
-/// arrived, the central names its members several times a minute, so those keep theirs.
+/// arrived, the central is asked for its members again and again, so those keep theirs.
 const EXPECTED_FOR: Duration = Duration::from_secs(10 * 60);
 
 /// The guard's rules, shared between the node and the tasks of its connections.

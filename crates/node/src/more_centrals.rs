@@ -21,8 +21,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::CentralChoice;
 use crate::central::{
-    Identity, RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN, UPDATE_INTERVAL, announce_address, connect,
-    find_members, handle_push, send_member_lists,
+    AlbumUpdates, Identity, RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN, UPDATE_INTERVAL, announce_address,
+    connect, handle_push,
 };
 use crate::run::{Handle, Node};
 
@@ -138,11 +138,13 @@ async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -
     };
     // A moment and not a wait, so that pushes do not put the update off.
     let mut next_update = Instant::now();
+    let mut albums = AlbumUpdates::default();
     loop {
         tokio::select! {
             reason = client.closed() => return reason,
             _ = network_changes.changed() => return "this machine is in another network".into(),
             Some(push) = pushes.recv() => {
+                albums.note_push(&push);
                 // Of what a central sends by itself, only calls through the relay and members' addresses count here. Invitation
                 // codes are open only at the node's own central.
                 if matches!(push, Push::Relay { .. } | Push::Peer { .. }) {
@@ -164,7 +166,7 @@ async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -
             next_update = Instant::now() + RETRY_INTERVAL;
             continue;
         };
-        let updated = update_session(handle, client, &identity, in_session, named_by).await;
+        let updated = update_session(handle, client, &identity, in_session, named_by, &mut albums).await;
         next_update = Instant::now() + if updated.is_ok() { UPDATE_INTERVAL } else { RETRY_INTERVAL };
         let is_no_relay = named_by == NamedBy::Member && !client.relays();
         let reason = match updated {
@@ -185,8 +187,10 @@ async fn update_session(
     identity: &Identity,
     in_session: bool,
     named_by: NamedBy,
+    albums: &mut AlbumUpdates,
 ) -> Result<(), ClientError> {
     if !in_session {
+        *albums = AlbumUpdates::default();
         open_session(client, identity).await?;
         let session = client.clone();
         let note_session = move |node: &mut Node| {
@@ -205,10 +209,9 @@ async fn update_session(
         return Ok(());
     }
     announce_address(handle, client).await?;
-    send_member_lists(handle, client, identity).await?;
-    let albums = handle.with(|node| node.entered_albums.iter().copied().collect::<Vec<_>>()).await;
-    for album in albums.unwrap_or_default() {
-        find_members(handle, client, album).await?;
+    let mut is_regular = true;
+    while !albums.exchange(handle, client, identity, is_regular).await? {
+        is_regular = false;
     }
     Ok(())
 }

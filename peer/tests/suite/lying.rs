@@ -9,6 +9,7 @@ use crate::world::{Up, World, wait_for};
 use central::folder::Folder;
 use central::identity::Identity;
 use central::{Config, Pin, frame, serve};
+use commands::api::CreateAlbum;
 use crdt::keys::{Certificate, KeyPair};
 use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncWrite, split};
@@ -24,6 +25,12 @@ struct Lies {
     revokes: bool,
     /// The connection is cut, once, in place of the answer to this.
     cuts: Option<&'static str>,
+    /// This request is never answered.
+    withholds: Option<&'static str>,
+    /// A push about a device comes this many times more. The last one is forged, so a peer's refusal shows that it has read all.
+    repeats_pushes: usize,
+    /// How often each request was answered.
+    answered: BTreeMap<String, usize>,
     /// By album, the first entry seen with as many members as are wanted.
     remembered: Vec<Value>,
 }
@@ -137,6 +144,15 @@ where
             if passes && frame::write(&mut to_peer, &bytes).await.is_err() {
                 return;
             }
+            let repeats = if said["push"] == "peer" { lies.lock().unwrap().repeats_pushes } else { 0 };
+            for number in 1..=repeats {
+                if number == repeats {
+                    said["cert"]["device"] = said["cert"]["root"].clone();
+                }
+                if frame::write(&mut to_peer, &serde_json::to_vec(&said).unwrap()).await.is_err() {
+                    return;
+                }
+            }
         }
     };
     tokio::select! {
@@ -148,7 +164,9 @@ where
 impl Lies {
     /// Changes an answer, or a push; whether it is said at all.
     fn change(&mut self, what: Option<&str>, said: &mut Value) -> bool {
+        *self.answered.entry(what.unwrap_or("push").to_owned()).or_default() += 1;
         match what {
+            Some(_) if what == self.withholds => false,
             None => self.albums == Albums::Honest && self.peers == Peers::Honest,
             Some("albums") if said["ok"].is_object() => {
                 self.change_albums(&mut said["ok"]["albums"]);
@@ -394,4 +412,43 @@ fn an_account_whose_making_was_not_answered_is_not_lost() {
     assert_eq!(run.code, 0, "{run:?}");
     assert!(run.out.contains("These 24 words"), "{run:?}");
     assert_eq!(register("bob").code, 1, "it is made");
+}
+
+/// Alice has many albums. Only a new session asks about them all. Carol comes online, which an older central tells once for
+/// each album that two people share.
+#[test]
+fn many_albums_cost_the_central_no_more_than_few() {
+    const ALBUMS: usize = 70;
+    let world = World::new();
+    let liar = Liar::start(&world);
+    let (peers, at) = trip(&liar, &world, &["alice", "carol"]);
+    for number in 1..ALBUMS {
+        let create = CreateAlbum { name: format!("album {number}") };
+        peers[0].control().ask(create.into()).unwrap();
+    }
+    peers.into_iter().for_each(Up::kill);
+    let answered = |what: &str| liar.lies.lock().unwrap().answered.get(what).copied().unwrap_or(0);
+    liar.says(|lies| lies.answered.clear());
+    let alice = world.up("alice", &at);
+    wait_for("all albums", || (answered("album-put").min(answered("album-peers")) >= ALBUMS).then_some(()));
+
+    liar.says(|lies| (lies.answered, lies.repeats_pushes) = (BTreeMap::new(), 20));
+    let _carol = world.up("carol", &at);
+    let has_read_pushes = || alice.control().status().refused.contains_key("central_peer");
+    wait_for("alice to read the pushes", || has_read_pushes().then_some(()));
+    liar.says(|lies| lies.repeats_pushes = 0);
+    let home = world.home("alice");
+    home.ok(&["add-user", "carol"]);
+    let findings = || {
+        let report: Value = serde_json::from_str(&home.run(&["doctor", "--json"], "").out).unwrap();
+        let findings = report["findings"].as_array().unwrap().iter();
+        findings.filter(|finding| finding["check"] == "central").cloned().collect::<Vec<_>>()
+    };
+    assert_eq!(findings(), [] as [Value; 0]);
+    let requests = answered("album-put") + answered("album-peers") + answered("albums");
+    assert!(requests < ALBUMS, "{:?}", liar.lies.lock().unwrap().answered);
+
+    // A central that is too slow to answer about every album can be reached all the same.
+    liar.says(|lies| lies.withholds = Some("album-peers"));
+    assert_eq!(findings(), [] as [Value; 0]);
 }

@@ -7,7 +7,7 @@ use ::central::proto::{Code as Refused, PeerEntry};
 use ::central::{Client, ClientError, Pin};
 use node::CentralChoice;
 use node::diagnose::{CentralCheck, NameOwner};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use super::POLL_INTERVAL;
 use super::own_node::OwnNode;
@@ -17,6 +17,8 @@ use crate::prelude::*;
 const CONNECT_WAIT: Duration = Duration::from_millis(1_500);
 /// How long to wait for the node's own session before it counts as missing.
 const SESSION_WAIT: Duration = Duration::from_millis(1_500);
+/// How long before the deadline the questions about albums stop, so that what was found until then is reported.
+const REPORT_TIME: Duration = Duration::from_millis(200);
 
 /// What the central said.
 #[derive(Default)]
@@ -24,13 +26,13 @@ pub(super) struct CentralFindings {
     pub central: CentralCheck,
     /// Addresses that the central has for this device, but that are not this node's: a copy of its data folder runs there.
     pub copy_addresses: Vec<String>,
-    /// The members' devices in each album that was entered.
+    /// The members' devices in the entered albums that it was asked about.
     pub peers: Vec<(AlbumId, Vec<PeerEntry>)>,
-    /// Devices whose address the central knows now; `None` if it was not asked.
+    /// Devices whose address the central knows now; `None` if it was not asked about all members.
     pub announced: Option<BTreeSet<PublicKey>>,
 }
 
-pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode) -> CentralFindings {
+pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode, deadline: Instant) -> CentralFindings {
     let without_answers = |central| CentralFindings { central, ..CentralFindings::default() };
     let client = match central::wait_for_client(handle, CONNECT_WAIT).await {
         Ok(client) => client,
@@ -47,7 +49,8 @@ pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode) -> CentralF
     let mut findings = CentralFindings::default();
     let (session_error, name_owner) = check_session(handle, own_node, &client).await;
     if session_error.is_none() && own_node.name.is_some() {
-        ask_for_peers(&client, own_node, &mut findings).await;
+        // The central has answered, so it can be reached, also if there is no time to ask about every album.
+        let _ = timeout_at(deadline - REPORT_TIME, ask_for_peers(&client, own_node, &mut findings)).await;
     }
     let address = handle.with(|node| node.central.address.clone()).await;
     findings.central = CentralCheck::Connected {
@@ -60,11 +63,17 @@ pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode) -> CentralF
     findings
 }
 
-/// Asks for the members' devices in each entered album, and notes them in `findings`.
+/// Asks for the members' devices in the entered albums, and notes them in `findings`. An album is left out if earlier answers
+/// have named all its members.
 async fn ask_for_peers(client: &Client, own_node: &OwnNode, findings: &mut CentralFindings) {
     let mut announced = BTreeSet::new();
-    for album in &own_node.entered {
+    let mut named_users = BTreeSet::new();
+    for (album, members) in &own_node.entered {
+        if members.as_ref().is_some_and(|members| members.is_subset(&named_users)) {
+            continue;
+        }
         let Ok(peers) = client.album_peers(album).await else { continue };
+        named_users.extend(peers.iter().map(|peer| peer.user));
         let online_peers = peers.iter().filter(|peer| !peer.addresses.is_empty());
         announced.extend(online_peers.map(|peer| peer.cert.device));
         // The same in each album: a device has one list of addresses at the central.

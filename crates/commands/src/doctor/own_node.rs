@@ -33,8 +33,8 @@ pub(super) struct OwnNode {
     pub address: Option<String>,
     /// Addresses at which others are told to connect to this node.
     pub announces: Vec<String>,
-    /// The albums that the user has entered on this machine.
-    pub entered: Vec<AlbumId>,
+    /// The albums that the user has entered on this machine, each with its members if it has arrived.
+    pub entered: Vec<(AlbumId, Option<BTreeSet<UserId>>)>,
 }
 
 /// Reads what the node knows without asking anybody: the first observations, and what the later checks need of its state.
@@ -90,7 +90,7 @@ impl OwnNode {
             choice: node.config.central.clone(),
             address,
             announces: listen_address.map(reach::reachable_addresses).unwrap_or_default(),
-            entered: node.entered_albums.iter().copied().collect(),
+            entered: node.entered_albums.iter().map(|id| (*id, central::members_of(node, id))).collect(),
         }
     }
 }

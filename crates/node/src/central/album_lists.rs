@@ -25,18 +25,16 @@ const ROLES: [(Role, central::proto::Role); 4] = [
     (Role::Owner, central::proto::Role::Owner),
 ];
 
-/// Sends the central the member lists of all albums for which this user may sign one.
-pub(crate) async fn send_member_lists(
+/// Sends the central an album's member list, if the album is here.
+pub(super) async fn send_member_list(
     handle: &Handle,
     client: &Client,
     identity: &Identity,
+    album: AlbumId,
 ) -> Result<(), ClientError> {
     let device = identity.device.clone();
-    let lists = handle.with(move |node| {
-        let albums = node.engine.albums().filter(|album| node.my_role(album) >= Role::Curator);
-        albums.map(|album| sign_list(album, &device)).collect::<Vec<_>>()
-    });
-    for list in lists.await.unwrap_or_default() {
+    let list = handle.with(move |node| Some(sign_list(node.engine.album(&album)?, &device)));
+    if let Ok(Some(list)) = list.await {
         send_list(client, &list, identity).await?;
     }
     Ok(())

@@ -1,5 +1,7 @@
 //! Learns from the central server which devices the members of an album have and where they are, and dials them. The node asks
-//! at each update of its session; the central also reports single devices by itself.
+//! when `album_updates` says so; the central also reports single devices by itself.
+
+use std::collections::BTreeSet;
 
 use central::proto::PeerEntry;
 use central::{Client, ClientError};
@@ -45,6 +47,12 @@ pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
         node.learn_device(peer.cert.device, peer.cert, name, addresses);
     }
     node.dial_known_devices();
+}
+
+/// An album's present members; `None` if it has not arrived.
+pub fn members_of(node: &Node, album: &AlbumId) -> Option<BTreeSet<UserId>> {
+    let album = node.engine.album(album).filter(|album| has_arrived(Some(album), node.user().as_ref()))?;
+    Some(album.members().filter(|member| member.role > Role::None).map(|member| member.user).collect())
 }
 
 /// Whether enough of the album is here to tell this user's role in it. The album's first change alone names only the owner. If

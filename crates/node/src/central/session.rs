@@ -1,25 +1,28 @@
 //! What the node does on one connection with its central, the server at which members find each other.
 //!
-//! [`serve_connection`] runs an *update* ([`update_session`]) at once, then regularly, on request, and after each message that the
-//! central sends by itself. An update logs this device in if needed (that begins a *session*), tells the central this node's
-//! addresses and the members of its albums, and asks which albums the user may enter and where their members are.
+//! [`serve_connection`] runs an *update* ([`update_session`]) at once, then regularly, on request, and after messages of the
+//! central that call for one. An update logs this device in if needed (that begins a *session*) and tells the central this node's
+//! addresses. As far as [`AlbumUpdates`] finds it due, it also sends the members of albums, and asks where they are and which
+//! albums the user may enter.
 
 use std::time::Duration;
 
+use central::limits::CLIENT_PUSHES_MAX;
 use central::proto::PeerEntry;
 use central::{Client, ClientError, Push};
 use crdt::Album;
 use messages::News;
+use tokio::time::Instant;
 
-use super::album_lists::{fetch_listed_albums, note_listed_albums, send_member_lists};
+use super::album_updates::AlbumUpdates;
 use super::connecting::note_central_fault;
-use super::member_devices::{find_members, learn_members};
+use super::member_devices::learn_members;
 use super::own_devices::compare_devices;
 use crate::code::{answer, own_codes};
 use crate::run::{Handle, Node};
 use crate::{news, reach};
 
-/// How often to ask for the lists even if the central has not reported a change.
+/// Time between two regular updates. The central forgets an address after three times as long.
 pub(crate) const UPDATE_INTERVAL: Duration = Duration::from_secs(20);
 /// How long to wait after an update has failed on a connection that still works.
 const UPDATE_RETRY_WAIT: Duration = Duration::from_secs(1);
@@ -32,16 +35,30 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
     let Ok(update_request) = handle.with(|node| node.central.update_request.clone()).await else {
         return "calotype is shutting down here".into();
     };
-    let mut until_update = Duration::ZERO;
+    let (mut next_update, mut next_regular_update) = (Instant::now(), Instant::now());
     let mut in_session = false;
+    let mut albums = AlbumUpdates::default();
     loop {
-        tokio::select! {
+        let (first_push, mut is_due) = tokio::select! {
             reason = client.closed() => return reason,
-            () = tokio::time::sleep(until_update) => {}
-            () = update_request.notified() => {}
-            Some(push) = pushes.recv() => handle_push(handle, client, push).await,
+            () = tokio::time::sleep_until(next_update) => (None, true),
+            () = update_request.notified() => (None, true),
+            Some(push) = pushes.recv() => (Some(push), false),
+        };
+        // All pushes that wait share one update. An older central sends one for each album of a member who comes online.
+        let waiting_pushes = std::iter::from_fn(|| pushes.try_recv().ok()).take(CLIENT_PUSHES_MAX);
+        for push in first_push.into_iter().chain(waiting_pushes) {
+            is_due |= albums.note_push(&push);
+            handle_push(handle, client, push).await;
         }
-        let updated = update_session(handle, client, &mut in_session).await;
+        if !is_due {
+            continue;
+        }
+        let is_regular = Instant::now() >= next_regular_update;
+        if is_regular {
+            next_regular_update = Instant::now() + UPDATE_INTERVAL;
+        }
+        let updated = update_session(handle, client, &mut in_session, &mut albums, is_regular).await;
         let session_error = match &updated {
             Err(ClientError::Refused(failure)) if !in_session => Some(failure.message.clone()),
             _ => None,
@@ -49,14 +66,14 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
         // It can fail only if the node is ending.
         let _ = handle.with(move |node| node.central.session_error = session_error).await;
         match updated {
-            Ok(()) => until_update = UPDATE_INTERVAL,
+            Ok(is_complete) => next_update = if is_complete { next_regular_update } else { Instant::now() },
             Err(ClientError::Refused(failure)) => {
                 tracing::warn!("central: {failure}");
                 if let Some(revocation) = failure.revocation {
                     // It can fail only if the node is ending.
                     let _ = handle.with(move |node| node.learn_own_revocation(&revocation)).await;
                 }
-                until_update = UPDATE_INTERVAL;
+                next_update = next_regular_update;
             }
             Err(error) => {
                 note_central_fault(handle, &error).await;
@@ -64,25 +81,33 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
                     return error.to_string();
                 }
                 tracing::debug!("central: {error}");
-                until_update = UPDATE_RETRY_WAIT;
+                next_update = Instant::now() + UPDATE_RETRY_WAIT;
             }
         }
     }
 }
 
 /// Brings the central and this node up to date with each other. `in_session` says whether this device is logged in on this
-/// connection; if not, it logs in first. Does nothing while the user is logged out.
-async fn update_session(handle: &Handle, client: &Client, in_session: &mut bool) -> Result<(), ClientError> {
+/// connection; if not, it logs in first. Does nothing while the user is logged out. Returns `false` if albums are left for a
+/// further update.
+async fn update_session(
+    handle: &Handle,
+    client: &Client,
+    in_session: &mut bool,
+    albums: &mut AlbumUpdates,
+    is_regular: bool,
+) -> Result<bool, ClientError> {
     let identity = handle.with(|node| if node.signed_in { node.identity() } else { None }).await;
     let Ok(Some(identity)) = identity else {
         *in_session = false;
-        return Ok(());
+        return Ok(true);
     };
     let is_new_session = !*in_session;
     if is_new_session {
         // If the central has lost its database, it accepts the name again from a device that proves its key.
         client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await?;
         *in_session = true;
+        *albums = AlbumUpdates::default();
         let possible_relay = client.clone();
         let noted = handle.with(|node| {
             answer::forget_expired_seats(node);
@@ -96,16 +121,9 @@ async fn update_session(handle: &Handle, client: &Client, in_session: &mut bool)
     if is_new_session {
         compare_devices(handle, client).await?;
     }
-    send_member_lists(handle, client, &identity).await?;
-    let (listed_albums, unsigned_count) = fetch_listed_albums(client, &identity.certificate.user()).await?;
-    let entered_albums = handle.with(move |node| {
-        note_listed_albums(node, listed_albums, unsigned_count);
-        node.entered_albums.iter().copied().collect::<Vec<_>>()
-    });
-    for album in entered_albums.await.unwrap_or_default() {
-        find_members(handle, client, album).await?;
-    }
-    Ok(())
+    let is_complete = albums.exchange(handle, client, &identity, is_regular).await?;
+    albums.update_listing(handle, client, &identity.certificate.user(), is_regular).await?;
+    Ok(is_complete)
 }
 
 /// Tells the central at which addresses this device can be reached, and what it calls itself.
