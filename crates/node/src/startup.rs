@@ -53,7 +53,7 @@ pub async fn start_with<R: Requests>(
     let (db, recovered) =
         Db::open(&home).map_err(|error| error.failure_of("cannot open the home's database"))?;
     tracing::debug!(wal_bytes = recovered.wal_bytes, "database open");
-    let blob_store = Blobs::open(&home);
+    let blob_store = Blobs::open_with_reserve(&home);
     let account = Account::load(&home)?;
     let incarnation = load_incarnation(&db)?;
     let (sockets, new_listeners) = Sockets::open(home.path()).map_err(|error| {

@@ -82,6 +82,20 @@ pub(crate) fn is_full(e: &io::Error) -> bool {
     matches!(e.kind(), StorageFull | QuotaExceeded | FileTooLarge)
 }
 
+/// The size of a disk, and how much of it this user may still write.
+pub(crate) struct DiskSpace {
+    pub total_bytes: u64,
+    pub free_bytes: u64,
+}
+
+/// The space on the disk of `path`. `None` if its file system does not tell.
+pub(crate) fn disk_space(path: &Path) -> Option<DiskSpace> {
+    // FUSE file systems without `statfs` report no blocks at all.
+    let disk = rustix::fs::statvfs(path).ok().filter(|disk| disk.f_blocks > 0)?;
+    let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
+    Some(DiskSpace { total_bytes: bytes(disk.f_blocks), free_bytes: bytes(disk.f_bavail) })
+}
+
 /// Removes a file. Returns false if there was none.
 pub(crate) fn remove_if_there(path: &Path) -> io::Result<bool> {
     match fs::remove_file(path) {

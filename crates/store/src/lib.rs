@@ -32,7 +32,7 @@ pub mod home;
 
 pub use blobs::{
     BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, FsckProgress, FsckReport, ListError, Part,
-    PartError, PartInfo, Progress, chunk_count, chunk_list_of, verify_list,
+    PartError, PartInfo, Progress, Room, chunk_count, chunk_list_of, verify_list,
 };
 pub use checkpoints::CHECKPOINT_BYTES_MAX;
 pub use db::{

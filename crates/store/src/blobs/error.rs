@@ -59,7 +59,7 @@ pub enum BlobError {
     DiskFull {
         /// The file to be written.
         path: PathBuf,
-        /// Its size in bytes, as far as known.
+        /// Its size in bytes, as far as known, and the reserve if that is why it was refused.
         needed: u64,
     },
     /// Anything else that the system says.

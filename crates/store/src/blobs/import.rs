@@ -57,6 +57,11 @@ impl<'a> ImportGroup<'a> {
         self.paths.size(hash) == Some(size) && verify(&self.paths.blob(hash), hash).is_ok()
     }
 
+    /// The error counts the reserve as needed: else it would name fewer bytes than are free.
+    fn require_room(&self, path: &Path, size: u64) -> Result<(), BlobError> {
+        self.paths.require_room(size).map_err(write_error(path, size + self.paths.reserve_bytes))
+    }
+
     fn try_write(&self, bytes: &[u8]) -> Result<ImportState, BlobError> {
         let (hash, size) = (*blake3::hash(bytes).as_bytes(), bytes.len() as u64);
         let path = self.paths.blob(&hash);
@@ -66,6 +71,7 @@ impl<'a> ImportGroup<'a> {
         if self.is_here(&hash, size) {
             return Ok(ImportState::Named(Blob { hash, size, was_here: true }));
         }
+        self.require_room(&path, size)?;
         let temp = self.paths.temp_with(bytes).map_err(write_error(&path, size))?;
         Ok(ImportState::Written(Blob { hash, size, was_here: false }, temp))
     }
@@ -82,6 +88,7 @@ impl<'a> ImportGroup<'a> {
         if meta.len() > BLOB_BYTES_MAX {
             return Err(BlobError::TooLarge { path: path.into(), bytes: meta.len() });
         }
+        self.require_room(&self.paths.tmp(), meta.len())?;
         let write_failed = write_error(&self.paths.tmp(), meta.len());
         let mut temp = self.paths.temp().map_err(&write_failed)?;
         let mut hasher = ListBuilder::new();

@@ -2,8 +2,8 @@
 //! *home*). They are stored durably, sent to peers and fetched from them in *chunks*, and verified whenever they are read.
 //!
 //! This file has [`Blobs`] with its methods for importing, reading and removing. Its other methods are in `parts.rs`
-//! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs) and `fsck.rs` (the search
-//! for damage).
+//! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs), `room.rs` (free
+//! space) and `fsck.rs` (the search for damage).
 
 mod error;
 mod export;
@@ -14,6 +14,7 @@ mod list;
 mod part;
 mod parts;
 mod paths;
+mod room;
 mod serve;
 mod verify;
 
@@ -31,6 +32,7 @@ pub use error::{BlobError, ListError, PartError};
 pub use list::{chunk_count, chunk_list_of, verify_list};
 pub use part::{Part, Progress};
 pub use parts::PartInfo;
+pub use room::Room;
 
 /// Bytes of one chunk. The last one of a blob may be shorter. This is a power of two of BLAKE3's own 1 KiB chunks, so
 /// every chunk is one subtree of the hash.

@@ -21,11 +21,13 @@ const SYNC_THREADS: usize = 4;
 #[derive(Clone)]
 pub(super) struct BlobPaths {
     home: Home,
+    /// Bytes of the disk that blobs leave free (`room.rs`).
+    pub reserve_bytes: u64,
 }
 
 impl BlobPaths {
     pub fn new(home: &Home) -> BlobPaths {
-        BlobPaths { home: home.clone() }
+        BlobPaths { home: home.clone(), reserve_bytes: 0 }
     }
 
     pub fn blobs(&self) -> PathBuf {

@@ -56,8 +56,7 @@ impl Ballast {
 
     fn has_room(&self) -> bool {
         let folder = self.path.parent().unwrap_or(&self.path);
-        rustix::fs::statvfs(folder)
-            .is_ok_and(|fs| fs.f_bavail.saturating_mul(fs.f_frsize) > BALLAST_BYTES * ROOM_FACTOR)
+        files::disk_space(folder).is_some_and(|space| space.free_bytes > BALLAST_BYTES * ROOM_FACTOR)
     }
 
     fn fill(&self) -> io::Result<()> {

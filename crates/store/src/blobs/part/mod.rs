@@ -146,7 +146,8 @@ impl Part {
         };
         inner.verify(&list, index, bytes)?;
         let path = inner.paths.part(&inner.hash);
-        inner.file.write_all_at(bytes, chunk_begin(index)).map_err(|e| {
+        let has_room = inner.paths.require_room(bytes.len() as u64);
+        has_room.and_then(|()| inner.file.write_all_at(bytes, chunk_begin(index))).map_err(|e| {
             let progress = self.progress();
             write_error(&path, progress.size - progress.have_bytes)(e)
         })?;

@@ -36,6 +36,9 @@ impl Inner {
         if resumed > 0 {
             tracing::debug!(blob = %files::hex(hash), resumed, "download resumed");
         }
+        // Nothing is fetched for a file that cannot be completed.
+        let missing_bytes = size - inner.progress(&inner.lock()).have_bytes;
+        paths.require_room(missing_bytes).map_err(write_error(&path, missing_bytes))?;
         Ok(inner)
     }
 
