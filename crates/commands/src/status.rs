@@ -1,5 +1,6 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
+use node::disk_room::{NoRoomFor, no_room_for};
 use node::refused::RefusedFrom;
 use node::strategy_name;
 use node::version_audit::VersionCounts;
@@ -33,6 +34,9 @@ pub struct NodeState {
     pub pending_bytes: u64,
     pub pending_images: u64,
     pub disk_bytes: u64,
+    /// What the disk has no room for: `images` or `changes`. Left out while it is not full.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_full: Option<NoRoomFor>,
     /// Images that no connected member is known to have. One that is in two albums counts twice.
     pub only_copies: u64,
     /// The filtered versions here, counted by whether they are what their recipes give.
@@ -74,7 +78,7 @@ impl Command for Status {
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
         }
         let blobs = node.blobs.clone();
-        let disk_bytes = blocking(move || blobs.total_bytes()).await.unwrap_or(0);
+        let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let read_state = move |node: &mut Node| {
             let (pending_images, pending_bytes) = node.engine.pending();
@@ -95,6 +99,7 @@ impl Command for Status {
                 pending_bytes,
                 pending_images,
                 disk_bytes,
+                disk_full: no_room_for(node, room),
                 only_copies: only_copies.count() as u64,
                 versions: node.version_counts(),
                 inexact,
@@ -140,6 +145,7 @@ impl Show for NodeState {
             ("peers", format!("{} linked", self.peers)),
             ("to download", to_download),
             ("on disk", human::bytes(self.disk_bytes)),
+            ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("copies", only_copies),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),

@@ -73,6 +73,8 @@ pub struct Engine {
     albums: BTreeMap<AlbumId, Replica>,
     /// Albums with a failed write. Each is read again from the store once none of its writes is under way.
     failed_albums: BTreeSet<AlbumId>,
+    /// See [`Engine::pause_receiving`].
+    is_receiving_paused: bool,
     links: Links,
     transfer: Transfer,
     outbox: Outbox,
@@ -123,6 +125,7 @@ impl Engine {
             me: None,
             albums: BTreeMap::new(),
             failed_albums: BTreeSet::new(),
+            is_receiving_paused: false,
             links: Links::default(),
             transfer: Transfer::default(),
             outbox: Outbox::default(),

@@ -51,6 +51,9 @@ impl Engine {
         came_by: OpsFrom,
     ) -> ReceivedOps {
         let mut received = ReceivedOps::default();
+        if self.is_receiving_paused {
+            return received;
+        }
         let mut new_ops: Vec<Arc<Op>> = Vec::new();
         let mut is_old_copy = false;
         for text in texts {

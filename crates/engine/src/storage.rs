@@ -8,6 +8,8 @@
 //! 2. It waits until the shell has reported all writes of that album.
 //! 3. It asks the shell to read the album again ([`Action::Reload`]), and goes on from what the disk has. If even that
 //!    read fails, the node stops.
+//!
+//! The lost ops would then be fetched again at once. The shell prevents that by [`Engine::pause_receiving`].
 
 use std::sync::Arc;
 
@@ -20,6 +22,17 @@ use crate::transfer;
 use crate::{Action, Engine};
 
 impl Engine {
+    /// Stops taking ops from peers, because they cannot be stored, or takes them again. Own edits and answers to peers go on.
+    /// After a pause, [`Engine::compare`] fetches what was left out.
+    pub fn pause_receiving(&mut self, is_paused: bool) {
+        self.is_receiving_paused = is_paused;
+    }
+
+    /// Starts no fetch of a blob before `time`, because the disk has no room for it.
+    pub fn pause_fetches_until(&mut self, time: u64) {
+        self.transfer.paused_until = time;
+    }
+
     /// Takes in an album from the disk. `start` is empty, or the album as a checkpoint saved it; `ops` are those stored
     /// after that.
     pub(crate) fn on_loaded(&mut self, now: u64, start: Album, ops: Vec<Arc<Op>>) {

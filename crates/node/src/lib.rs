@@ -35,6 +35,7 @@ pub mod devices;
 pub mod diagnose;
 #[cfg(test)]
 mod disk_failure_tests;
+pub mod disk_room;
 pub mod display_names;
 pub mod firewall;
 pub mod fsck;

@@ -18,12 +18,12 @@ mod storage;
 
 use std::time::Duration;
 
-use engine::{Action, Event};
+use engine::{Action, Event, Outcome};
 use messages::Failure;
 
 use crate::news::BytesOrigin;
 use crate::small_blobs::SmallBlob;
-use crate::{news, version_audit};
+use crate::{disk_room, news, version_audit};
 use peer_requests::BlobPart;
 
 pub use clock::{clock_ms, rfc3339};
@@ -83,6 +83,9 @@ impl Node {
 
     /// Passes an event to the engine, and carries out what the engine wants then.
     pub fn feed(&mut self, event: Event) {
+        if matches!(event, Event::Fetched { outcome: Outcome::NoRoom, .. }) {
+            disk_room::on_failed_download(self);
+        }
         self.engine.handle(self.now(), event);
         self.note_engine_refusals();
         self.carry_out();

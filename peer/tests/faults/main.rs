@@ -5,6 +5,7 @@
 
 mod central;
 mod floods;
+mod full_disk;
 mod helpers;
 mod homes;
 mod kills;

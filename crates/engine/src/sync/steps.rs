@@ -54,6 +54,8 @@ impl Engine {
         };
         let has_equal_heads = round.their_roots.is_some_and(|theirs| theirs.heads == our_heads);
         match request {
+            // The hello has told the peer our roots, so that it can fetch our ops.
+            _ if self.is_receiving_paused => self.end_round(now, peer, album),
             Request::Hello { is_answered: true } if has_equal_heads => self.end_round(now, peer, album),
             Request::Hello { is_answered: true } => {
                 let request = Request::Tree { differing_nodes: None };

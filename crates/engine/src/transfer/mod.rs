@@ -43,7 +43,7 @@ pub(crate) struct Transfer {
     /// a blob any more, as all devices keep the files of removed images, which may be brought back.
     copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
     /// Until when fetches pause because this disk was full; 0 if they do not.
-    paused_until: u64,
+    pub(crate) paused_until: u64,
 }
 
 /// A blob that is wanted and not here.

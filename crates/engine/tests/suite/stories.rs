@@ -503,3 +503,22 @@ fn many_lives_are_received_by_all() {
         assert!(matches!(other.receive(op, Trust::Verify), Receipt::Received(_)));
     }
 }
+
+/// While a peer cannot store ops, it neither takes nor fetches any. Its own edits still reach the others.
+#[test]
+fn a_paused_peer_fetches_no_ops_until_it_goes_on() {
+    let mut world = World::of(17, 2, Strategy::Op);
+    let album = world.shared_album(Role::Contributor);
+    world.settle(album);
+    world.peers[1].engine.as_mut().unwrap().pause_receiving(true);
+    let pulled = |world: &World| world.engine(1).counters().get("ops_in").copied();
+    let pulled_before = pulled(&world);
+    world.write(0, album, people::chat("missed"));
+    world.write(1, album, people::chat("sent"));
+    world.run(120_000);
+    assert_eq!(pulled(&world), pulled_before);
+    assert_eq!([0, 1].map(|at| world.album(at, album).chat().count()), [2, 1]);
+    world.peers[1].engine.as_mut().unwrap().pause_receiving(false);
+    world.settle(album);
+    assert_eq!(world.album(1, album).chat().count(), 2);
+}

@@ -24,6 +24,7 @@ use crate::central::CentralState;
 use crate::checkpoint::Checkpoints;
 use crate::code::answer::Codes;
 use crate::copied_home::CopiedHomes;
+use crate::disk_room::DiskRoom;
 use crate::display_names::NameOwners;
 use crate::gate::Gate;
 use crate::internet::Internet;
@@ -115,6 +116,8 @@ pub struct Node {
     pub(crate) peer_inputs: mpsc::Sender<Input>,
     /// Who waits to hear that a write of the engine's is on the disk.
     pub(super) pending_writes: BTreeMap<Token, Vec<oneshot::Sender<Result<(), Failure>>>>,
+    /// What waits for room on the disk.
+    pub(crate) disk_room: DiskRoom,
     /// The previews and small images that are still to be fetched.
     pub(crate) small_blobs: SmallBlobs,
     /// Requests of peers that the engine has not answered yet.
@@ -206,6 +209,7 @@ impl Node {
             net_events: net_events_sender,
             peer_inputs: peer_inputs_sender,
             pending_writes: BTreeMap::new(),
+            disk_room: DiskRoom::default(),
             small_blobs: SmallBlobs::default(),
             pending_calls: BTreeMap::new(),
             last_call: 0,

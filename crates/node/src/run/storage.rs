@@ -19,7 +19,7 @@ use tokio::sync::oneshot;
 
 use super::Node;
 use super::clock::clock_ms;
-use crate::{news, random_bytes};
+use crate::{disk_room, news, random_bytes};
 
 /// The result of a write that is under way. Await it before anything is acknowledged.
 pub type Durable = oneshot::Receiver<Result<(), Failure>>;
@@ -66,6 +66,7 @@ impl Node {
                 Err(failure)
             }
             Err(error) => {
+                disk_room::on_failed_write(self, &error);
                 self.feed(Event::NotPersisted { token, album });
                 Err(error.failure())
             }

@@ -117,6 +117,7 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
         pending_bytes: 34_000_000,
         pending_images: 12,
         disk_bytes: 1_250_000_000,
+        disk_full: None,
         only_copies: 1,
         versions: VersionCounts {
             verified: 12,

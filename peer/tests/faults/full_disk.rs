@@ -1,0 +1,163 @@
+//! A member whose home lies on a small disk: a tmpfs that only the test's own processes see.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+
+use serde_json::Value;
+
+use crate::world::{Home, PATIENCE, Up, World, bitmap, one_digest, wait_for};
+
+/// Set for the test program that runs with mounts of its own.
+const OWN_MOUNTS: &str = "CALOTYPE_TEST_OWN_MOUNTS";
+
+/// Runs `test` in a world in which bob's home has a disk of 12 MiB, too small for the database's own reserve. Mounting takes a
+/// namespace, so the calling test is started once more in one.
+fn with_small_disk(test: fn(&World)) {
+    if std::env::var_os(OWN_MOUNTS).is_none() {
+        let unshare = || {
+            let mut command = Command::new("unshare");
+            command.args(["--user", "--map-root-user", "--mount"]);
+            command
+        };
+        if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
+            assert!(std::env::var_os("CI").is_none(), "there are no namespaces here");
+            return println!("not tried: there are no namespaces here");
+        }
+        let name = std::thread::current().name().unwrap().to_owned();
+        let mut again = unshare();
+        again.arg(std::env::current_exe().unwrap()).args(["--exact", &name]).env(OWN_MOUNTS, "1");
+        let run = again.output().unwrap();
+        let out = String::from_utf8_lossy(&run.stdout);
+        return assert!(run.status.success() && out.contains(" 1 passed"), "{out}");
+    }
+    let world = World::new();
+    let home = world.path("bob");
+    std::fs::create_dir(&home).unwrap();
+    let mount =
+        Command::new("mount").args(["-t", "tmpfs", "-o", "size=12m,mode=0700", "small"]).arg(&home).status();
+    assert!(mount.unwrap().success());
+    test(&world);
+    assert!(Command::new("umount").arg("-l").arg(home).status().unwrap().success());
+}
+
+/// Fills bob's disk except for `left` bytes.
+fn fill(world: &World, left: u64) {
+    let mut file = std::fs::File::create(world.path("bob/filler")).unwrap();
+    while file.write_all(&[1; 4096]).is_ok() {}
+    file.set_len(file.metadata().unwrap().len() - left).unwrap();
+}
+
+/// Writes `count` different pictures of 480 kB into the folder `photos`.
+fn photos(world: &World, count: u8) {
+    std::fs::create_dir(world.path("photos")).unwrap();
+    for number in 0..count {
+        let mut bytes = bitmap(400, 400);
+        bytes[100] = number;
+        std::fs::write(world.path(&format!("photos/{number}.bmp")), bytes).unwrap();
+    }
+}
+
+/// Bob's `watch`, once it listens, and its news.
+fn watch(world: &World) -> (Up, Receiver<Value>) {
+    let mut child = world.home("bob").command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
+    let (sender, news) = channel();
+    std::thread::spawn(move || {
+        lines.map(|line| serde_json::from_str(&line).unwrap()).try_for_each(|it| sender.send(it))
+    });
+    wait_for("watch to listen", || {
+        world.home("alice").ok(&["say", "listening"]);
+        news.try_recv().ok()
+    });
+    (Up::not_ready(child), news)
+}
+
+/// The warnings that bob gets before a last chat line of alice's.
+fn warnings(world: &World, news: &Receiver<Value>) -> Vec<String> {
+    world.home("alice").ok(&["say", "the end"]);
+    let news = std::iter::repeat_with(|| news.recv_timeout(PATIENCE).unwrap());
+    let warnings = news.take_while(|news| news["text"] != "the end").filter(|news| news["kind"] == "warning");
+    warnings.map(|news| news["text"].as_str().unwrap().to_owned()).collect()
+}
+
+fn wait_until_full(home: &Home<'_>, what: &str) {
+    wait_for("the status to say so", || (home.json(&["status"])["disk_full"] == what).then_some(()));
+    assert!(home.ok(&["status"]).contains("FULL: no room for"));
+}
+
+#[test]
+fn edits_that_cannot_be_stored_are_not_fetched_until_there_is_room() {
+    with_small_disk(|world| {
+        let peers = world.trip(&["alice", "bob"]);
+        let (alice, bob) = (world.home("alice"), world.home("bob"));
+        let (_watch, news) = watch(world);
+        world.sync(&["alice", "bob"]);
+        fill(world, 0);
+        let ops_in = || bob.json(&["net"])["counters"]["ops_in"].as_u64().unwrap();
+        let before = ops_in();
+        alice.ok(&["say", "one"]);
+        wait_for("the line to come", || (ops_in() > before).then_some(()));
+        wait_until_full(&bob, "changes");
+        // This outlasts several looks at the disk.
+        assert_eq!(bob.run(&["sync", "--timeout", "3s"], "").code, 7);
+        alice.ok(&["say", "two"]);
+        assert_eq!(bob.run(&["sync", "--timeout", "500ms"], "").code, 7);
+        assert_eq!(ops_in(), before + 1);
+
+        std::fs::remove_file(world.path("bob/filler")).unwrap();
+        one_digest(&[&peers[0].control(), &peers[1].control()]);
+        assert_eq!(bob.json(&["status"]).get("disk_full"), None);
+        let warnings = warnings(world, &news);
+        assert!(
+            matches!(&warnings[..], [text] if text.contains("full: no room for changes")),
+            "{warnings:?}"
+        );
+    });
+}
+
+#[test]
+fn downloads_leave_room_for_edits_and_go_on_when_there_is_more() {
+    with_small_disk(|world| {
+        let peers = world.trip(&["alice", "bob"]);
+        let (alice, bob) = (world.home("alice"), world.home("bob"));
+        let (_watch, news) = watch(world);
+        fill(world, 4 << 20);
+        photos(world, 10);
+        alice.ok(&["add-image", "photos"]);
+        wait_until_full(&bob, "images");
+        for _ in 0..5 {
+            bob.ok(&["say", "still here"]);
+        }
+        one_digest(&[&peers[0].control(), &peers[1].control()]);
+        assert!(peers[1].control().status().pending_images > 0);
+
+        std::fs::remove_file(world.path("bob/filler")).unwrap();
+        wait_for("all images", || {
+            let status = peers[1].control().status();
+            (status.pending_images == 0 && status.disk_full.is_none()).then_some(())
+        });
+        let warnings = warnings(world, &news);
+        assert!(matches!(&warnings[..], [text] if text.contains("full: no room for more")), "{warnings:?}");
+    });
+}
+
+#[test]
+fn an_import_leaves_room_for_edits() {
+    with_small_disk(|world| {
+        let _peer = world.trip(&["bob"]);
+        let bob = world.home("bob");
+        fill(world, 5 << 20);
+        photos(world, 12);
+        let import = bob.run(&["add-image", "photos"], "");
+        assert!(import.code != 0 && import.err.contains("disk full"), "{import:?}");
+        let names = bob.names();
+        assert!(!names.is_empty(), "what fits is added");
+        // These need more room than the last refused picture can have left.
+        for _ in 0..50 {
+            bob.ok(&["say", &"x".repeat(1500)]);
+        }
+        bob.ok(&["rate-image", &names[0], "5"]);
+        bob.ok(&["remove-image", &names[0]]);
+    });
+}
