@@ -69,6 +69,20 @@ impl Engine {
         self.fetch_due(now);
     }
 
+    /// Makes sure that there are rounds with a linked peer which is known to have the album. An owner needs this when only the
+    /// beginning of the history has arrived: it gives them their role, but does not name the peer's user yet. Returns `false` if
+    /// the peer is not linked or no member any more.
+    pub fn keep_pulling(&mut self, now: u64, album: AlbumId, peer: PublicKey) -> bool {
+        if matches!(self.membership(&peer, &album), Some(Membership::Former) | None) {
+            return false;
+        }
+        if self.links.round_state(&peer, &album).is_none() {
+            self.sync_by(now, album, peer);
+            self.sync_due(now);
+        }
+        true
+    }
+
     /// A peer began a round of its own and told its roots. If they differ from ours, we start one too, since a round
     /// only fetches. But not if our last round ended with just this difference: two peers would wake each other for
     /// ever.

@@ -181,3 +181,22 @@ fn access_ends_with_membership_and_with_a_device() {
     alice.gossip(OTHER, &ops);
     assert!(!may(&alice, &bobs));
 }
+
+/// Alice is the owner, so the album's first op gives her a role. If the op that lets Carol in has not arrived, only the shell knows
+/// that Carol can bring it.
+#[test]
+fn an_owner_pulls_from_an_unknown_peer_when_told_to() {
+    let mut alice = SingleEngine::new();
+    let (album, now, carol) = (alice.album, alice.now, people::device_key(b'c'));
+    let count_asks = |actions: Vec<Action>| {
+        actions.iter().filter(|action| matches!(action, Action::Ask { peer, .. } if *peer == carol)).count()
+    };
+    assert!(!alice.engine.keep_pulling(now, album, carol), "she is not linked");
+    assert_eq!(count_asks(alice.link(b'c')), 0);
+    for expected_asks in [1, 0] {
+        assert!(alice.engine.keep_pulling(now, album, carol));
+        assert_eq!(count_asks(alice.drain()), expected_asks);
+    }
+    alice.engine.edit(now, album, vec![people::role(b'b', crdt::fact::Role::None)], vec![]).unwrap();
+    assert!(!alice.engine.keep_pulling(now, album, bob()), "he was removed");
+}
