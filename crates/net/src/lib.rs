@@ -285,6 +285,8 @@ impl Net {
     /// No event is sent afterwards. The links that this ends have no [`Event::LinkDown`].
     pub async fn shutdown(self) {
         self.shared.stop.cancel();
+        // Whoever accepts guests may hold a `Linker`, and with it this sender: they would wait for ever.
+        state::lock(&self.shared.guests).take();
         self.shared.tasks.close();
         self.shared.tasks.wait().await;
         self.shared.bus.wait_until_stopped().await;
