@@ -107,8 +107,9 @@ impl Node {
     }
 
     /// Remembers the devices that members write with, so that two members find each other even while whoever let them in
-    /// is away.
+    /// is away. New ones are dialled: across the internet both sides have to look for each other.
     pub fn learn_authors(&mut self, album: AlbumId, ops: &[Arc<Op>]) {
+        let mut has_new_device = false;
         // Ops are the signed changes to an album. A device's first one has an `intro`: its key, and its user's certificate for it.
         for intro in ops.iter().filter_map(|op| op.header.intro).filter(|intro| !intro.is_root()) {
             let certificate = Certificate { root: intro.root, device: intro.device, sig: intro.cert };
@@ -119,7 +120,11 @@ impl Node {
             let is_new = Some(device) != self.device() && !self.known_devices.contains_key(&device);
             if is_members_device && is_new {
                 self.learn_device(device, certificate, None, Vec::new());
+                has_new_device = true;
             }
+        }
+        if has_new_device {
+            self.dial_known_devices();
         }
     }
 
