@@ -70,7 +70,8 @@ impl Lan {
         Ok(lan)
     }
 
-    fn announce(&self, announcement: &Announcement) -> Result<(), LanError> {
+    /// Announces one more service, until this is dropped.
+    pub fn announce(&self, announcement: &Announcement) -> Result<(), LanError> {
         // A random name, which says nothing about the machine or its user.
         let instance = format!("{:016x}", rand::random::<u64>());
         let host = format!("calotype-{instance}.local.");

@@ -27,6 +27,7 @@ pub use crate::shared::effects::{Effect, ImageNames, LogEntry, NamedImage};
 pub use crate::shared::entering::EnteredAlbum;
 pub use crate::shared::membership::{GivenRole, Membership};
 pub use crate::shared::new_device::RecoveredAccount;
+pub use crate::shared::returning::AlbumSearch;
 
 /// A result whose failure says what is wrong, why, and what to do next.
 pub type Result<T, E = Failure> = std::result::Result<T, E>;

@@ -3,7 +3,9 @@
 //! A code is a number and three random words. The number is that of a mailbox at the central, the server through which
 //! members find each other. [`Invite`] signs an invitation with the words in it, and seals (encrypts) it into one box for
 //! each device that may let the guest in. It leaves the boxes in the mailbox. So another member's device can answer the guest
-//! while this one is offline.
+//! while this one is offline. `invite/direct.rs` makes the codes that no central has.
+
+mod direct;
 
 use ::central::client::Client;
 use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
@@ -32,12 +34,17 @@ const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
 /// up. It also works while you are offline, if the owner or another curator is online; a code for a curator waits for
 /// the owner.
 ///
-/// With --uses 12 the same code lets twelve people in; each wrong guess takes one place.
+/// With --uses 12 the same code lets twelve people in; each wrong guess takes one place. While the central server is
+/// off, only this machine answers a new code.
+///
+/// A member who has lost their machine, and has recovered their account on a new one, gets their albums back by a code made
+/// with --back. Any member can make that one; it lets nobody else in.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype invite trip
   calotype invite trip --role viewer
   calotype invite club --uses 12
+  calotype invite --back alice
   /invite --cancel 7")]
 pub struct Arguments {
     /// Album to let somebody into (default: the current one)
@@ -52,12 +59,18 @@ pub struct Arguments {
     /// End the code of this number instead
     #[arg(long, value_name = "NUMBER", conflicts_with_all = ["into", "role", "uses"])]
     pub cancel: Option<u32>,
+    /// Give this member their albums back on a new machine instead
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["into", "role", "uses", "cancel"])]
+    pub back: Option<String>,
 }
 
 impl Arguments {
     pub(super) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(number) = self.cancel {
             return Ok(DoorTask::Ask(CancelInvite { number }.into()));
+        }
+        if let Some(user) = self.back {
+            return Ok(DoorTask::Ask(InviteBack { user }.into()));
         }
         let album = match (self.into, context.album()) {
             (Some(into), Some(album)) if into != album => {
@@ -85,6 +98,12 @@ pub struct CancelInvite {
     pub number: u32,
 }
 
+/// Makes a code by which a member gets their albums back.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct InviteBack {
+    pub user: String,
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InviteCode {
     /// The code to tell the guest: a number and three words.
@@ -103,6 +122,12 @@ pub struct InviteCode {
     /// How many people the code is for.
     #[serde(default = "one_person")]
     pub uses: u32,
+    /// Why the central could not take the code. Only this machine answers it then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub central_away: Option<String>,
+    /// The member to whom the code gives albums back. `album` then lists their names, and `role` is `none`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub back: Option<String>,
 }
 
 impl Command for Invite {
@@ -112,7 +137,12 @@ impl Command for Invite {
         let label = self.album;
         // From here on the album has its id: another one may become the current album while this command waits.
         let album = node.with(move |node| may_invite(node, label.as_deref(), role)).await??;
-        let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+        let client = match direct::answering_central(node).await {
+            Ok(client) => client,
+            Err(failure) => {
+                return direct::invite_without_central(node, (album, role), self.uses, failure).await;
+            }
+        };
         // If the central runs on this machine, guests have to be able to connect to it.
         let mut access = reach::open_to_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
         let dht_asked_at = tokio::time::Instant::now();
@@ -144,6 +174,8 @@ impl Command for Invite {
             central: access.chosen_central,
             network: access.network,
             uses: self.uses,
+            central_away: None,
+            back: None,
         }))
     }
 }
@@ -240,6 +272,8 @@ fn seal_invite(
         uses,
         reported_users: Vec::new(),
         reported_wrong_guesses: 0,
+        is_direct: false,
+        returning_member: None,
     };
     Ok(SealedInvite { boxes: boxes.collect(), own_code, album_name: album.name().to_owned() })
 }
@@ -277,12 +311,15 @@ impl Command for CancelInvite {
             let hint = "/invites lists your codes with their numbers";
             return Err(Failure::new(Code::NotFound, message, hint));
         };
-        let closed = central::wait_for_client(node, CENTRAL_WAIT).await?.mailbox_close(self.number).await;
-        closed.map_err(central::client_failure)?;
+        // This comes first, because guests nearby can use the code at this machine while the central is away.
+        node::code::answer::stop_answering(node, own_code.id, own_code.until).await?;
+        if !own_code.is_direct {
+            let closed = central::wait_for_client(node, CENTRAL_WAIT).await?.mailbox_close(self.number).await;
+            closed.map_err(central::client_failure)?;
+        }
         if own_code.is_open() {
             (own_code.state, own_code.is_end_reported) = (MailboxState::Closed, true);
             own_codes::store(node, &own_code).await?;
-            node::code::answer::stop_answering(node, own_code.id, own_code.until).await?;
         }
         reply_done(format!("the code {} lets nobody in any more", own_code.code()))
     }
@@ -297,13 +334,29 @@ impl Show for InviteCode {
             0 | 1 => ("your guest types", "one person".to_owned(), "a wrong guess uses it up"),
             uses => ("your guests type", format!("{uses} people"), "each wrong guess takes one place"),
         };
+        let (album, role) = (clean(&self.album), clean(&self.role));
+        let (guests, purpose) = match &self.back {
+            Some(user) => (
+                format!(
+                    "after calotype recover {} --yes on the new machine, they type",
+                    quote_if_needed(user)
+                ),
+                format!("gives {album} back to {}, and nothing to anybody else", clean(user)),
+            ),
+            None => (guests.to_owned(), format!("lets {people} into {album} as {role}")),
+        };
+        let only_here = match (&self.central_away, &self.back) {
+            (Some(why), _) => {
+                format!("{}\nso only this machine answers the code: keep calotype running\n", clean(why))
+            }
+            (None, Some(_)) => "only this machine answers the code: keep calotype running\n".to_owned(),
+            (None, None) => String::new(),
+        };
         Page {
             out: format!("{code}\n"),
             notes: format!(
                 "{guests}: calotype join {code_with_central}\n\
-                 it lets {people} into {} as {}, until {}; {wrong_guess_effect}\n{}",
-                clean(&self.album),
-                clean(&self.role),
+                 it {purpose}, until {}; {wrong_guess_effect}\n{}{only_here}",
                 codes::expiry_text(&self.expires),
                 codes::network_text(self.network.as_ref(), &format!("calotype join {code}"))
             ),

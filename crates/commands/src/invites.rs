@@ -41,6 +41,9 @@ pub struct InviteEntry {
     /// Everybody who joined with it.
     #[serde(default)]
     pub users: Vec<String>,
+    /// The member to whom it gives their albums back. Such a code has no album, and its role is `none`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub back: Option<String>,
 }
 
 impl Command for Invites {
@@ -59,6 +62,8 @@ impl Command for Invites {
                 let users = album
                     .map(|album| seats::joined_users(album, &own_code.id, own_code.uses))
                     .unwrap_or_default();
+                let returned = own_code.returning_member.filter(|_| state == MailboxState::Used);
+                let users = returned.map_or(users, |member| vec![member]);
                 let users: Vec<String> = users.iter().map(|user| node.name_of(user)).collect();
                 InviteEntry {
                     number: own_code.number,
@@ -66,6 +71,7 @@ impl Command for Invites {
                         .then(|| own_code.code().to_string()),
                     album: album.map(|album| album.name().to_owned()).unwrap_or_default(),
                     role: own_code.role.to_string(),
+                    back: own_code.returning_member.map(|member| node.name_of(&member)),
                     state: format!("{state:?}").to_lowercase(),
                     expires: rfc3339(own_code.until),
                     user: users.first().cloned(),
@@ -110,10 +116,14 @@ impl Show for InviteList {
                 (None, _) => format!("{}-…", entry.number),
             };
             let is_open = entry.code.is_some();
+            let (album, role) = match &entry.back {
+                Some(member) => (format!("albums of {member}"), "back"),
+                None => (entry.album.clone(), entry.role.as_str()),
+            };
             vec![
                 left(code).paint(|t| if is_open { paint.bold(t) } else { t.to_owned() }),
-                left(shorten(&entry.album, NAME_COLUMNS)),
-                left(clean(&entry.role)),
+                left(shorten(&album, NAME_COLUMNS)),
+                left(clean(role)),
                 left(state_text(&entry.state)).paint(|t| if is_open { paint.good(t) } else { paint.dim(t) }),
                 left(format!("until {}", expiry_text(&entry.expires))).paint(|t| paint.dim(t)),
                 left(joined_text(entry)),

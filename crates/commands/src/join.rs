@@ -4,11 +4,11 @@
 //! [`Join`] goes through these steps:
 //! 1. It notes the attempt on disk (a try, `join/tries.rs`), so that it can go on after it was cut off.
 //! 2. It finds where the code is open: at a central (a server through which members find each other), or on the inviter's own
-//!    machine across the internet.
+//!    machine, nearby or across the internet.
 //! 3. It makes an account, if one is wanted. A guest without an account usually sends [`Begin`] first, which does steps 2 and 3.
 //! 4. It proves to a member's device that it knows the code, and is let in (`join/at_central.rs`, or `join_directly`). The result
 //!    is the offer: the member's description of the album.
-//! 5. It enters that album, and waits for its history.
+//! 5. It enters that album, and waits for its history. A code that gives a member their albums back leads to all of these.
 
 mod at_central;
 mod failures;
@@ -16,12 +16,14 @@ mod tries;
 
 use crdt::keys::user_id;
 use node::code::exchange::{AlbumOffer, Joiner};
+use node::code::giving_back;
 use node::code::invite_words::SpokenCode;
+use node::code::nearby::{self, CodeHost};
 use node::code::visiting::{self, JoinError};
 use tokio::time::Instant;
 
 use self::at_central::join_at_central;
-use self::failures::{no_connection, refusal, wrong_words};
+use self::failures::{host_went_away, no_connection, refusal, wrong_words};
 use self::tries::{JoinTry, delete_try, resume_or_begin};
 use crate::api::Progress;
 use crate::prelude::*;
@@ -29,7 +31,12 @@ use crate::register::{Register, stopped_before_account};
 use crate::shared::account::{CENTRAL_WAIT, Session};
 use crate::shared::codes;
 use crate::shared::entering::{ENTER_WAIT, next_steps, open_album};
+use crate::shared::new_device::RecoveredAccount;
+use crate::shared::returning::search_albums;
 use crate::when;
+
+/// Time between two checks whether the device that has answered is linked.
+const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Enter an album with the code that somebody told you
 ///
@@ -147,8 +154,8 @@ impl Command for Join {
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         let join_try = resume_or_begin(node, &code).await?;
-        // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is open across the internet
-        // and not at a central.
+        // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
+        // a central.
         let (located_number, mut inviter_host) =
             node.with(|node| (node.codes.located_number.take(), node.codes.located_host.take())).await?;
         // A try that has received an offer goes on, even if the code has ended meanwhile.
@@ -171,6 +178,9 @@ impl Command for Join {
             None => join_at_central(node, &code, join_try, deadline, progress_sender).await,
         };
         let joined = match offer {
+            Ok(offer) if giving_back::is_offer(&offer) => {
+                take_albums_back(node, user_id(&offer.by.root), progress_sender).await
+            }
             Ok(offer) => enter_offered_album(node, offer, session.clone()).await,
             Err(failure) => Err(failure),
         };
@@ -190,7 +200,7 @@ async fn find_code(
     central: Option<String>,
     deadline: Instant,
     progress_sender: &ProgressSender,
-) -> Result<Option<visiting::InviterHost>> {
+) -> Result<Option<CodeHost>> {
     let is_central_named = central.is_some();
     let not_found = match visiting::find_host(node, number, central, CENTRAL_WAIT).await {
         Err(failure) if failure.code == Code::NotFound && !is_central_named => failure,
@@ -206,18 +216,27 @@ async fn find_code(
     }
 }
 
-/// Exchanges the messages directly with the inviter's machine, across the internet. Returns the album that lets this user in.
+/// Exchanges the messages directly with the inviter's machine. Returns the album that lets this user in.
 async fn join_directly(
     node: &Handle,
     code: &SpokenCode,
     join_try: &JoinTry,
-    host: visiting::InviterHost,
+    host: CodeHost,
     deadline: Instant,
     progress_sender: &ProgressSender,
 ) -> Result<AlbumOffer> {
-    report_waiting(progress_sender, "connecting through both routers");
     let joiner = Joiner::new(code.clone(), join_try.seed.0);
-    let error = match visiting::join_host(node, &joiner, host, deadline).await {
+    let (joined, no_connection) = match host {
+        CodeHost::Nearby(address) => {
+            report_waiting(progress_sender, "connecting with the machine of who invited you");
+            (nearby::join_host(node, &joiner, code.number, address).await, host_went_away(address))
+        }
+        CodeHost::Internet(host) => {
+            report_waiting(progress_sender, "connecting through both routers");
+            (visiting::join_host(node, &joiner, *host, deadline).await, no_connection())
+        }
+    };
+    let error = match joined {
         Ok(offer) => {
             delete_try(node, code).await?;
             return Ok(offer);
@@ -226,7 +245,7 @@ async fn join_directly(
     };
     let failure = match error {
         // The same try may go on later.
-        JoinError::NoConnection => return Err(no_connection()),
+        JoinError::NoConnection => return Err(no_connection),
         JoinError::WrongWords => wrong_words(code),
         JoinError::Refused(refused) => refusal(&refused.code, &refused.message),
         JoinError::Failed(failure) => failure,
@@ -257,6 +276,19 @@ async fn sign_in(
         None if has_account && signed_in => Ok(None),
         None => Err(edit_failure(EditError::NoUser)),
     }
+}
+
+/// Gets this user's albums from the device of `member` that has just answered.
+async fn take_albums_back(node: &Handle, member: UserId, progress_sender: &ProgressSender) -> Result<Reply> {
+    // The search asks the devices that are linked, and the link is up only a moment after the answer.
+    let deadline = Instant::now() + ENTER_WAIT;
+    let is_linked = move |node: &mut Node| node.engine.linked().any(|(_, user)| user == member);
+    while !node.with(is_linked).await? && Instant::now() < deadline {
+        tokio::time::sleep(LINK_CHECK_INTERVAL).await;
+    }
+    let mut account = node.with(|node| RecoveredAccount::read(node, Vec::new())).await??;
+    search_albums(node, &mut account, progress_sender).await?;
+    Ok(Reply::Recovered(account))
 }
 
 /// Enters the album, and waits until its history has arrived.

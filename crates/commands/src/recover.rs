@@ -2,7 +2,7 @@
 //!
 //! The words encode the account's root key, which certifies its devices. With that key the command certifies this machine,
 //! and sets a new password at the central, the server that keeps the accounts. The home, calotype's data folder here, must
-//! have no account yet.
+//! have no account yet. Albums that the central does not list are looked for at their members (`shared/returning.rs`).
 
 use crdt::keys::KeyPair;
 use node::account::Account;
@@ -12,12 +12,14 @@ use crate::RecoveryWordsSource;
 use crate::prelude::*;
 use crate::shared::account::CENTRAL_WAIT;
 use crate::shared::new_device::adopt_account;
+use crate::shared::returning::search_albums;
 
 /// Bring your account back on this machine by its 24 recovery words
 ///
 /// For a lost or broken machine: you are the same member again, with the same albums. Asks for the words, then twice
 /// for a new password, which replaces the old one. /devices shows the lost machine, /revokeDevice shuts it out. With
-/// --yes the account is made anew if the central server has lost it.
+/// --yes the account is made anew if the central server has lost it, or was on the lost machine. The albums then come from their
+/// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype recover alice
@@ -64,7 +66,7 @@ pub struct Recover {
 }
 
 impl Command for Recover {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { user, words, password, anew } = self;
         let seed = recovery::seed_of(&words.0)?;
         let root = KeyPair::from_seed(&seed);
@@ -99,7 +101,11 @@ impl Command for Recover {
             return Err(failure);
         }
         client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
-        adopt_account(node, account).await
+        let mut reply = adopt_account(node, account).await?;
+        if let Reply::Recovered(account) = &mut reply {
+            search_albums(node, account, progress_sender).await?;
+        }
+        Ok(reply)
     }
 }
 

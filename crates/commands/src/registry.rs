@@ -112,7 +112,7 @@ commands! {
     remove_user: in_album RemoveUser changes RemoveUser;
     held: typed Held(Arguments) asks Held answers Held(HeldList);
     verify_user: typed VerifyUser(VerifyUser) asks VerifyUser answers SafetyWords(SafetyWords);
-    invite: typed Invite(Arguments) asks CancelInvite asks Invite answers Invite(InviteCode);
+    invite: typed Invite(Arguments) asks CancelInvite asks Invite asks InviteBack answers Invite(InviteCode);
     invites: plain Invites says Invites answers Invites(InviteList);
     join: typed Join(Arguments) asks Begin asks Join answers Joined(JoinedAlbum) answers Begun(NewAccount);
     members: in_album Members asks Members answers Members(MemberList);

@@ -49,6 +49,9 @@ pub struct NodeState {
     /// `connected`, `down`, or `none` if nobody is logged in.
     pub central: String,
     pub central_address: Option<String>,
+    /// While the central is down: the member's machine on which it runs, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub central_machine: Option<String>,
     /// The address on which this node accepts connections.
     pub peer_address: String,
     /// Whether this device was shut out of its account.
@@ -105,6 +108,7 @@ impl Command for Status {
                 inexact,
                 central: node.central.state_name(node.signed_in).into(),
                 central_address: node.central.address.clone(),
+                central_machine: central::central_machine(node).filter(|_| node.central.client.is_none()),
                 peer_address: address.unwrap_or_default(),
                 revoked: node.is_revoked(),
                 home: node.home.path().display().to_string(),
@@ -133,6 +137,10 @@ impl Show for NodeState {
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
+        };
+        let central = match &self.central_machine {
+            Some(machine) => format!("{central}, on {machine}"),
+            None => central,
         };
         let only_copies = match self.only_copies {
             0 => String::new(),

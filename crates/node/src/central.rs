@@ -11,12 +11,14 @@
 //! * `album_lists`: who is a member of which album
 //! * `member_devices`: where the members are
 //!
-//! `uninvited` keeps the removals that the central reports, and `for_commands` lends the connection to commands.
+//! `uninvited` keeps the removals that the central reports, and `for_commands` lends the connection to commands. `machine`
+//! names the machine on which the central runs.
 
 mod album_lists;
 mod album_updates;
 mod connecting;
 mod for_commands;
+mod machine;
 mod member_devices;
 mod own_devices;
 mod reconnecting;
@@ -42,6 +44,7 @@ pub(crate) use album_updates::AlbumUpdates;
 pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
+pub use machine::{central_machine, machine_off_message};
 pub use member_devices::{find_members, learn_members, members_of};
 pub use own_devices::compare_devices;
 pub use reconnecting::run;

@@ -21,18 +21,25 @@ struct Hello {
     /// Whether other members may have work done there.
     #[serde(default, rename = "shares", skip_serializing_if = "std::ops::Not::not")]
     shares_work: bool,
+    /// Whether it answers the request `albums`.
+    #[serde(default, rename = "albums")]
+    lists_albums: bool,
 }
 
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let label = Some(label.to_owned());
-    serde_json::to_vec(&Hello { label, shares_work }).expect("plain data has a JSON text")
+    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true }).expect("plain data has a JSON text")
+}
+
+pub(crate) fn lists_albums(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.lists_albums)
 }
 
 impl Node {
     /// Takes in what a device says about itself when a link begins.
     pub fn learn_hello(&mut self, device: PublicKey, hello: &[u8]) {
         // An older program says nothing here.
-        let Ok(Hello { label, shares_work }) = serde_json::from_slice(hello) else { return };
+        let Ok(Hello { label, shares_work, .. }) = serde_json::from_slice(hello) else { return };
         if shares_work {
             self.known_helpers.add_linked(device);
         }

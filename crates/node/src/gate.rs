@@ -98,6 +98,17 @@ impl Gate {
         true
     }
 
+    /// Takes [`Gate::expect_device`] back. The caller then makes the guard check its connections again.
+    pub(crate) fn stop_expecting(&self, device: &PublicKey, album: &AlbumId) {
+        let expected = &mut self.rules().expected;
+        if let Some(expected_device) = expected.get_mut(device) {
+            expected_device.albums.remove(album);
+            if expected_device.albums.is_empty() {
+                expected.remove(device);
+            }
+        }
+    }
+
     /// The devices that are expected to send this album.
     pub fn expected_devices(&self, album: &AlbumId) -> Vec<PublicKey> {
         let rules = self.rules();

@@ -5,6 +5,8 @@
 //! know the key recognise the device. The node announces nothing while it listens on loopback only. If the network is *flooded*
 //! with announcements, it stops for a while.
 //!
+//! Open codes (`code::nearby`) and a search for lost albums (`returning::calls`) are announced in the same form, with other keys.
+//!
 //! `central_search` looks for a central server in the same way.
 
 mod central_search;
@@ -18,6 +20,8 @@ use crdt::id::PublicKey;
 use tokio::time::Instant;
 
 use crate::address_book::{ADDRESSES_MAX, KnownDevice};
+use crate::code::nearby;
+use crate::returning::calls::{self, Call, Calls};
 use crate::run::{Handle, Node};
 use crate::without_duplicates;
 
@@ -35,10 +39,21 @@ const SALT_RENEWAL_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 const ADDRESS_UPDATE_INTERVAL_MS: u64 = 3_000;
 
 /// What this node announces in the local network.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(PartialEq)]
 struct OwnAnnouncement {
     address: SocketAddr,
-    device: PublicKey,
+    /// The keys whose marks are announced. Empty if the node only listens.
+    keys: Vec<PublicKey>,
+}
+
+impl OwnAnnouncement {
+    fn start(&self) -> Result<Lan, lan::LanError> {
+        let lan = Lan::start(None, Some(PEERS))?;
+        for key in &self.keys {
+            lan.announce(&Announcement::peer(self.address, key))?;
+        }
+        Ok(lan)
+    }
 }
 
 /// Announces and listens while the node runs.
@@ -51,25 +66,29 @@ pub async fn run(handle: Handle) {
             tokio::time::sleep(CHECK_INTERVAL).await;
             continue;
         };
-        let is_network_usable =
-            match Lan::start(Some(&Announcement::peer(own.address, &own.device)), Some(PEERS)) {
-                Ok(lan) => handle_announcements(&handle, lan, own).await,
-                Err(error) => {
-                    tracing::info!("{error}");
-                    false
-                }
-            };
+        let is_network_usable = match own.start() {
+            Ok(lan) => handle_announcements(&handle, lan, own).await,
+            Err(error) => {
+                tracing::info!("{error}");
+                false
+            }
+        };
         if !is_network_usable {
             tokio::time::sleep(FLOOD_PAUSE).await;
         }
     }
 }
 
-/// What to announce now; `None` if nobody in the network may connect.
+/// What to announce now; `None` if the node has nothing to do in the local network.
 fn own_announcement(node: &Node) -> Option<OwnAnnouncement> {
     let address = node.net.as_ref()?.local_addr();
     let device = node.account.as_ref()?.certificate.device;
-    may_announce(node.config.mdns, address).then_some(OwnAnnouncement { address, device })
+    if may_announce(node.config.mdns, address) {
+        let keys = [device].into_iter().chain(calls::announced_key(node)).chain(nearby::announced_keys(node));
+        return Some(OwnAnnouncement { address, keys: keys.collect() });
+    }
+    // A guest from across the internet accepts no connections, but can call members who come into its network.
+    (node.may_use_mdns() && node.searches_internet()).then(|| OwnAnnouncement { address, keys: Vec::new() })
 }
 
 /// Whether to announce this node. If it listens on loopback only, nobody in the network can connect anyway.
@@ -81,13 +100,20 @@ fn may_announce(has_mdns: bool, address: SocketAddr) -> bool {
 /// `false` if the network is flooded.
 async fn handle_announcements(handle: &Handle, mut lan: Lan, announced: OwnAnnouncement) -> bool {
     let until = Instant::now() + SALT_RENEWAL_INTERVAL;
+    let mut calls = Calls::default();
     let mut own_check = tokio::time::interval(CHECK_INTERVAL);
     loop {
         tokio::select! {
             heard = lan.next() => match heard {
                 Some(Heard::Peer(found)) => {
-                    if handle.with(move |node| node.dial_announced_device(&found)).await.is_err() {
-                        return true;
+                    let follow = move |node: &mut Node| {
+                        node.dial_announced_device(&found);
+                        Call::for_announcement(node, &found)
+                    };
+                    match handle.with(follow).await {
+                        Ok(Some(call)) => calls.start(call),
+                        Ok(None) => {}
+                        Err(_) => return true,
                     }
                 }
                 Some(Heard::Central(_) | Heard::KnownCentral(_)) => {}
@@ -95,7 +121,7 @@ async fn handle_announcements(handle: &Handle, mut lan: Lan, announced: OwnAnnou
             },
             _ = own_check.tick() => {
                 let own = handle.with(|node| own_announcement(node)).await;
-                if own.ok().flatten() != Some(announced) || Instant::now() >= until {
+                if own.ok().flatten().as_ref() != Some(&announced) || Instant::now() >= until {
                     return true;
                 }
             }

@@ -9,7 +9,7 @@
 //! | start and end | `startup` ([`start`]), `config`, `stored_state`, `signing_in` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
-//! | finding members | `central` (the server), [`lan`], [`internet`], [`address_book`] |
+//! | finding members | `central` (the server), [`lan`], [`internet`], [`address_book`], [`returning`] (after a lost machine) |
 //! | who may connect | [`gate`], [`reach`], [`code`] (invitations) |
 //! | the bytes of images | [`import`], [`blobs`] |
 //! | images made with filters | [`version_audit`], [`verify_version`] |
@@ -54,6 +54,7 @@ pub mod reach;
 pub mod recovery;
 pub mod refused;
 pub mod relays;
+pub mod returning;
 pub mod run;
 pub mod safety_words;
 mod sidecar_files;

@@ -27,7 +27,7 @@ use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
 
 pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
-pub use guests::{GuestAccess, Network, open_to_guests};
+pub use guests::{GuestAccess, Network, open_to_guests, open_without_central};
 pub use open_ports::list_open_ports;
 
 /// The database key that exists once an invitation has opened this node to the local network.

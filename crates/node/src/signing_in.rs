@@ -11,6 +11,7 @@ use messages::{Code, Failure};
 use net::{Net, StartError};
 
 use crate::account::Account;
+use crate::code::hosting;
 use crate::run::{Handle, Node};
 use crate::{ANY_PORT, devices};
 
@@ -81,6 +82,7 @@ impl Node {
             net.block(*device);
         }
         self.open_internet(&net);
+        tokio::spawn(hosting::answer_guests(self.handle.clone(), net.linker(), net.accept_guests()));
         self.connect_bus(net);
         self.use_relays();
         self.dial_known_devices();

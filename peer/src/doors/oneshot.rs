@@ -56,8 +56,12 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
         break (host, code);
     };
     // Only a running node can let an invited person in, and this one is about to end.
-    if code == 0 && host.is_own() && !ui.json && matches!(task, DoorTask::Ask(Request::Invite { .. })) {
-        ui.print_message("it is answered while a calotype runs here, or another curator's: calotype up\n");
+    if code == 0
+        && host.is_own()
+        && !ui.json
+        && matches!(task, DoorTask::Ask(Request::Invite(_) | Request::InviteBack(_)))
+    {
+        ui.print_message("it is answered while a calotype runs here: calotype up\n");
     }
     // With the code `partial`, too, a part of the change was made.
     let has_changed = code == 0 || code == Code::Partial.exit_code();

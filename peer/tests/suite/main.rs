@@ -20,6 +20,7 @@ mod heal;
 mod history;
 mod imaging;
 mod invite;
+mod lost_central;
 mod lying;
 mod many;
 mod meet;

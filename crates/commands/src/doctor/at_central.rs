@@ -38,6 +38,12 @@ pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode, deadline: I
         Ok(client) => client,
         Err(failure) => match connect_again(own_node).await {
             Some(Ok(client)) => client,
+            Some(Err(CentralCheck::Unreachable { address, why })) => {
+                let asked = address.clone();
+                let machine_off = handle.with(move |node| central::machine_off_message(node, &asked)).await;
+                let why = machine_off.ok().flatten().unwrap_or(why);
+                return without_answers(CentralCheck::Unreachable { address, why });
+            }
             Some(Err(central)) => return without_answers(central),
             None => {
                 // The address of the built-in central is not known before this node has connected with it.

@@ -8,7 +8,7 @@ use std::path::Path;
 use ::central::client::Fingerprint;
 use net::DialError;
 use node::CentralChoice;
-use node::code::own_codes::{self, OwnCode};
+use node::code::own_codes;
 use node::diagnose::{AccountState, DiskSpace, Facts, GuestCheck, InternetCheck, RelayCheck};
 use node::firewall::Firewall;
 use node::reach;
@@ -121,7 +121,10 @@ pub(super) async fn ask_internet(handle: &Handle) -> InternetCheck {
 /// Whether somebody whom this user has invited could connect to this machine; `None` if no invitation code is open.
 pub(super) async fn check_guests(handle: &Handle, own_node: &OwnNode) -> Result<Option<GuestCheck>> {
     let find_open_code = |node: &mut Node| {
-        own_codes::all(node).into_iter().find(OwnCode::is_open).map(|own_code| own_code.number)
+        own_codes::all(node)
+            .into_iter()
+            .find(|code| code.is_open() && !code.is_direct)
+            .map(|own_code| own_code.number)
     };
     let Some(code) = handle.with(find_open_code).await? else { return Ok(None) };
     let open_ports = reach::list_open_ports(handle).await?;

@@ -43,6 +43,16 @@ pub(super) fn no_connection() -> Failure {
     )
 }
 
+pub(super) fn host_went_away(address: std::net::SocketAddr) -> Failure {
+    Failure::new(
+        Code::Unreachable,
+        format!(
+            "the computer of the person who invited you was found at {address}, but did not answer for the code"
+        ),
+        "ask whether calotype still runs there and /invites shows the code as open, then join again with it",
+    )
+}
+
 /// The guest was turned down. `code` is the kind of refusal, as the member's device sends it.
 pub(super) fn refusal(code: &str, message: &str) -> Failure {
     let code = match code {

@@ -127,7 +127,8 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     let ports: Vec<String> = network.ports.iter().map(ToString::to_string).collect();
     let opened_note = match network.opened {
         true => format!(
-            "from now on machines in your network can connect to this one, at the TCP ports {}; lan = false in config.toml ends that\n",
+            "from now on machines in your network can connect to this one, at the TCP {} {}; lan = false in config.toml ends that\n",
+            if ports.len() == 1 { "port" } else { "ports" },
             ports.join(" and ")
         ),
         false => String::new(),

@@ -18,6 +18,7 @@ pub mod layout;
 pub mod membership;
 pub mod new_device;
 pub mod progress;
+pub mod returning;
 pub mod together;
 pub mod versions;
 pub mod widths;

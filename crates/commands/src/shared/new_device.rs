@@ -8,6 +8,7 @@ use node::sign_in;
 use crate::prelude::*;
 use crate::shared::account::CENTRAL_WAIT;
 use crate::shared::entering::knows_own_role;
+use crate::shared::returning::AlbumSearch;
 
 /// How long to wait for the histories of the albums.
 const ARRIVE_WAIT: Duration = Duration::from_secs(5);
@@ -22,6 +23,26 @@ pub struct RecoveredAccount {
     pub label: String,
     pub central: String,
     pub albums: Vec<String>,
+    /// Present if the central listed no album, so that they were looked for at their members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub search: Option<AlbumSearch>,
+}
+
+impl RecoveredAccount {
+    /// Describes the account of this home.
+    pub(crate) fn read(node: &Node, albums: Vec<String>) -> Result<Self> {
+        let account = node.account.as_ref();
+        let account = account.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", ""))?;
+        Ok(Self {
+            user: account.name.clone(),
+            user_id: account.certificate.user().hex(),
+            device: account.certificate.device.hex(),
+            label: node.config.device_name.clone(),
+            central: node.central.address.clone().unwrap_or_default(),
+            albums,
+            search: None,
+        })
+    }
 }
 
 /// Keeps the account, which the central has accepted with this device, goes online, and enters all albums that have its
@@ -56,19 +77,7 @@ pub async fn adopt_account(node: &Handle, account: Account) -> Result<Reply> {
     };
     node.with(enter_albums).await?;
     wait_for_albums(node, client, album_ids).await?;
-    let build_reply = move |node: &mut Node| {
-        let account = node.account.as_ref();
-        let account = account.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", ""))?;
-        Ok(Reply::Recovered(RecoveredAccount {
-            user: account.name.clone(),
-            user_id: user.hex(),
-            device: account.certificate.device.hex(),
-            label: node.config.device_name.clone(),
-            central: node.central.address.clone().unwrap_or_default(),
-            albums: album_names,
-        }))
-    };
-    node.with(build_reply).await?
+    node.with(move |node| RecoveredAccount::read(node, album_names)).await?.map(Reply::Recovered)
 }
 
 /// Waits a while for the albums' histories, so that the albums can be used at once if a member is online.
@@ -108,6 +117,8 @@ impl Show for RecoveredAccount {
         let (user, label) = (clean(&self.user), shorten(&self.label, DEVICE_NAME_COLUMNS));
         let device = human::short_id(&self.device);
         let out = format!("this machine belongs to {user} now, as {label} ({device}); {albums_text}");
-        page_with_next(out, "/list shows your albums; /revokeDevice shuts a lost machine out")
+        let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
+        let next = "/list shows your albums; /revokeDevice shuts a lost machine out";
+        Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) }
     }
 }

@@ -10,6 +10,7 @@ use central::embedded::Embedded;
 use central::reach::Reach;
 use central::{Client, ClientError, Pin, embedded};
 
+use super::machine_off_message;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, news};
 
@@ -44,7 +45,7 @@ pub(crate) async fn connect(
         Ok(connected) => connected,
         Err(error) => {
             note_central_fault(handle, &error).await;
-            return Err(error.to_string());
+            return Err(explain_failed_connection(handle, &error, address).await);
         }
     };
     if pin == Pin::FirstUse {
@@ -64,6 +65,17 @@ pub(crate) async fn connect(
         }
     }
     Ok(CentralConnection { client, address, key })
+}
+
+/// Why there is no connection, for people. It names the central's machine if that may be off.
+async fn explain_failed_connection(handle: &Handle, error: &ClientError, address: String) -> String {
+    let text = error.to_string();
+    if !matches!(error, ClientError::Unreachable { .. } | ClientError::Timeout { .. }) {
+        return text;
+    }
+    let named = handle.with(move |node| machine_off_message(node, &address)).await.ok().flatten();
+    // The number of the system's error adds nothing to its words.
+    named.unwrap_or_else(|| text.split(" (os error").next().unwrap_or_default().to_owned())
 }
 
 /// The address and key of this machine's own central, which is started if nobody runs it.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use central::{Client, ClientError};
 use messages::{Code, Failure};
 
+use super::machine_off_message;
 use crate::run::Handle;
 
 /// Interval between two checks for a connection, while a command waits for one.
@@ -19,7 +20,10 @@ pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Clien
         match handle.with(|node| (node.central.client.clone(), node.central.connect_error.clone())).await? {
             (Some(client), _) if !client.is_closed() => return Ok(client),
             (_, error) if tokio::time::Instant::now() >= deadline => {
-                let message = error.unwrap_or_else(|| "the central server has not answered yet".into());
+                let machine_off = handle.with(|node| machine_off_message(node, node.config.central.name()));
+                let message = error
+                    .or(machine_off.await?)
+                    .unwrap_or_else(|| "the central server has not answered yet".into());
                 let hint =
                     "is the central server running? /status shows its address; your albums work without it";
                 return Err(Failure::new(Code::Unreachable, message, hint));

@@ -9,6 +9,7 @@ use messages::{Failure, News};
 
 use super::connecting::{CentralConnection, connect};
 use super::session::serve_connection;
+use super::{central_machine, machine_off_message};
 use crate::lan::CentralSearch;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, lan, news};
@@ -89,8 +90,10 @@ fn take_connection(node: &mut Node, connection: CentralConnection, choice: &Cent
 
 fn note_lost_connection(node: &mut Node, reason: String) {
     node.central.client = None;
-    node.central.connect_error = Some(reason.clone());
+    let machine_off = machine_off_message(node, node.config.central.name());
+    node.central.connect_error = Some(machine_off.unwrap_or_else(|| reason.clone()));
     if node.signed_in {
+        let reason = central_machine(node).map_or(reason, |machine| format!("it runs on {machine}"));
         news::report(node, None, News::CentralDown { reason });
     }
 }

@@ -106,10 +106,15 @@ pub async fn answer_first_message(
     let (sealed_invite, first_message) = (sealed_invite.clone(), first_message.clone());
     let prepare = move |node: &mut Node| prepare_answer(node, number, &sealed_invite, &first_message);
     let answer = handle.with(prepare).await.ok()??;
-    let seat = answer.seat.id;
-    store_note(handle, seat, &answer.seat.note).await.ok()?;
-    handle.with(move |node| node.codes.unsaved_notes.remove(&seat)).await.ok()?;
+    keep_seat(handle, &answer.seat).await?;
     Some(answer)
+}
+
+/// Stores the note on a seat that was just taken, durably.
+pub(super) async fn keep_seat(handle: &Handle, seat: &TakenSeat) -> Option<()> {
+    let id = seat.id;
+    store_note(handle, id, &seat.note).await.ok()?;
+    handle.with(move |node| node.codes.unsaved_notes.remove(&id)).await.ok().map(drop)
 }
 
 /// Checks the invite, takes a seat, and makes the second message. `None` if this node may not or cannot answer.

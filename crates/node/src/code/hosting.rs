@@ -236,6 +236,8 @@ mod tests {
             uses: 1,
             reported_users: Vec::new(),
             reported_wrong_guesses: 0,
+            is_direct: false,
+            returning_member: None,
         }
     }
 

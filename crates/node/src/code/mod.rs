@@ -21,16 +21,20 @@
 //! * [`own_codes`]: the codes that this home made
 //! * [`seats`]: codes for several people
 //! * [`hosting`] and [`visiting`]: the two sides of a code that works across the internet, without a central between them
+//! * [`nearby`]: the same in the local network
+//! * [`giving_back`]: a code by which a member who has lost their machine gets their albums back
 //!
 //! The commands `invite`, `join`, `approve-device` and `link` are in `commands/`.
 
 pub mod answer;
 pub mod device;
 pub mod exchange;
+pub mod giving_back;
 pub mod hosting;
 pub mod invite;
 pub mod invite_words;
 pub mod locate;
+pub mod nearby;
 pub mod own_codes;
 pub mod seats;
 pub mod visiting;

@@ -49,6 +49,12 @@ pub struct OwnCode {
     /// How many wrong guesses at a code for several people the user was told about.
     #[serde(default, rename = "burnt")]
     pub reported_wrong_guesses: u32,
+    /// Whether no central has the code, so that only this device answers it.
+    #[serde(default, rename = "direct")]
+    pub is_direct: bool,
+    /// The member to whom the code gives their albums back. Such a code has neither an album nor a role.
+    #[serde(default, rename = "back", skip_serializing_if = "Option::is_none")]
+    pub returning_member: Option<UserId>,
 }
 
 impl OwnCode {
@@ -90,7 +96,7 @@ pub fn all(node: &Node) -> Vec<OwnCode> {
 /// Asks the central for the states of the codes, and tells the user what is new.
 pub async fn update_states(handle: &Handle, client: &Client) -> Result<Vec<OwnCode>, Failure> {
     let codes = handle.with(|node| all(node)).await?;
-    if codes.iter().all(|code| code.is_end_reported) {
+    if codes.iter().all(|code| code.is_end_reported || code.is_direct) {
         return Ok(codes);
     }
     let mailboxes = client.mailboxes().await.map_err(crate::central::client_failure)?;
@@ -151,7 +157,7 @@ pub async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: MailboxSt
         // For a code for several people, the user is told about each joiner by `seats::report_joined`.
         code.is_end_reported = code.uses == 1 && report_end(node, &code, state);
         node.put_json(SPACE, &code.id.0, &code);
-        node.central.client.clone()
+        node.central.client.clone().filter(|_| !code.is_direct)
     };
     if let Ok(Some(client)) = handle.with(note_end).await {
         let _ = client.mailbox_close(number).await;
@@ -166,6 +172,8 @@ fn report_end(node: &Node, code: &OwnCode, state: MailboxState) -> bool {
     let news = match state {
         MailboxState::Open | MailboxState::Taken => return false,
         MailboxState::Closed | MailboxState::Expired => return true,
+        // The member's new device shows as online.
+        MailboxState::Used if code.returning_member.is_some() => return true,
         MailboxState::Used => {
             // The new membership comes from the device that answered, perhaps a moment later.
             let Some(user) = album.and_then(|album| album.invited(&code.id).into_iter().next()) else {

@@ -20,9 +20,10 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
+use super::MessageError;
 use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
 use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
-use super::{MessageError, locate};
+use super::nearby::{self, CodeHost};
 use crate::blobs;
 use crate::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
 use crate::internet::{addresses_for_others, dht_silence};
@@ -56,18 +57,18 @@ pub enum JoinError {
     Failed(Failure),
 }
 
-/// Finds where a code is open: at a central ([`locate::find_central`]), or across the internet. Returns `None` for a
+/// Finds where a code is open: at a central, in the local network, or across the internet. Returns `None` for a
 /// central. `central_wait` is how long to wait for the connection to a central.
 pub async fn find_host(
     handle: &Handle,
     number: u32,
     central: Option<String>,
     central_wait: Duration,
-) -> Result<Option<InviterHost>, Failure> {
+) -> Result<Option<CodeHost>, Failure> {
     let is_named = central.is_some();
-    let central_search = locate::find_central(handle, number, central, MailboxKind::Album, central_wait);
+    let central_search = nearby::find_central_or_host(handle, number, central, central_wait);
     if is_named || !INTERNET_NUMBERS.contains(&number) {
-        return central_search.await.map(|()| None);
+        return central_search.await;
     }
     let began = Instant::now();
     // Both searches take seconds, so they run at the same time.
@@ -76,14 +77,14 @@ pub async fn find_host(
         async move { search_internet(&handle, number, began + SEARCH_WAIT).await }
     });
     match central_search.await {
-        Ok(()) => {
+        Ok(found) => {
             internet_search.abort();
-            Ok(None)
+            Ok(found)
         }
         Err(failure) if matches!(failure.code, Code::NotFound | Code::Unreachable) => {
             let is_on = handle.with(|node| node.internet.is_on()).await?;
             match internet_search.await {
-                Ok(Some(host)) => Ok(Some(host)),
+                Ok(Some(host)) => Ok(Some(CodeHost::Internet(Box::new(host)))),
                 _ if is_on => Err(code_not_found_failure(handle, number, began).await),
                 _ => Err(failure),
             }
@@ -99,9 +100,10 @@ pub async fn may_appear(handle: &Handle, number: u32) -> bool {
 
 /// Looks for the inviter's addresses in the DHT until a time. The inviter's node may need a while to store them, or may only
 /// just be starting.
-pub async fn wait_for_host(handle: &Handle, number: u32, until: Instant) -> Option<InviterHost> {
+pub async fn wait_for_host(handle: &Handle, number: u32, until: Instant) -> Option<CodeHost> {
     tracing::debug!(number, "still looking for the code");
-    timeout_at(until, search_internet(handle, number, until)).await.ok()?
+    let host = timeout_at(until, search_internet(handle, number, until)).await.ok()??;
+    Some(CodeHost::Internet(Box::new(host)))
 }
 
 /// `began` is when the search began.

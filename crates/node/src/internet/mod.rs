@@ -23,7 +23,6 @@ use net::Net;
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
-use crate::code::hosting;
 use crate::diagnose::InternetCheck;
 use crate::run::{Handle, Node};
 use crate::{random_bytes, reach};
@@ -130,12 +129,11 @@ impl Node {
         self.internet.is_on() && (self.lan_address_if_opened().is_some() || was_allowed())
     }
 
-    /// Starts to look for members across the internet, and to answer guests who connect that way.
+    /// Starts to look for members across the internet.
     pub fn open_internet(&self, net: &Net) {
         let Some(account) = self.account.as_ref().filter(|_| self.internet.is_on()) else { return };
         let (handle, internet) = (self.handle.clone(), self.internet.clone());
-        net.add_way(Arc::new(DeviceSearch { handle: handle.clone(), internet, device: account.device() }));
-        tokio::spawn(hosting::answer_guests(handle, net.linker(), net.accept_guests()));
+        net.add_way(Arc::new(DeviceSearch { handle, internet, device: account.device() }));
     }
 
     /// Notes that the user has invited somebody or typed a code, so that this home may use the internet.

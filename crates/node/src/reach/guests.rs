@@ -18,7 +18,7 @@ use central::embedded;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 
-use super::addresses::own_addresses;
+use super::addresses::{own_addresses, reachable_addresses};
 use super::local_central::{find_outside_address, open_embedded_address, why_embedded_is_closed};
 use super::{ReachSettings, is_open_to_lan, read_settings, why_settings_forbid_lan};
 use crate::diagnose::{Finding, InternetCheck};
@@ -83,6 +83,27 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
         Err(why) => Network { closed: Some(why), ..Network::default() },
     };
     Ok(GuestAccess { chosen_central, network: Some(network) })
+}
+
+/// Lets the local network connect to this node from now on, for those who come without a central. [`Network::central`] is this
+/// node's own address then. Fails only if the node is ending.
+pub async fn open_without_central(handle: &Handle) -> Result<Network, Failure> {
+    let settings = handle.with(read_settings).await?;
+    let opened = match settings.lan_address {
+        Some(lan_address) => open_node(handle, &settings, lan_address).await,
+        None => Err(why_settings_forbid_lan()),
+    };
+    let node = match opened {
+        Ok(node) => node,
+        Err(why) => return Ok(Network { closed: Some(why), ..Network::default() }),
+    };
+    Ok(Network {
+        addresses: own_addresses().iter().map(ToString::to_string).collect(),
+        central: reachable_addresses(node.address).into_iter().next().filter(|_| !settings.has_mdns),
+        ports: vec![node.address.port()],
+        opened: !node.was_open,
+        ..Network::default()
+    })
 }
 
 /// Makes the central and this node listen for the local network, unless they do already. Fails with the reason; a central

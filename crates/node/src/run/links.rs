@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 
 use super::Node;
 use crate::stage::Stages;
-use crate::{news, version_audit};
+use crate::{news, returning, version_audit};
 
 /// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
 /// they said.
@@ -52,6 +52,7 @@ impl Node {
                     news::report_link_up(self, peer, &certificate);
                 }
                 self.feed(Event::LinkUp { peer, certificate });
+                returning::on_link_up(self, peer, &hello);
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());
@@ -77,6 +78,9 @@ impl Node {
                 // A member asks this machine to compute a part of a picture.
                 self.serve_rows(peer, &body, reply);
             }
+            net::Event::Request { peer, body, reply } if body == returning::album_list::REQUEST => {
+                returning::album_list::answer(self, peer, reply);
+            }
             net::Event::Request { peer, body, reply } => {
                 self.last_call += 1;
                 let call = CallId(self.last_call);
@@ -92,6 +96,7 @@ impl Node {
         self.response_times.remove(&peer);
         self.known_helpers.remove_linked(&peer);
         self.remove_from_stages(peer);
+        returning::on_link_down(self, &peer);
         self.feed(Event::LinkDown { peer });
     }
 

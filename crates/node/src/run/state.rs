@@ -30,6 +30,7 @@ use crate::gate::Gate;
 use crate::internet::Internet;
 use crate::news::ToldMembership;
 use crate::refused::Refusals;
+use crate::returning::AlbumSources;
 use crate::small_blobs::SmallBlobs;
 use crate::stage::Stages;
 use crate::together::{HelperService, KnownHelpers, StageResults};
@@ -89,6 +90,8 @@ pub struct Node {
     pub central: CentralState,
     /// The exchanges under way with people who typed an invitation code.
     pub codes: Codes,
+    /// The devices that can be asked for this user's albums.
+    pub(crate) album_sources: AlbumSources,
     /// The DHT, by which members are found across the internet.
     pub internet: Internet,
     /// Counts what this node has refused from others.
@@ -194,6 +197,7 @@ impl Node {
             audit: Audit::default(),
             central: CentralState::default(),
             codes: Codes::default(),
+            album_sources: AlbumSources::default(),
             internet: Internet::new(Vec::new()),
             refusals: Refusals::default(),
             checkpoints: Checkpoints::default(),

@@ -25,6 +25,23 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "invite, this machine only",
             invited(Network { closed: Some(HOSTILE_TEXT.into()), ..Network::default() }),
         ),
+        (
+            "invite, the central is off",
+            Reply::Invite(InviteCode {
+                central_away: Some(HOSTILE_TEXT.into()),
+                network: Some(Network { ports: vec![40124], ..network(&["192.168.1.5"], true) }),
+                ..invite(None)
+            }),
+        ),
+        (
+            "invite, albums back",
+            Reply::Invite(InviteCode {
+                back: Some(HOSTILE_TEXT.into()),
+                role: "none".into(),
+                network: Some(network(&["192.168.1.5"], false)),
+                ..invite(None)
+            }),
+        ),
         ("invites", Reply::Invites(invites())),
         ("invites, none", Reply::Invites(InviteList { invites: vec![] })),
         ("joined", Reply::Joined(joined("contributor", false))),
@@ -61,6 +78,8 @@ fn invite(central: Option<&str>) -> InviteCode {
         central: central.map(str::to_owned),
         network: None,
         uses: 1,
+        central_away: None,
+        back: None,
     }
 }
 
@@ -93,6 +112,7 @@ fn invites() -> InviteList {
         user: user.map(str::to_owned),
         uses: 1,
         users: user.map(str::to_owned).into_iter().collect(),
+        back: None,
     };
     let club = |number, state, users: &[&str]| InviteEntry {
         uses: 12,
@@ -108,6 +128,7 @@ fn invites() -> InviteList {
             entry(11, "closed", None),
             entry(12, "expired", None),
             InviteEntry { album: HOSTILE_TEXT.into(), ..entry(13, "used", Some(HOSTILE_TEXT)) },
+            InviteEntry { back: Some(HOSTILE_TEXT.into()), ..entry(17, "open", None) },
             club(14, "open", &[]),
             club(15, "open", &["bob", "carol"]),
             club(16, "closed", &["bob", HOSTILE_TEXT]),

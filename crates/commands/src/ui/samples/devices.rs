@@ -24,6 +24,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             label: "desk".into(),
             central: "127.0.0.1:7400".into(),
             albums: albums.iter().map(|name| (*name).to_owned()).collect(),
+            search: albums.is_empty().then(|| crate::api::AlbumSearch {
+                until: "2026-12-21T08:30:00Z".into(),
+                local_network: true,
+                arriving: 0,
+            }),
         })
     };
     let approving = |central: Option<&str>, network: Option<Network>| {

@@ -129,6 +129,7 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
         inexact,
         central: "connected".into(),
         central_address: Some("127.0.0.1:7400".into()),
+        central_machine: None,
         peer_address: "127.0.0.1:4000".into(),
         revoked: false,
         home: "/home/alice/.local/share/calotype/home".into(),

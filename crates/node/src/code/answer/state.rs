@@ -15,7 +15,7 @@ use super::seat_notes::SeatNote;
 use crate::code::device::{ApprovalOutcome, DeviceApproval};
 use crate::code::exchange::Responder;
 use crate::code::invite::Invite;
-use crate::code::visiting::InviterHost;
+use crate::code::nearby::CodeHost;
 
 /// Largest number of exchanges that one node answers at the same time; a new one replaces the oldest.
 const EXCHANGES_MAX: usize = 64;
@@ -36,8 +36,8 @@ pub struct Codes {
     pub reported_doubles: BTreeSet<InviteId>,
     /// The number of a code that was just found open at the central in use.
     pub located_number: Option<u32>,
-    /// Where a code was just found across the internet.
-    pub located_host: Option<InviterHost>,
+    /// Where a code was just found without a central.
+    pub located_host: Option<CodeHost>,
     /// The code by which another machine becomes a device of this account.
     pub device_approval: Option<DeviceApproval>,
     /// Brings the outcome of `device_approval` to the command that waits for it.

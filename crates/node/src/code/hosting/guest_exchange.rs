@@ -1,5 +1,5 @@
-//! Answers a *guest*: somebody who typed a code of this node, and has connected to it directly across the internet
-//! (docs/protocol.md §16). The four messages are the same as through a central server (see `code::exchange`):
+//! Answers a *guest*: somebody who typed a code of this node, and has connected to it directly, across the internet or in the
+//! local network (docs/protocol.md §16, §13). The four messages are the same as through a central server (see `code::exchange`):
 //!
 //! ```text
 //! guest → host   GUEST_FIRST_BYTE, then a tag of 16 bytes that names the code
@@ -11,10 +11,12 @@
 //!
 //! Each of the four has its length in front, in 4 bytes, big-endian. A guess that fails uses up (*burns*) a place of the code.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use central::proto::{Bytes, MailboxState};
+use crdt::id::UserId;
 use crdt::keys::Certificate;
 use net::{Guest, Linker};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -25,11 +27,12 @@ use tokio::time::timeout;
 use super::codes_to_host;
 use crate::central as node_central;
 use crate::code::answer::{AnsweredExchange, JoinRefusal, KnockAnswer, TakenSeat};
-use crate::code::exchange::{Answer, Claim};
+use crate::code::exchange::{Answer, Claim, Responder};
 use crate::code::invite::Invite;
 use crate::code::own_codes::OwnCode;
-use crate::code::{answer, own_codes};
+use crate::code::{answer, giving_back, nearby, own_codes};
 use crate::internet::meeting_points::CodeTag;
+use crate::returning::calls;
 use crate::run::{Handle, Node};
 
 /// Largest number of guests that are answered at the same time; further ones wait.
@@ -44,10 +47,10 @@ pub async fn answer_guests(handle: Handle, linker: Linker, guests: mpsc::Receive
     let answer_guest = |Guest { tcp, address }| {
         let (handle, linker) = (handle.clone(), linker.clone());
         async move {
-            match timeout(EXCHANGE_WAIT, let_guest_in(&handle, tcp)).await {
+            match timeout(EXCHANGE_WAIT, answer_one(&handle, tcp, address)).await {
                 // The guest is a member now, and the same connection goes on as an ordinary one between members.
                 Ok(Some(tcp)) => linker.answer_peer(tcp, address),
-                _ => tracing::info!(%address, "a guest went away without an album"),
+                _ => tracing::debug!(%address, "a guest went away without an album"),
             }
         }
     };
@@ -70,19 +73,39 @@ where
     }
 }
 
-/// Runs the exchange with one guest. Returns the connection if the guest has become a member. The code loses a guess
-/// only when a first message for it has arrived.
-async fn let_guest_in(handle: &Handle, mut tcp: TcpStream) -> Option<TcpStream> {
+/// Finds out what a guest wants, and answers. Returns the connection if it is to become a link.
+async fn answer_one(handle: &Handle, mut tcp: TcpStream, address: SocketAddr) -> Option<TcpStream> {
     let first_byte = tcp.read_u8().await.ok()?;
     let mut tag: CodeTag = Default::default();
     tcp.read_exact(&mut tag).await.ok()?;
     if first_byte != net::GUEST_FIRST_BYTE {
         return None;
     }
-    let (code, sealed_invite) = handle.with(move |node| find_code(node, &tag)).await.ok()??;
+    if tag == calls::CALL_TAG {
+        calls::answer(handle, tcp).await;
+        return None;
+    }
+    if handle.with(move |node| nearby::is_look_at_open_code(node, &tag, address)).await.ok()? {
+        tcp.write_u8(1).await.ok()?;
+        return None;
+    }
+    let code = handle.with(move |node| find_code(node, &tag, address)).await.ok()??;
+    let_guest_in(handle, tcp, code).await
+}
+
+/// What a guest with the right words gets.
+enum Purpose {
+    /// A membership by this invite, which this device has signed.
+    Membership(Box<(Invite, Certificate)>),
+    /// Their albums, if the guest is this member.
+    AlbumsOf(UserId),
+}
+
+/// Runs the exchange with one guest. Returns the connection if the guest is a member now. The code loses a guess only when a first
+/// message for it has arrived.
+async fn let_guest_in(handle: &Handle, mut tcp: TcpStream, code: OwnCode) -> Option<TcpStream> {
     let first_message = Bytes(read_message(&mut tcp).await?);
-    let knock_answer = answer::answer_first_message(handle, code.number, &sealed_invite, &first_message);
-    let KnockAnswer { seat: TakenSeat { id: seat, note }, exchange } = knock_answer.await?;
+    let (TakenSeat { id: seat, note }, offered) = answer_guess(handle, &code, first_message).await?;
     let ended_note = note.ended();
     // Notes that this guest's place in the code (the seat) is used up, and tells the user and the central.
     let end_seat = async |state| {
@@ -90,7 +113,7 @@ async fn let_guest_in(handle: &Handle, mut tcp: TcpStream) -> Option<TcpStream> 
         own_codes::note_exchange_end(handle, &code, state).await;
         Some(())
     };
-    let Ok((AnsweredExchange { responder, invite, inviter, .. }, second_message)) = exchange else {
+    let Some((responder, second_message, purpose)) = offered else {
         end_seat(MailboxState::Burnt).await?;
         return None;
     };
@@ -101,28 +124,65 @@ async fn let_guest_in(handle: &Handle, mut tcp: TcpStream) -> Option<TcpStream> 
         end_seat(MailboxState::Burnt).await?;
         return None;
     };
-    let album = invite.album;
-    let granted = grant(handle, invite, inviter, claim).await;
+    let granted = match purpose {
+        Purpose::Membership(signed) => grant(handle, signed.0, signed.1, claim).await,
+        Purpose::AlbumsOf(member) => {
+            handle.with(move |node| giving_back::check_guest(node, member, claim.cert)).await.ok()?
+        }
+    };
     let (answer, state) = match &granted {
         Ok(()) => (Answer::granted(Vec::new()), MailboxState::Used),
         Err((code, message)) => (Answer::refused(code, message), MailboxState::Burnt),
     };
     write_message(&mut tcp, &responder.make_answer(&answer)).await?;
     end_seat(state).await?;
-    node_central::announce_members(handle, album).await;
+    // The guest waits for the link now, which a central that has just gone away must not hold up.
+    let (handle, album) = (handle.clone(), code.album);
+    tokio::spawn(async move { node_central::announce_members(&handle, album).await });
     granted.is_ok().then_some(tcp)
 }
 
-/// The hosted code that a guest names by `tag`, and its invite, sealed for this device. With a central server in between, the
-/// sealed invite would come from there; here the node makes it for itself, so that the same function can answer.
-fn find_code(node: &mut Node, tag: &CodeTag) -> Option<(OwnCode, Bytes)> {
-    let id = *node.internet.hosted_codes().get(tag)?;
-    let code = codes_to_host(node).into_iter().find(|code| code.id == id)?;
+/// Takes a seat for a first message, durably. With the seat come the exchange and its second message, unless the first one is
+/// malformed.
+async fn answer_guess(
+    handle: &Handle,
+    code: &OwnCode,
+    first_message: Bytes,
+) -> Option<(TakenSeat, Option<(Responder, Vec<u8>, Purpose)>)> {
+    let own_code = code.clone();
+    if let Some(member) = code.returning_member {
+        let prepare = move |node: &mut Node| giving_back::prepare_answer(node, &own_code, &first_message.0);
+        let (seat, offered) = handle.with(prepare).await.ok()??;
+        answer::keep_seat(handle, &seat).await?;
+        return Some((
+            seat,
+            offered.ok().map(|(responder, second)| (responder, second, Purpose::AlbumsOf(member))),
+        ));
+    }
+    let sealed_invite = handle.with(move |node| seal_for_this_device(node, &own_code)).await.ok()??;
+    let KnockAnswer { seat, exchange } =
+        answer::answer_first_message(handle, code.number, &sealed_invite, &first_message).await?;
+    let offered = exchange.ok().map(|(AnsweredExchange { responder, invite, inviter, .. }, second)| {
+        (responder, second, Purpose::Membership(Box::new((invite, inviter))))
+    });
+    Some((seat, offered))
+}
+
+/// The open code that a guest at `address` names by `tag`.
+fn find_code(node: &mut Node, tag: &CodeTag, address: SocketAddr) -> Option<OwnCode> {
+    let Some(id) = node.internet.hosted_codes().get(tag).copied() else {
+        return nearby::code_to_join(node, tag, address);
+    };
+    codes_to_host(node).into_iter().find(|code| code.id == id)
+}
+
+/// A code's invite, sealed for this device. With a central server in between, it would come from there; here the node makes it
+/// for itself, so that the same function can answer.
+fn seal_for_this_device(node: &Node, code: &OwnCode) -> Option<Bytes> {
     let identity = node.identity()?;
     let invite = Invite::new(code.id, (code.album, code.role), code.words.clone(), code.until);
     let signed = invite.for_people(code.uses).sign(&identity.device, &identity.certificate);
-    let sealed_invite = signed.seal(&identity.device.public())?;
-    Some((code, Bytes(sealed_invite)))
+    signed.seal(&identity.device.public()).map(Bytes)
 }
 
 /// Makes the guest a member, durably. No central of ours knows the guest, so only this home checks that the name does
