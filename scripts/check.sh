@@ -53,7 +53,7 @@ done
 # These mostly wait, each in a network of its own. The output of each is printed in one piece.
 step "networks, side by side"
 # shellcheck disable=SC2016 # expanded by the inner shell
-printf '%s\n' stay_in_touch narrow_lines friends odd_networks silent_dht relayed told_relay |
+printf '%s\n' stay_in_touch narrow_lines lost_machine friends odd_networks silent_dht relayed told_relay |
   xargs -P 3 -n 1 bash -c 'bash "scripts/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
 
 if [ -s "$CALOTYPE_SKIPS" ]; then

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A circle of friends, each behind a home router, and nobody runs a server. Alice lets Bob in as a curator, and two more by one
-# code. While she is away the others find each other, and Bob lets in one more himself.
+# code. While she is away the others find each other, and Bob lets in one more himself. Then she has lost her computer,
+# and gets the album back by a code of Carol's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source scripts/lib/machines.sh
@@ -25,7 +26,7 @@ joins() {
 has_all() { [ "$(pictures_of "$1")" = "$pictures" ]; }
 
 say "Alice lets Bob in as a curator"
-works alice register alice --password-file "$WORLD/password" >/dev/null
+works alice register alice --password-file "$WORLD/password" | text recovery_words >"$WORLD/words"
 works alice create-album trip >/dev/null
 noise 64 64 >"$WORLD/first.bmp"
 works alice add-image "$WORLD/first.bmp" >/dev/null
@@ -59,6 +60,15 @@ rm -rf "$WORLD/erin"
 joins erin "$(works bob invite trip | text code)"
 until_true 20 "bob has all pictures" has_all bob
 held "she is in, and Bob has her picture"
-for name in bob carol dave erin; do
+
+say "Alice has lost her computer, and Carol gives her the album back on a new one"
+rm -rf "$WORLD/alice"
+works alice --no-mdns recover alice --yes --words-file "$WORLD/words" --password-file "$WORLD/password" >/dev/null
+stays alice
+on alice join "$(works carol invite --back alice | text code)" >"$WORLD/joined.json" || fail "$(cat "$WORLD/joined.json")"
+until_true 20 "alice has all pictures" has_all alice
+until_true 60 "alice and dave are linked" meets alice dave
+held "she has all $pictures pictures, and Dave has found her"
+for name in alice bob carol dave erin; do
   ends "$name"
 done
