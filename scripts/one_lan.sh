@@ -94,3 +94,5 @@ case "$after" in
   *) fail "her central is at $after" ;;
 esac
 held "he found her and her central, now at $after, after $found ms"
+ends alice
+ends bob
