@@ -93,6 +93,9 @@ impl World {
 
     /// Remembers the valid ops that are on the disk of every honest peer that ever opened the album. Whoever removes their author
     /// later has seen them, so they must stay valid. To be called when the album is settled.
+    ///
+    /// That holds for peers that know of the same removals and revocations as the members do. A device that is shut out hears of no
+    /// more, so it may go by an *earlier* removal, which is on hold for all others (`scenarios/revoked_removal.txt`).
     pub fn note_seen_by_all(&mut self, album: AlbumId) {
         let Some(reference) = self.reference(album) else {
             return;
@@ -111,7 +114,17 @@ impl World {
                 && witnesses.iter().all(|at| self.peers[*at].disk.has(album, &op.hash))
         });
         let seen: BTreeSet<HeaderHash> = seen.map(|op| op.hash).collect();
-        self.seen_by_all.entry(album).or_default().extend(seen);
+        let changes = changes_of_rights(here);
+        let knows_the_same = |at: &PeerIndex| {
+            let peer = &self.peers[*at];
+            match peer.engine.as_ref().and_then(|engine| engine.album(&album)) {
+                Some(there) => changes_of_rights(there) == changes,
+                None => changes.iter().all(|change| peer.disk.has(album, change)),
+            }
+        };
+        for at in witnesses.into_iter().filter(knows_the_same).collect::<Vec<_>>() {
+            self.seen_by_all.entry(album).or_default().entry(at).or_default().extend(&seen);
+        }
     }
 
     fn cheats(&self) -> impl Iterator<Item = UserId> + '_ {
@@ -129,7 +142,7 @@ impl World {
             if here.owner().is_none_or(|owner| cheats.contains(&owner)) || !curators.is_disjoint(&cheats) {
                 continue;
             }
-            for hash in self.seen_by_all.get(&album).into_iter().flatten() {
+            for hash in self.seen_by_all.get(&album).and_then(|seen| seen.get(at)).into_iter().flatten() {
                 assert_ne!(
                     here.is_valid(hash),
                     Some(false),
@@ -138,6 +151,14 @@ impl World {
             }
         }
     }
+}
+
+/// The valid ops that can change the verdict on ops that do not build on them: limits, accepts and revocations.
+fn changes_of_rights(here: &Album) -> BTreeSet<HeaderHash> {
+    let is_change =
+        |fact: &Fact| matches!(fact, Fact::Role { .. } | Fact::Accept { .. } | Fact::Revoke { .. });
+    let changes = here.ops().filter(|op| op.facts.iter().any(|text| is_change(&text.fact)));
+    changes.map(|op| op.hash).filter(|hash| here.is_valid(hash) == Some(true)).collect()
 }
 
 /// The device key of each actor, from the introduction in its first op.

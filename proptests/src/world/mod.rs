@@ -135,8 +135,8 @@ pub struct World {
     authored: BTreeSet<(AlbumId, HeaderHash)>,
     /// Honest devices, each in one incarnation, whose disk was restored from a backup. They may have used a sequence number twice.
     pub(crate) restored: BTreeSet<crdt::id::ActorId>,
-    /// Ops that every honest peer had seen at some time. They must stay valid.
-    seen_by_all: BTreeMap<AlbumId, BTreeSet<HeaderHash>>,
+    /// Ops that every honest peer had seen at some time. They must stay valid at the peers under which they are noted.
+    seen_by_all: BTreeMap<AlbumId, BTreeMap<PeerIndex, BTreeSet<HeaderHash>>>,
     /// The peer of each device key.
     peer_by_key: BTreeMap<PublicKey, PeerIndex>,
     /// The true sizes of blobs in bytes. Facts may state others.
