@@ -91,6 +91,8 @@ pub enum PasswordCommand {
         user: Option<String>,
         timeout_ms: u64,
     },
+    /// The task's own source is that of the new password.
+    ChangePassword(OwnerProof),
     RecoveryWords,
     /// From now on the central server keeps the account's main key, encrypted with the password.
     EscrowOn,
@@ -101,6 +103,14 @@ pub enum PasswordCommand {
         /// Whether the person has said already that they are sure (`--yes`).
         is_confirmed: bool,
     },
+}
+
+/// How somebody who sets a new password shows that the account is theirs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OwnerProof {
+    /// By the old password.
+    Password(PasswordSource),
+    Words(RecoveryWordsSource),
 }
 
 /// Where the 24 recovery words come from.
@@ -119,13 +129,17 @@ impl PasswordCommand {
         match self {
             Self::Register(user) | Self::Login(user) | Self::Recover { user, .. } => Some(user),
             Self::Join { user, .. } => user.as_deref(),
-            Self::RecoveryWords | Self::EscrowOn | Self::ApproveDevice | Self::RevokeDevice { .. } => None,
+            Self::ChangePassword(_)
+            | Self::RecoveryWords
+            | Self::EscrowOn
+            | Self::ApproveDevice
+            | Self::RevokeDevice { .. } => None,
         }
     }
 
     /// Whether a new password is set, which is asked for twice.
     pub fn sets_new_password(&self) -> bool {
-        matches!(self, Self::Register(_) | Self::Recover { .. } | Self::Join { .. })
+        matches!(self, Self::Register(_) | Self::Recover { .. } | Self::Join { .. } | Self::ChangePassword(_))
     }
 }
 

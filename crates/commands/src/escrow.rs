@@ -3,8 +3,10 @@
 //! A new machine needs the account's root key, which certifies its devices. With escrow on, the central server keeps a copy
 //! of that key: sealed (encrypted), so that only the password opens it.
 
+use ::central::Client;
 use clap::ValueEnum;
-use node::account::escrow;
+use crdt::keys::KeyPair;
+use node::account::{Account, escrow};
 
 use crate::prelude::*;
 use crate::shared::account::{
@@ -79,12 +81,22 @@ async fn turn_on(node: &Handle, password: Secret, progress_sender: &ProgressSend
     let account = own_account(node).await?;
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
     let root = unseal_root_key(&account, &password).await?;
-    let (certificate, device) = (&account.certificate, account.device());
-    let sealing_key = client.export_key(&account.name, &password.0, certificate, &device).await;
-    let sealed_root = escrow::seal(&root, &sealing_key.map_err(central::client_failure)?)?;
-    client.escrow_put(Some(sealed_root)).await.map_err(central::client_failure)?;
+    put_in_escrow(&client, &account, &root, &password).await?;
     let ask_state = Escrow { off: false };
     ask_state.run(node, progress_sender).await
+}
+
+/// Gives the central the root key, sealed with the password that the account has there.
+pub(crate) async fn put_in_escrow(
+    client: &Client,
+    account: &Account,
+    root: &KeyPair,
+    password: &Secret,
+) -> Result<()> {
+    let (certificate, device) = (&account.certificate, account.device());
+    let sealing_key = client.export_key(&account.name, &password.0, certificate, &device).await;
+    let sealed_root = escrow::seal(root, &sealing_key.map_err(central::client_failure)?)?;
+    client.escrow_put(Some(sealed_root)).await.map_err(central::client_failure)
 }
 
 impl Command for Escrow {

@@ -26,6 +26,7 @@ mod approve_device;
 pub mod bare;
 mod block;
 pub mod central;
+mod change_password;
 mod chat;
 mod check;
 mod cli;
@@ -117,7 +118,8 @@ pub use cli::{
     Cli, GlobalFlags, NodeFlags, ProcessFlags, PromptCommand, PromptLine, Replication, ShellCommand,
 };
 pub use door_task::{
-    Context, DoorTask, LocalAnswer, Newcomer, PasswordCommand, PasswordSource, RecoveryWordsSource,
+    Context, DoorTask, LocalAnswer, Newcomer, OwnerProof, PasswordCommand, PasswordSource,
+    RecoveryWordsSource,
 };
 pub use parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 pub use registry::{CommonCommand, start};

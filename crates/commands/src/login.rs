@@ -4,7 +4,7 @@
 //! - The home has no account. Login works only if the central keeps a copy of the root key (`escrow.rs`).
 //! - Otherwise it fails, and says how to bring the account here.
 
-use ::central::Client;
+use ::central::{Client, ClientError};
 use node::account::{Account, escrow};
 use node::sign_in;
 
@@ -51,13 +51,16 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         }
         return Err(explain_missing_account(node, user, &password, home_owner).await);
     };
+    let (account_copy, secret) = (account.clone(), password.clone());
+    let opens_root = blocking(move || account_copy.is_password(&secret.0)).await;
+    let needs_change_password = !opens_root || account.is_changing_password();
     match central::wait_for_client(node, CENTRAL_WAIT).await {
         Ok(client) => {
             let (certificate, device) = (&account.certificate, account.device());
             if let Err(error) = client.login(user, &password.0, certificate, &device).await
-                && !set_first_password(node, &client, &account, &password).await?
+                && !(opens_root && set_first_password(node, &client, &account, &password).await?)
             {
-                return Err(login_failure(error));
+                return Err(explain_refusal(error, opens_root));
             }
             // The registration was cut off before its end, so the user has not seen the recovery words.
             if !account.confirmed {
@@ -67,16 +70,26 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         }
         // The central cannot be reached: whether the password opens the root key here tells as well whether it is
         // right.
+        Err(_) if opens_root => {}
         Err(_) => {
-            let is_right = blocking(move || account.is_password(&password.0)).await;
-            if !is_right {
-                return Err(Failure::new(Code::Auth, "wrong password", "try again"));
-            }
+            let hint = "try again; if you changed it on another machine, type the earlier one while the central server is away";
+            return Err(Failure::new(Code::Auth, "wrong password", hint));
         }
     }
     sign_in(node).await?;
     let no_recovery_words = None;
-    Session::read(node, no_recovery_words).await.map(Reply::Session)
+    Ok(Reply::Session(Session { needs_change_password, ..Session::read(node, no_recovery_words).await? }))
+}
+
+/// The failure for a login that the central refused. `opens_root`: whether the password opens the root key here.
+fn explain_refusal(error: ClientError, opens_root: bool) -> Failure {
+    let failure = login_failure(error);
+    if !opens_root || failure.code != Code::Auth || failure.retry_after_ms.is_some() {
+        return failure;
+    }
+    let hint = "this machine knows that password, but the central server has another: log in with that one, \
+                or set a new one with /changePassword";
+    Failure { hint: hint.to_owned(), ..failure }
 }
 
 /// Brings the account into this new home by its password alone, if its root key is in escrow; else `None`.
@@ -95,17 +108,13 @@ async fn login_by_escrow(node: &Handle, user: &str, password: &Secret) -> Result
 }
 
 /// Sets the password of an account that has none at this central, because it came there by its device key alone. The
-/// password is right if it opens the root key here. If the central has a password for the account, nothing is changed.
+/// caller has checked that the password opens the root key here. If the central has a password for the account, nothing is changed.
 async fn set_first_password(
     node: &Handle,
     client: &Client,
     account: &Account,
     password: &Secret,
 ) -> Result<bool> {
-    let (account_copy, secret) = (account.clone(), password.clone());
-    if !blocking(move || account_copy.is_password(&secret.0)).await {
-        return Ok(false);
-    }
     let (certificate, device) = (&account.certificate, account.device());
     let is_set = client.resume(certificate, &device).await.is_ok()
         && client.register(&account.name, &password.0, certificate, &device).await.is_ok();

@@ -115,7 +115,9 @@ async fn refuse_if_home_has_account(node: &Handle, root: &KeyPair) -> Result<()>
     // An account that the central never confirmed does not count.
     let Some(account) = account.filter(|account| account.confirmed) else { return Ok(()) };
     let hint = match account.certificate.root == root.public() {
-        true => format!("/login {}", account.name),
+        true => {
+            format!("/login {}; if you have forgotten the password: /changePassword --forgot", account.name)
+        }
         false => "use another home: calotype --home DIR".to_owned(),
     };
     Err(Failure::new(Code::Exists, format!("this home belongs to {} already", account.name), hint))

@@ -65,6 +65,7 @@ commands! {
     register: typed Register(Register) asks Register;
     login: typed Login(Login) asks Login;
     logout: plain Logout says Logout;
+    change_password: typed ChangePassword(Arguments) asks ChangePassword answers PasswordChanged(ChangedPassword);
     recover: typed Recover(Arguments) asks Recover;
     recovery_words: typed RecoveryWords(RecoveryWords) asks RecoveryWords answers RecoveryWords(AccountWords);
     devices: plain Devices says Devices answers Devices(DeviceList);

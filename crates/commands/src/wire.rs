@@ -28,6 +28,7 @@ const REQUESTS: &str = r#"
 {"trust-central":{"words":"legal winner thank year wave sausage"}}
 "logout"
 {"recover":{"user":"alice","words":"legal winner","password":"pw","anew":false}}
+{"change-password":{"root_key_from":{"password":"pw"},"new_password":"new"}}
 {"recovery-words":{"password":"pw"}}
 {"escrow-on":{"password":"pw"}}
 {"escrow":{"off":true}}

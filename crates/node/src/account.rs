@@ -56,6 +56,25 @@ pub struct Account {
     /// The certificate by which the root key confirms the device.
     pub certificate: Certificate,
     sealed_root: SealedRoot,
+    /// Changes that were begun and not finished. The central may have the password of any of them, or the old one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    password_changes: Vec<PasswordChange>,
+}
+
+/// What a home has to remember while its password changes.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct PasswordChange {
+    /// The root key under the new password.
+    sealed_root: SealedRoot,
+    /// Whether the key was in [`escrow`]. The central deletes it there when it takes a new password.
+    escrow: bool,
+}
+
+impl PasswordChange {
+    /// Seals the root key with the new password. Computing Argon2id takes noticeable time.
+    pub fn new(root: &KeyPair, new_password: &str, escrow: bool) -> Result<Self, Failure> {
+        Ok(Self { sealed_root: SealedRoot::new(root, new_password)?, escrow })
+    }
 }
 
 /// The root key's seed, encrypted under the password. All fields are in hex.
@@ -94,6 +113,7 @@ impl Account {
             device_seed: to_hex(&*device.seed()),
             certificate,
             sealed_root,
+            password_changes: Vec::new(),
         }
     }
 
@@ -189,12 +209,35 @@ impl Account {
     /// The root key. Computing Argon2id takes noticeable time.
     /// Fails: `auth` if the password is wrong.
     pub fn unseal_root(&self, password: &str) -> Result<KeyPair, Failure> {
-        let root = self.sealed_root.open(password);
+        let new_seals = self.password_changes.iter().map(|change| &change.sealed_root);
+        let root = std::iter::once(&self.sealed_root).chain(new_seals).find_map(|seal| seal.open(password));
         root.filter(|root| root.public() == self.certificate.root).ok_or_else(|| {
             let message = "wrong password";
-            let hint = "type the password with which you log in on this machine";
+            let hint = "if you changed it on another machine, this one still has the earlier one; \
+                        /changePassword --forgot sets a new one by the 24 recovery words";
             Failure::new(Code::Auth, message, hint)
         })
+    }
+
+    /// From now on the new password opens the root key too.
+    pub fn begin_password_change(&mut self, change: PasswordChange) {
+        self.password_changes.push(change);
+    }
+
+    /// From now on only the new password opens the root key.
+    pub fn finish_password_change(&mut self, change: PasswordChange) {
+        self.sealed_root = change.sealed_root;
+        self.password_changes.clear();
+    }
+
+    /// Whether a change of the password was begun and not finished.
+    pub fn is_changing_password(&self) -> bool {
+        !self.password_changes.is_empty()
+    }
+
+    /// Whether an unfinished change of the password has yet to put the root key back into escrow.
+    pub fn owes_escrow(&self) -> bool {
+        self.password_changes.iter().any(|change| change.escrow)
     }
 }
 

@@ -100,6 +100,8 @@ fn is_waited_for_after_interrupt(task: &DoorTask) -> bool {
         ) => true,
         // These finish what they have begun: the server may have the new account already, and the answer has its recovery words.
         DoorTask::Join(_) | DoorTask::Ask(Request::Register { .. }) => true,
+        // Its answer tells which password counts from now on.
+        DoorTask::Ask(Request::ChangePassword(_)) => true,
         _ => false,
     }
 }

@@ -51,6 +51,12 @@ pub const CALLS: &[Call] = &[
         Good::Prints(&["carol", "--password-file", "pw"]),
         &["carol", "--password-file", "wrong"],
     ),
+    at(
+        "carol",
+        "change-password",
+        Good::Prints(&["--password-file", "pw", "--new-password-file", "pw"]),
+        &["--password-file", "wrong", "--new-password-file", "pw"],
+    ),
     at("carol", "logout", Good::Prints(&[]), &["now"]),
     at(
         "dave",

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
+use crate::passwords::opens;
 use crate::world::{Up, World, wait_for};
 use central::folder::Folder;
 use central::identity::Identity;
@@ -451,4 +452,34 @@ fn many_albums_cost_the_central_no_more_than_few() {
     // A central that is too slow to answer about every album can be reached all the same.
     liar.says(|lies| lies.withholds = Some("album-peers"));
     assert_eq!(findings(), [] as [Value; 0]);
+}
+
+/// A change of the password ends before the central has the new one, or after: the home is then as a crash there leaves it.
+/// The password that logs in opens the root key too, also after several such tries, and the last puts it into escrow again.
+#[test]
+fn a_password_change_that_is_cut_off_locks_nobody_out() {
+    let world = World::new();
+    let liar = Liar::start(&world);
+    std::fs::write(world.path("new"), "another\n").unwrap();
+    std::fs::write(world.path("third"), "a third\n").unwrap();
+    let alice = world.home("alice");
+    alice.ok(&["register", "alice", "--password-file", "pw", "--central", &liar.address]);
+    alice.ok(&["escrow", "on", "--password-file", "pw"]);
+    let change = |old, new| ["change-password", "--password-file", old, "--new-password-file", new];
+    for (cut, old, new, at_central) in [
+        ("password-start", "pw", "new", "pw"),
+        ("password-finish", "pw", "new", "new"),
+        ("password-start", "new", "third", "new"),
+    ] {
+        liar.says(|lies| lies.cuts = Some(cut));
+        let run = alice.run(&change(old, new), "");
+        assert!(run.code == 6 && run.err.contains("is not finished"), "{run:?}");
+        let login = alice.json(&["login", "alice", "--password-file", at_central]);
+        assert_eq!(login["needs_change_password"], true, "{cut}");
+        alice.ok(&["recovery-words", "--password-file", at_central]);
+    }
+    assert_eq!(alice.json(&["escrow", "status"])["escrow"], false);
+    alice.ok(&change("third", "third"));
+    assert_eq!(alice.json(&["escrow", "status"])["escrow"], true);
+    assert_eq!((opens(&alice, "new"), opens(&alice, "third")), ((false, false), (true, true)));
 }

@@ -26,6 +26,7 @@ mod many;
 mod meet;
 mod newer;
 mod open;
+mod passwords;
 mod peers;
 mod prompt;
 mod read_back;

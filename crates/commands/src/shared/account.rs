@@ -30,6 +30,10 @@ pub struct Session {
     /// The 24 words, with a space between two; only after the account was made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recovery_words: Option<String>,
+    /// Whether this home has the root key sealed with another password than the one of this login: it was changed on another
+    /// machine, or a change was cut off.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_change_password: bool,
 }
 
 impl Session {
@@ -45,6 +49,7 @@ impl Session {
                 central: node.central.address.clone().unwrap_or_default(),
                 registered: recovery_words.is_some(),
                 recovery_words,
+                needs_change_password: false,
             })
         })
         .await?
@@ -63,7 +68,14 @@ impl Show for Session {
         if let Some(words) = &self.recovery_words {
             out.push_str(&format!("\n{}", recovery_words_text(&self.user, words, Some(&self.central))));
         }
-        page_with_next(out, next)
+        let mut page = page_with_next(out, next);
+        if self.needs_change_password {
+            page.notes =
+                "another password still opens your account's key on this machine: type /changePassword, \
+                          and give that one as the old password\n"
+                    .to_owned();
+        }
+        page
     }
 }
 

@@ -2,7 +2,7 @@
 //! for the node (the running peer). A password is never taken from a flag or an environment variable, where other programs could
 //! see it.
 //!
-//! [`complete_task`] first gets whatever else the command needs from the person: recovery words, a confirmation, or a name. Then it
+//! [`complete_task`] first gets whatever else the command needs from the person: recovery words, the old password, a confirmation, or a name. Then it
 //! reads the password, and normalises it if it is a new one. [`tty`] asks the questions at the terminal.
 
 mod recovery_words;
@@ -18,10 +18,10 @@ use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{
-    ApproveDevice, Begin, Code, EscrowOn, Failure, Login, Recover, RecoveryWords, Register, Result,
-    RevokeDevice, Secret,
+    ApproveDevice, Begin, ChangePassword, Code, EscrowOn, Failure, Login, Recover, RecoveryWords, Register,
+    Result, RevokeDevice, RootKeySource, Secret,
 };
-use commands::{DoorTask, Newcomer, PasswordCommand, PasswordSource};
+use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
 
 /// Longest password, and longest text with recovery words, in bytes.
 const BYTES_MAX: u64 = 1024;
@@ -45,9 +45,15 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
     let DoorTask::NeedsPassword { mut command, from } = task else { return Ok(task) };
     // Ask for the password last, so that nobody types it before learning that something else is wrong.
     let mut words = Secret(String::new());
+    let mut old_password = None;
     let mut was_asked_for_name = false;
     match &mut command {
-        PasswordCommand::Recover { words: source, .. } => words = read_recovery_words(source)?,
+        PasswordCommand::Recover { words: source, .. }
+        | PasswordCommand::ChangePassword(OwnerProof::Words(source)) => words = read_recovery_words(source)?,
+        PasswordCommand::ChangePassword(OwnerProof::Password(source)) => {
+            let is_new = false;
+            old_password = Some(read_password(source, "Your old password: ", is_new)?);
+        }
         PasswordCommand::RevokeDevice { device, is_confirmed: false } => confirm_revocation(device)?,
         PasswordCommand::Join { user, .. } if user.is_none() => {
             *user = Some(ask_name()?);
@@ -55,14 +61,18 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         }
         _ => {}
     }
-    let mut password = match &from {
-        PasswordSource::File(path) => read_password_file(path)?,
-        PasswordSource::Stdin => read_first_line(std::io::stdin().lock(), "standard input")?,
-        PasswordSource::Terminal => ask_password(&command)?,
-    };
-    if command.sets_new_password() {
-        password = normalize(password, &from)?;
-    }
+    let password = read_password(&from, &question_for(&command), command.sets_new_password());
+    let password = match (password, &command, &from) {
+        (
+            Err(NoPassword::Failure(failure)),
+            PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin)),
+            PasswordSource::Stdin,
+        ) => {
+            let message = format!("after the old password: {}", failure.message);
+            Err(Failure::new(failure.code, message, "its second line must be the new password").into())
+        }
+        (password, ..) => password,
+    }?;
     Ok(DoorTask::Ask(match command {
         PasswordCommand::Register(user) => Register { user, password }.into(),
         PasswordCommand::Login(user) => Login { user, password }.into(),
@@ -75,11 +85,25 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
                 timeout_ms,
             }));
         }
+        PasswordCommand::ChangePassword(_) => {
+            let root_key_from = old_password.map_or(RootKeySource::Words(words), RootKeySource::Password);
+            ChangePassword { root_key_from, new_password: password }.into()
+        }
         PasswordCommand::RecoveryWords => RecoveryWords { password }.into(),
         PasswordCommand::EscrowOn => EscrowOn { password }.into(),
         PasswordCommand::ApproveDevice => ApproveDevice { password }.into(),
         PasswordCommand::RevokeDevice { device, .. } => RevokeDevice { device, password }.into(),
     }))
+}
+
+/// Reads a password, and normalises a new one. `question` is for the terminal.
+fn read_password(from: &PasswordSource, question: &str, is_new: bool) -> Result<Secret, NoPassword> {
+    let password = match from {
+        PasswordSource::File(path) => read_password_file(path)?,
+        PasswordSource::Stdin => read_first_line(std::io::stdin().lock(), "standard input")?,
+        PasswordSource::Terminal => ask_password(question, is_new)?,
+    };
+    Ok(if is_new { normalize(password, from)? } else { password })
 }
 
 fn ask_name() -> Result<String, NoPassword> {
@@ -156,18 +180,22 @@ fn read_first_line(file: impl BufRead, name: &str) -> Result<Secret> {
     String::from_utf8(line).map(Secret).map_err(|_| failure(format!("the first line of {name} is not UTF-8")))
 }
 
-/// Asks for a password until there is one. A new one is asked for twice, until both are the same.
-fn ask_password(command: &PasswordCommand) -> Result<Secret, NoPassword> {
+fn question_for(command: &PasswordCommand) -> String {
     let label = if matches!(command, PasswordCommand::Recover { .. }) { "New password" } else { "Password" };
-    let question = match command.user() {
+    match command.user() {
         Some(user) => format!("{label} of {}: ", commands::ui::clean(user)),
+        None if command.sets_new_password() => "Your new password: ".to_owned(),
         None => "Your password: ".to_owned(),
-    };
+    }
+}
+
+/// Asks for a password until there is one. A new one is asked for twice, until both are the same.
+fn ask_password(question: &str, is_new: bool) -> Result<Secret, NoPassword> {
     loop {
-        let password = ask_line(&question, Echo::Off)?;
+        let password = ask_line(question, Echo::Off)?;
         if password.0.is_empty() {
             print_line("the password is empty: type one; nothing shows while you do");
-        } else if command.sets_new_password() && ask_line("The same again: ", Echo::Off)? != password {
+        } else if is_new && ask_line("The same again: ", Echo::Off)? != password {
             print_line("the two passwords differ: type them once more");
         } else {
             return Ok(password);

@@ -7,7 +7,7 @@ use commands::api::{Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
 use commands::names::Spelling;
 use commands::ui::Ui;
-use commands::{DoorTask, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource};
+use commands::{DoorTask, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource};
 
 /// What a line of the script asks for.
 #[allow(clippy::large_enum_variant)] // one at a time
@@ -66,7 +66,14 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
 
 /// Reads the password of a command that needs one. It cannot come from standard input.
 fn with_password(task: DoorTask) -> Result<DoorTask> {
-    if matches!(task, DoorTask::NeedsPassword { from: PasswordSource::Stdin, .. }) {
+    if matches!(
+        task,
+        DoorTask::NeedsPassword { from: PasswordSource::Stdin, .. }
+            | DoorTask::NeedsPassword {
+                command: PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin)),
+                ..
+            }
+    ) {
         let why = "standard input is the script, so it cannot be the password as well";
         return Err(Failure::new(Code::Auth, why, "give it with --password-file FILE"));
     }

@@ -138,6 +138,7 @@ fn invites() -> InviteList {
 
 fn begun() -> Session {
     Session {
+        needs_change_password: false,
         user: "bob".into(),
         user_id: HASH.into(),
         device: OTHER_HASH.into(),

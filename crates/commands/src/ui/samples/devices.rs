@@ -14,6 +14,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             central: "127.0.0.1:7400".into(),
             registered,
             recovery_words: registered.then(words),
+            needs_change_password: false,
         })
     };
     let recovered = |albums: &[&str]| {
@@ -98,6 +99,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 user: "alice".into(),
                 recovery_words: words(),
                 central: Some("192.0.2.7:7440".into()),
+            }),
+        ),
+        (
+            "changed the password",
+            Reply::PasswordChanged(ChangedPassword {
+                user: "alice".into(),
+                escrow: true,
+                other_devices: vec!["laptop".into(), HOSTILE_TEXT.into()],
             }),
         ),
         ("escrow", escrow(true)),
