@@ -2,9 +2,10 @@
 //!
 //! The node finds the files, imports them (reads, checks and stores their bytes), and then adds all new images to the album in
 //! one edit. `add_image/report.rs` has the reply. `add_image/classic.rs` has the command's other form,
-//! `/addImage NAME HASH SIZE`, which adds an entry without a file.
+//! `/addImage NAME HASH SIZE`, which adds an entry without a file. `add_image/removed.rs` keeps removed images from coming back.
 
 mod classic;
+mod removed;
 mod report;
 
 use std::ffi::OsString;
@@ -14,6 +15,8 @@ use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
 
 use self::classic::parse_classic;
 pub use self::classic::{AddClassic, AddClassics};
+pub(crate) use self::removed::FoundBy;
+pub use self::removed::RemovedFile;
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use crate::prelude::*;
 use crate::shared::adding::{IfKnown, add_images, check_image_name, entries_of, require_right_to_add};
@@ -22,8 +25,8 @@ use crate::shared::importing::import_all;
 /// Add photos and videos to the album: files, folders, patterns
 ///
 /// Folders are searched for photos and videos; those of a kind that calotype does not take are named. A picture that
-/// the album has already is not added twice. Where a photo does not say when it was taken, a file beside it may
-/// (x.jpg.xmp, x.xmp, or the JSON of Google's export).
+/// the album has already is not added twice, and one that was removed only if you name its file. Where a photo does not
+/// say when it was taken, a file beside it may (x.jpg.xmp, x.xmp, or the JSON of Google's export).
 ///
 /// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
 /// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
@@ -81,8 +84,20 @@ pub struct AddImage {
 
 impl Command for AddImage {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.add_files(FoundBy::User, node, progress_sender).await
+    }
+}
+
+impl AddImage {
+    pub(crate) async fn add_files(
+        self,
+        found_by: FoundBy,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let id = require_right_to_add(node, self.album).await?;
+        let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
         let (files, mut report) = blocking(move || list_files(&self.paths)).await;
         if name.is_some() && files.len() != 1 {
             let message = format!("--as gives one name, but there are {} files", files.len());
@@ -91,17 +106,19 @@ impl Command for AddImage {
         }
         let file_count = files.len() as u64;
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
-        let import = Import::new(node, id, name, self.strip_gps);
+        let import = Import::new(node, id, name, self.strip_gps).without(unwanted);
         let outcomes = import_all(import, files, progress_sender, node).await;
         report.left = file_count - outcomes.len() as u64;
-        let mut images = Vec::new();
+        let (mut images, mut removed_files) = (Vec::new(), Vec::new());
         for outcome in outcomes {
             match outcome {
                 Ok(ImportedFile::New(file)) => images.push(report.note_file(*file)),
                 Ok(ImportedFile::Known(known)) => report.already.push(known.into()),
+                Ok(ImportedFile::Unwanted(path, hash)) => removed_files.push((path, hash)),
                 Err(failure) => report.failed.push(failure),
             }
         }
+        report.removed = removed::describe(node, id, removed_files).await?;
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         report.add(node, id, images, if_known).await
     }

@@ -17,7 +17,7 @@ use crdt::history::Deed;
 
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
-use crate::add_image::AddImage;
+use crate::add_image::{AddImage, FoundBy};
 use crate::filter::FilterMany;
 use crate::image_choice::{ImageChoice, view_of_removed};
 use crate::prelude::*;
@@ -65,6 +65,9 @@ pub enum GalleryChange {
     Add {
         paths: Vec<PathBuf>,
         strip_gps: bool,
+        /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
+        #[serde(default)]
+        from_folder: bool,
     },
     /// Ids of commands, the last one first.
     Undo {
@@ -108,8 +111,11 @@ impl Command for GalleryAct {
             GalleryChange::Undo { commands } => {
                 return report.undo(node, progress_sender, id, commands).await;
             }
-            GalleryChange::Add { paths, strip_gps } => {
-                AddImage { album, paths, name: None, strip_gps }.run(node, progress_sender).await
+            GalleryChange::Add { paths, strip_gps, from_folder } => {
+                let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
+                AddImage { album, paths, name: None, strip_gps }
+                    .add_files(found_by, node, progress_sender)
+                    .await
             }
             GalleryChange::Restore { images } => {
                 let which = report.find_images(node, id, images, Section::Trash).await?;
@@ -213,6 +219,11 @@ impl ChangeReport {
                     name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
                     message: file.message,
                     hint: file.hint,
+                }));
+                self.failed.extend(reply.removed.into_iter().map(|file| FailedImage {
+                    name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
+                    message: format!("{} removed it from the album", file.removed_by),
+                    hint: "it is in the trash; the file by itself is added anew".to_owned(),
                 }));
                 reply.added.into_iter().map(|image| image.hash).collect()
             }

@@ -155,8 +155,8 @@ pub fn removed_image_named<'a>(gone: &'a [GoneView], name: &str) -> Found<&'a Go
 
 /// Describes a removed image like one that is in the album.
 pub fn view_of_removed(gone: &GoneView) -> ImageView {
-    let GoneView { id, name, image, user, lamport, .. } = gone.clone();
-    ImageView { id, name, image, user, lamport }
+    let GoneView { id, name, image, user, added_by, lamport, .. } = gone.clone();
+    ImageView { id, name, image, user, added_by, lamport }
 }
 
 #[cfg(test)]

@@ -58,7 +58,7 @@ fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
     let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();
     for view in album.images() {
-        *image_counts.entry(view.user).or_default() += 1;
+        *image_counts.entry(view.added_by).or_default() += 1;
     }
     let mut members: Vec<_> = album
         .members()

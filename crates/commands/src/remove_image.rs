@@ -116,18 +116,28 @@ async fn remove_images(
     Ok(removal)
 }
 
-/// Checks the user's right. Removing one's own images takes a lower role than removing those of others.
+/// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.
 fn require_right_to_remove(node: &Node, album: &Album, views: &[ImageView]) -> Result<()> {
-    let count_of_others = views.iter().filter(|view| Some(view.user) != node.user()).count();
-    let needed_role = if count_of_others == 0 { Role::Contributor } else { Role::Curator };
+    let of_others: Vec<&ImageView> = views.iter().filter(|view| Some(view.user) != node.user()).collect();
+    let needed_role = if of_others.is_empty() { Role::Contributor } else { Role::Curator };
     rights::require_role(node, album, needed_role).map_err(|failure| {
-        let has_own_and_others = 0 < count_of_others && count_of_others < views.len();
-        let may_remove_own = rights::require_role(node, album, Role::Contributor).is_ok();
-        if !has_own_and_others || !may_remove_own {
+        if rights::require_role(node, album, Role::Contributor).is_err() {
+            return failure;
+        }
+        // An image that was brought back is an entry of whoever did that, and every member's program judges by entries.
+        if let Some(view) = of_others.iter().find(|view| Some(view.added_by) == node.user()) {
+            let (name, restorer_name) = (&view.name, node.name_of(&view.user));
+            let message = format!(
+                "you added {name}, but {restorer_name} restored it: only they and curators can remove it now"
+            );
+            return Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[view.user]));
+        }
+        if of_others.len() == views.len() {
             return failure;
         }
         let hint = format!(
-            "{count_of_others} of these {} images are of others; --by with your name leaves them out",
+            "{} of these {} images are of others; --by with your name leaves them out",
+            of_others.len(),
             views.len()
         );
         Failure { hint, ..failure }

@@ -1,7 +1,7 @@
 //! `restore`: brings removed images back.
 
 use crdt::story::GoneView;
-use crdt::{Found, ImageView};
+use crdt::{FactId, Found, ImageView};
 use node::view::ambiguous_name_failure;
 
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
@@ -10,8 +10,9 @@ use crate::select::SelectFlags;
 
 /// Bring removed images back into the album, for all members
 ///
-/// They come back as they were, with their ratings, and count as added by you. Choose them by names, patterns such as
-/// 'IMG*', and the flags of get-images: all of them come back or none.
+/// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
+/// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of
+/// get-images: all of them come back or none.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype restore sunset.jpg
@@ -81,6 +82,7 @@ impl RestoreImages {
         let find_named = |name: &str| find_in_trash(album, &removed_images, name);
         let chosen = which.find_removed(node, album, &removed_images, find_named)?;
         let ids: Vec<_> = chosen.iter().map(|view| view.id).collect();
+        require_right_to_restore(node, album, &removed_images, &ids)?;
         let Some(revision) = album.restore(&ids) else {
             let hint = "/trash lists what can be restored";
             return Err(Failure::new(Code::Usage, "no image is named", hint));
@@ -98,6 +100,29 @@ impl RestoreImages {
         });
         Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, durable))
     }
+}
+
+/// Errors: `denied`, with who can restore the first of the `chosen` images that the user cannot.
+fn require_right_to_restore(node: &Node, album: &Album, gone: &[GoneView], chosen: &[FactId]) -> Result<()> {
+    let chosen: BTreeSet<&FactId> = chosen.iter().collect();
+    let mut refused =
+        gone.iter().filter(|image| chosen.contains(&image.id) && !rights::may_restore(node, album, image));
+    let Some(image) = refused.next() else { return Ok(()) };
+    let message = format!(
+        "only who added {} ({}), who removed it ({}) and curators can restore it",
+        image.name,
+        node.name_of(&image.added_by),
+        node.name_of(&image.removed_by)
+    );
+    let mut hint = rights::whom_to_ask(node, album, &[image.added_by, image.removed_by]);
+    let refused_count = 1 + refused.count();
+    if refused_count < chosen.len() {
+        hint.push_str(&format!(
+            "; you cannot restore {refused_count} of these {} images: --by with your name leaves them out",
+            chosen.len()
+        ));
+    }
+    Err(Failure::new(Code::Denied, message, hint))
 }
 
 fn find_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Result<ImageView> {

@@ -3,6 +3,8 @@
 //!
 //! Roles are ordered: none < viewer < contributor < curator < owner. A role may do all that the lower ones may.
 
+use crdt::story::GoneView;
+
 use crate::prelude::*;
 
 /// Checks that the user who is logged in has a role, or a higher one.
@@ -87,6 +89,25 @@ pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, ne
     // All replicas ignore what a curator says about another curator, so it is not even written.
     let needs_owner = former_role.max(new_role) >= Role::Curator;
     require_role(node, album, if needs_owner { Role::Owner } else { Role::Curator })
+}
+
+/// Whether the user, who has to be a contributor at least, may bring a removed image back. The album would take the edit
+/// from any contributor, as it cannot tell it from adding a file; so each command that brings images back asks here.
+pub(crate) fn may_restore(node: &Node, album: &Album, image: &GoneView) -> bool {
+    let is_allowed = |me| me == image.added_by || me == image.removed_by || album.may(&me, Role::Curator);
+    node.user().is_some_and(is_allowed)
+}
+
+/// A hint that names who can do something: these `users` if they may still add images, the curators and the owner.
+pub(crate) fn whom_to_ask(node: &Node, album: &Album, users: &[UserId]) -> String {
+    /// How many members are named.
+    const NAMED_MAX: usize = 5;
+    let concerned = users.iter().copied().filter(|user| album.may(user, Role::Contributor));
+    let curators = album.members().filter(|member| member.role >= Role::Curator).map(|member| member.user);
+    let mut named = BTreeSet::new();
+    let able_users = concerned.chain(curators).filter(|user| named.insert(*user)).take(NAMED_MAX);
+    let names: Vec<String> = able_users.map(|user| node.name_of(&user)).collect();
+    format!("ask {}", names.join(" or "))
 }
 
 /// What a role allows, after `you`: `may see, rate and chat`. The role comes as text, as replies have it, and may be one that only

@@ -52,6 +52,7 @@ pub async fn add_clip(
         }
         Some(Ok(ImportedFile::Known(clip))) => Ok((clip.hash, clip.name)),
         Some(Err(failed)) => Err(Failure::new(failed.code, failed.message, failed.hint)),
-        None => Err(FilterError::Cancelled.failure()),
+        // This import has no unwanted files.
+        None | Some(Ok(ImportedFile::Unwanted(..))) => Err(FilterError::Cancelled.failure()),
     }
 }

@@ -86,7 +86,7 @@ impl Trash {
                 name: view.name,
                 hash: view.image.hash.hex(),
                 size: view.image.size,
-                author: node.name_of(&view.user),
+                author: node.name_of(&view.added_by),
                 added: rfc3339(view.image.at),
                 removed_by: node.name_of(&view.removed_by),
                 removed: None,

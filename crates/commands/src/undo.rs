@@ -3,6 +3,7 @@
 //! A command here is an entry of the album's history: what one user did at one go. Undoing erases nothing. The album works
 //! out an edit with the opposite effect (a revision), and that is written as a new command, which can be undone in turn.
 
+use crdt::FactId;
 use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;
 use crdt::undo::{Left, UndoError};
@@ -85,17 +86,19 @@ impl Undo {
         // Without an id, the album chooses the user's last command on this device.
         let command_id = self.command.map(|digits| find_command(album, &digits)).transpose()?;
         let undo = album.undo(&user, &device, command_id.as_ref());
-        let undo = undo.map_err(|error| undo_failure(node, album, error))?;
+        let mut undo = undo.map_err(|error| undo_failure(node, album, error))?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
-            name: entry.name,
-            hash: entry.hash.hex(),
             why: match why {
-                Left::Gone => "gone",
-                Left::Here => "here",
+                Left::Gone if album.images_of_blob(&entry.hash).is_empty() => "gone",
+                Left::Gone | Left::Here => "here",
                 Left::Unwanted => "unwanted",
             }
             .into(),
+            name: entry.name,
+            hash: entry.hash.hex(),
         });
+        let mut left_entries: Vec<LeftEntry> = left_entries.collect();
+        left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
         let mut undone_entry = describe_command(node, album, &undo.command);
         let (album_id, now) = (album.id(), node.now());
@@ -111,10 +114,30 @@ impl Undo {
             id,
             undone: undone_entry,
             did: effects,
-            left: left_entries.collect(),
+            left: left_entries,
         };
         Ok((report, durable))
     }
+}
+
+/// Takes the images that the user may not restore out of the facts that an undo brings back, and returns them. These are
+/// images that came back after the user's removal, and that somebody else has removed since.
+fn leave_out_unrestorable(node: &Node, album: &Album, again: &mut Vec<FactId>) -> Vec<LeftEntry> {
+    let mut left_entries = Vec::new();
+    if again.is_empty() {
+        return left_entries;
+    }
+    let refused = album.gone().into_iter().filter(|gone| !rights::may_restore(node, album, gone));
+    let refused: BTreeSet<(String, BlobHash)> =
+        refused.map(|gone| (gone.image.name, gone.image.hash)).collect();
+    again.retain(|id| match album.fact(id).map(|element| element.fact) {
+        Some(Fact::Image(image)) if refused.contains(&(image.name.clone(), image.hash)) => {
+            left_entries.push(LeftEntry { name: image.name, hash: image.hash.hex(), why: "unwanted".into() });
+            false
+        }
+        _ => true,
+    });
+    left_entries
 }
 
 /// Describes a command with the names of all images that it rated.
@@ -160,7 +183,10 @@ fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
                 format!("{author} did {}; you can only undo what you did yourself", short_id(&command));
             let hint = match album.deeds(&command).into_iter().next() {
                 Some(Deed::Removed { images, .. }) if !images.is_empty() => {
-                    format!("/restore {} brings it back", as_argument(&images[0].name))
+                    format!(
+                        "/restore {} brings it back, if you added it or are a curator",
+                        as_argument(&images[0].name)
+                    )
                 }
                 Some(Deed::Added { images, .. } | Deed::Restored { images, .. }) if !images.is_empty() => {
                     let name = as_argument(&images[0].name);
@@ -234,7 +260,7 @@ impl Show for UndoReport {
             out,
             notes: left_note("gone", "removed already; /restore brings it back")
                 + &left_note("here", "in the album again already")
-                + &left_note("unwanted", "still removed, as others removed it too; /restore brings it back"),
+                + &left_note("unwanted", "still removed, as others removed it too; /trash tells who"),
             next: Some(next),
         }
     }

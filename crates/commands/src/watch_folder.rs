@@ -8,19 +8,20 @@ use std::path::Path;
 
 use node::import::FailedFile;
 
-use crate::add_image::{AddImage, AddedImages};
+use crate::add_image::{AddImage, AddedImages, FoundBy};
 use crate::prelude::*;
 use crate::shared::adding::require_right_to_add;
 
-/// The part of the database that notes which files were added, by album and path. So an image that was removed from the album
-/// does not come back because its file is still there.
+/// The part of the database that notes which files were added, by album and path, so that a restart need not read them all
+/// again.
 const ADDED_FILES_SPACE: &str = "taken";
 
 /// Add the pictures that appear in a folder, until stopped
 ///
 /// Pictures that are there already come first. A file is added when it has not changed for some seconds, so that it is
-/// complete. No file is added twice, also after a restart, unless it changes. Folders of thumbnails and deleted files
-/// on storage boxes (@eaDir, #recycle) are skipped. The setting watch_folder does the same for calotype up.
+/// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.
+/// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped. The setting watch_folder does
+/// the same for calotype up.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch-folder ~/Pictures/phone --album trip
@@ -80,7 +81,7 @@ impl Command for Appeared {
         }
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
         let add = AddImage { album: Some(album_id.hex()), paths, name: None, strip_gps: self.strip_gps };
-        let result = add.run(node, progress_sender).await;
+        let result = add.add_files(FoundBy::Watcher, node, progress_sender).await;
         // A failure without a reply is about the whole command, not about these files: they are tried again. So are files
         // that were left out because the user stopped the command.
         let failed_files = match &result {

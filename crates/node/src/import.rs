@@ -15,6 +15,7 @@ mod file_state;
 mod finding;
 mod reading;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crdt::id::{AlbumId, BlobHash};
@@ -42,12 +43,27 @@ pub struct Import {
     added_ms: u64,
     /// Decodes the pictures of this import, in child processes.
     decoders: Series,
+    unwanted: UnwantedFiles,
+}
+
+/// Files that an import leaves out, because they were removed from the album.
+#[derive(Default)]
+pub struct UnwantedFiles {
+    pub hashes: BTreeSet<BlobHash>,
+    /// Files that are imported whatever their hash is.
+    pub except: BTreeSet<PathBuf>,
 }
 
 impl Import {
     pub fn new(handle: &Handle, album: AlbumId, name: Option<String>, strip_gps: bool) -> Import {
         let decoders = handle.decoder.series();
-        Import { handle: handle.clone(), album, name, strip_gps, added_ms: clock_ms(), decoders }
+        let unwanted = UnwantedFiles::default();
+        Import { handle: handle.clone(), album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted }
+    }
+
+    /// The same import, without these files.
+    pub fn without(self, unwanted: UnwantedFiles) -> Import {
+        Import { unwanted, ..self }
     }
 }
 
@@ -56,6 +72,8 @@ pub enum ImportedFile {
     New(Box<CheckedFile>),
     /// The album has its bytes already, and they are stored here undamaged. So the picture was not decoded.
     Known(KnownFile),
+    /// It is one of the [`UnwantedFiles`].
+    Unwanted(PathBuf, BlobHash),
 }
 
 /// A file whose bytes the album has already.

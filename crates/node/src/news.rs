@@ -76,7 +76,7 @@ pub fn report_bytes_ready(node: &Node, id: AlbumId, blob: BlobHash, origin: Byte
     };
     let rebuilt = origin == BytesOrigin::MadeHere;
     for view in album.images_of_blob(&blob) {
-        let author = node.name_of(&view.user);
+        let author = node.name_of(&view.added_by);
         let news =
             News::BytesReady { name: view.name, hash: blob.hex(), author, size: view.image.size, rebuilt };
         report(node, Some(album.name().to_owned()), news);

@@ -30,8 +30,11 @@ pub struct ImageEntry {
     pub height: Option<u32>,
     /// Media type; `null` for entries that were added without a file.
     pub media: Option<String>,
-    /// Name of the member who added it.
+    /// Name of the member who first added it.
     pub author: String,
+    /// Name of the member who brought it back, if that is not the author. They can remove it in the author's place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_by: Option<String>,
     /// When it was added, RFC 3339 UTC, by the author's clock.
     pub added: String,
     /// When the photo was taken, by the camera's clock, without a time zone.
@@ -69,7 +72,7 @@ impl Node {
     }
 
     pub fn image_entry(&self, album: &Album, view: &ImageView) -> ImageEntry {
-        self.image_entry_by(album, view.clone(), self.name_of(&view.user))
+        self.image_entry_by(album, view.clone(), self.name_of(&view.added_by))
     }
 
     /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
@@ -77,7 +80,7 @@ impl Node {
     pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
         let mut authors = BTreeMap::new();
         let entry = |view: ImageView| {
-            let author = authors.entry(view.user).or_insert_with(|| self.name_of(&view.user));
+            let author = authors.entry(view.added_by).or_insert_with(|| self.name_of(&view.added_by));
             self.image_entry_by(album, view, author.clone())
         };
         views.into_iter().map(entry).collect()
@@ -93,6 +96,7 @@ impl Node {
         };
         let (shape, version) = (image.shape.as_ref(), image.version.as_deref());
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
+        let restorer = (view.user != view.added_by).then_some(view.user);
         ImageEntry {
             name: view.name,
             hash: image.hash.hex(),
@@ -101,6 +105,7 @@ impl Node {
             height: shape.map(|shape| shape.height),
             media: shape.map(|shape| shape.media.clone()),
             author,
+            restored_by: restorer.map(|user| self.name_of(&user)),
             added: rfc3339(image.at),
             taken: image.taken.clone(),
             rating: self.rating(album, &image.hash),

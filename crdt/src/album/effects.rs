@@ -76,6 +76,7 @@ impl Album {
         effects.facts.entry(fact).or_insert(was_live);
         let count = self.removal_counts.entry(fact).or_default();
         *count = if is_valid { *count + 1 } else { *count - 1 };
+        self.removed_entries.set(&self.graph, fact, *count > 0);
         if *count == 0 {
             self.removal_counts.remove(&fact);
         }

@@ -25,6 +25,7 @@ use crate::id::{ActorId, AlbumId, HeaderHash, PublicKey, UserId};
 use crate::live::Live;
 use crate::op::Op;
 use crate::rights::Rights;
+use crate::story::RemovedEntries;
 use crate::tree::Tree;
 use crate::waiting::Waiting;
 pub use receive::{Receipt, Trust};
@@ -46,6 +47,8 @@ pub struct Album {
     pub(crate) grants_received: BTreeMap<UserId, Vec<OpNumber>>,
     /// For each fact that valid ops remove: how many of them do.
     pub(crate) removal_counts: BTreeMap<FactPosition, u32>,
+    /// The images among these facts, by their text.
+    pub(crate) removed_entries: RemovedEntries,
     /// Lookup tables over the live facts.
     pub(crate) live: Live,
     /// The last ops of each author (see `is_head`), in the hash tree by which devices find out what the other lacks.
@@ -89,6 +92,7 @@ impl Album {
             waiting: Waiting::default(),
             grants_received: BTreeMap::new(),
             removal_counts: BTreeMap::new(),
+            removed_entries: RemovedEntries::default(),
             live: Live::default(),
             heads: Tree::default(),
             held_ops: 0,

@@ -40,6 +40,8 @@ impl Album {
             if node.valid {
                 for removed_fact in node.removed_facts() {
                     *self.removal_counts.entry(*removed_fact).or_default() += 1;
+                    let is_removed = true;
+                    self.removed_entries.set(&self.graph, *removed_fact, is_removed);
                 }
             }
             self.apply_member_facts(op)?;

@@ -6,6 +6,7 @@
 //! then for what they removed. Each finding is one [`Scene`].
 
 mod names;
+mod origin;
 mod trash;
 
 use crate::album::{Album, FactId};
@@ -15,7 +16,8 @@ use crate::history::{HeldReason, author_clock};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live;
 use crate::packed::Class;
-pub use trash::{GoneView, gone_named};
+pub(crate) use origin::RemovedEntries;
+pub use trash::{GoneView, Undos, gone_named};
 
 /// All that was done about one file.
 #[derive(Debug, Clone, PartialEq, Eq)]

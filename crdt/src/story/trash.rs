@@ -9,7 +9,7 @@
 //! had the right.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image};
@@ -29,14 +29,25 @@ pub struct GoneView {
     pub name: String,
     /// What it said.
     pub image: Image,
-    /// Who added it.
+    /// Who wrote that entry.
     pub user: UserId,
+    /// Who first added the image.
+    pub added_by: UserId,
     /// The op that removed it; of several the last.
     pub removal: HeaderHash,
     /// Who removed it.
     pub removed_by: UserId,
     /// The lamport clock of the op that removed it.
     pub lamport: u64,
+}
+
+/// Whether taking back the command that added an image counts as removing it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Undos {
+    /// It does.
+    Count,
+    /// It is as if the image had never been added.
+    Ignore,
 }
 
 /// All removed entries with one name and one file.
@@ -72,6 +83,20 @@ impl Album {
             .into_iter()
             .filter_map(|(item, name)| self.gone_view(item.entry, item.removal, name))
             .collect()
+    }
+
+    /// The files of the images that were removed, and that the album does not have under any name.
+    pub fn removed_files(&self, undos: Undos) -> BTreeSet<BlobHash> {
+        let removals = self.graph.numbers().filter(|op| {
+            let node = self.graph.node(*op);
+            node.valid
+                && !node.removed_facts().is_empty()
+                && (undos == Undos::Count || !self.is_undo_or_restore(*op))
+        });
+        let facts = removals.flat_map(|op| self.graph.node(op).removed_facts());
+        let entries = facts.filter(|fact| self.is_removed_image(**fact));
+        let files = entries.map(|entry| live::image_keys(&self.graph, *entry).hash);
+        files.filter(|file| !self.live.images.has_file(&self.graph, file)).collect()
     }
 
     /// The removed images that the album does not have again, by their names.
@@ -139,6 +164,7 @@ impl Album {
             name,
             image,
             user: self.graph.author(entry.op),
+            added_by: self.first_adder(entry),
             removal: self.graph.node(removal).hash,
             removed_by: self.graph.author(removal),
             lamport: self.graph.node(removal).lamport,

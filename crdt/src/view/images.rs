@@ -21,8 +21,10 @@ pub struct ImageView {
     pub name: String,
     /// The entry as it was written.
     pub image: Image,
-    /// Who added it.
+    /// Who wrote this entry, by adding the image or by bringing it back. Rights go by this.
     pub user: UserId,
+    /// Who first added the image. People are shown this.
+    pub added_by: UserId,
     /// The Lamport clock of the edit that added it.
     pub lamport: u64,
 }
@@ -136,7 +138,7 @@ impl Album {
         entries.filter_map(|entry| self.view_of(entry)).collect()
     }
 
-    /// The live entries in the order of their files' hashes, from `hash` on: identity, content and who added each.
+    /// The live entries in the order of their files' hashes, from `hash` on: identity, content and who wrote each.
     /// The names they are shown under are left out, as finding them costs more.
     pub fn entries_from(&self, hash: &BlobHash) -> impl Iterator<Item = (FactId, Image, UserId)> + '_ {
         let entries = self.live.images.files_from(&self.graph, *hash);
@@ -180,6 +182,7 @@ impl Album {
             name: shown_name,
             image,
             user: self.user_of(entry),
+            added_by: self.first_adder(entry),
             lamport: self.graph.node(entry.op).lamport,
         })
     }

@@ -363,3 +363,35 @@ proptest! {
 }
 
 type HeaderOf = crdt::id::HeaderHash;
+
+/// A's image is removed and brought back by C and by O in turn. B, who had seen none of it, writes the same text.
+#[test]
+fn an_image_that_comes_back_is_shown_as_its_first_adders() {
+    let mut all = peers(&[(b'A', Role::Contributor), (b'B', Role::Contributor), (b'C', Role::Curator)]);
+    let (o, a, b, c) = (0, 1, 2, 3);
+    let users = |peer: &Peer| peer.album.images().map(|view| view.added_by).collect::<BTreeSet<_>>();
+    all[a].say(image("x"));
+    pull(&mut all, c, a);
+    let id = named(&all[c], "x");
+    all[c].kill(id);
+    undo(&mut all[c]).unwrap();
+    pull(&mut all, o, c);
+    let id = named(&all[o], "x");
+    all[o].kill(id);
+    let gone = all[o].album.gone().remove(0);
+    assert_eq!((gone.added_by, gone.user), (user(b'A'), user(b'C')));
+    let Peer { album, author } = &mut all[o];
+    album.author_revision(author, &album.restore(&[gone.id]).unwrap()).unwrap();
+    assert_eq!(users(&all[o]), [user(b'A')].into());
+    assert_eq!(all[o].album.remove_need(&named(&all[o], "x"), &user(b'A')), Some(Role::Curator));
+
+    all[b].say(image("x"));
+    let id = named(&all[b], "x");
+    all[b].kill(id);
+    undo(&mut all[b]).unwrap();
+    meet(&mut all);
+    for peer in &mut all {
+        peer.album = crate::checkpoint::through_a_checkpoint(&peer.album);
+        assert_eq!(users(peer), [user(b'A'), user(b'B')].into());
+    }
+}

@@ -46,7 +46,8 @@ pub async fn run(
             let (album, paths) = (folder.album.clone(), paths.to_vec());
             let appeared = Appeared { album, paths, strip_gps: folder.strip_gps };
             match ask_with_progress(appeared.into(), control, ui, stop).await {
-                Ok(Reply::Added(added)) if added.added.is_empty() && added.already.is_empty() => {}
+                Ok(Reply::Added(added))
+                    if added.added.is_empty() && added.already.is_empty() && added.removed.is_empty() => {}
                 Ok(reply) => ui.print_reply(&reply)?,
                 // Some files failed. The failure names each, and the others were added.
                 Err(failure) if failure.reply.is_some() => ui.print_failure(&failure)?,

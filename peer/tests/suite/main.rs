@@ -32,6 +32,7 @@ mod prompt;
 mod read_back;
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;
+mod restoring;
 mod roles;
 #[path = "../../../scripts/lib/skip.rs"]
 mod skip;

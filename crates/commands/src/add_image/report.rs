@@ -3,6 +3,7 @@
 
 use node::import::{FailedFile, KnownFile};
 
+use super::removed::{self, RemovedFile};
 use crate::prelude::*;
 use crate::shared::adding::KnownEntry;
 use crate::ui::{failure, unremoved_place_note};
@@ -13,6 +14,9 @@ pub struct AddedImages {
     pub added: Vec<ImageEntry>,
     /// Files whose bytes the album had already.
     pub already: Vec<KnownImage>,
+    /// Files in folders whose images were removed from the album, and stay so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<RemovedFile>,
     pub failed: Vec<FailedFile>,
     /// Files from which the place where they were taken was removed, as `--strip-gps` asks. The stored bytes differ from the
     /// file.
@@ -98,6 +102,9 @@ impl AddedImages {
         if !self.already.is_empty() {
             parts.push(format!("{} already here", self.already.len()));
         }
+        if !self.removed.is_empty() {
+            parts.push(format!("{} left out as removed", self.removed.len()));
+        }
         if !self.failed.is_empty() {
             parts.push(format!("{} failed", self.failed.len()));
         }
@@ -155,6 +162,7 @@ impl Show for AddedImages {
             ));
         }
         let mut notes = self.unsupported_files_text() + &self.unsure_files_text();
+        notes.push_str(&removed::notes(&self.removed));
         // If a single file failed, the command's own failure says why.
         if !(all_failed && self.failed.len() == 1) {
             notes.extend(

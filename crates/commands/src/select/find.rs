@@ -81,7 +81,7 @@ impl SelectFlags {
         // Each flag that is not given selects every image.
         let is_selected = |view: &ImageView| {
             self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
-                && authors.as_ref().is_none_or(|authors| authors.contains(&view.user))
+                && authors.as_ref().is_none_or(|authors| authors.contains(&view.added_by))
                 && self.since.is_none_or(|since| view.image.at >= since)
                 && self.filter.as_ref().is_none_or(|filter| filter.selects(&view.image))
                 && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
@@ -118,10 +118,10 @@ impl SelectFlags {
                 Some(Reverse((mean, ratings.count)))
             }),
             Some(Sort::Member) => {
-                let users: BTreeSet<UserId> = views.iter().map(|view| view.user).collect();
+                let users: BTreeSet<UserId> = views.iter().map(|view| view.added_by).collect();
                 let with_name = |user: UserId| (user, node.name_of(&user).to_lowercase());
                 let names: BTreeMap<UserId, String> = users.into_iter().map(with_name).collect();
-                sort_by_optional_key(views, self.reverse, |view| names.get(&view.user));
+                sort_by_optional_key(views, self.reverse, |view| names.get(&view.added_by));
             }
         }
     }

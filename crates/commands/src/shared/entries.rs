@@ -63,6 +63,9 @@ impl ListPart<'_> {
 pub fn remarks(image: &ImageEntry) -> String {
     let mut remarks = Vec::new();
     remarks.extend(version_text(image));
+    if let Some(restorer) = &image.restored_by {
+        remarks.push(format!("restored by {}", shorten(restorer, USER_NAME_COLUMNS)));
+    }
     match image.verified {
         Some(true) => remarks.push("verified".to_owned()),
         Some(false) => remarks.push("NOT what its recipe gives".to_owned()),

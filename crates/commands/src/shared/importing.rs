@@ -39,6 +39,7 @@ impl FileCheck {
             match file? {
                 // The album has these bytes already, so they need no check.
                 ReadFile::Known(known) => Ok(ImportedFile::Known(known)),
+                ReadFile::Unwanted(path, hash) => Ok(ImportedFile::Unwanted(path, hash)),
                 ReadFile::New(file) => import.check_file(*file).await,
             }
         };

@@ -34,6 +34,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         height: Some(3000),
         media: Some("image/jpeg".into()),
         author: "alice".into(),
+        restored_by: None,
         added: "2026-11-21T08:00:00Z".into(),
         taken: Some("2026-11-20T18:12:44".into()),
         rating: Rating { mean: Some(4.5), count: 2, mine: Some(5) },
@@ -73,6 +74,7 @@ fn images() -> Vec<ImageEntry> {
         },
         ImageEntry {
             author: HOSTILE_TEXT.into(),
+            restored_by: Some(HOSTILE_TEXT.into()),
             media: Some(HOSTILE_TEXT.into()),
             state: HOSTILE_TEXT.into(),
             damaged: true,
@@ -119,6 +121,16 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 name: "sunset.jpg".into(),
                 hash: HASH.into(),
             }],
+            removed: vec![
+                RemovedFile {
+                    path: format!("/home/{HOSTILE_TEXT}/e.jpg"),
+                    name: HOSTILE_TEXT.into(),
+                    hash: HASH.into(),
+                    removed_by: HOSTILE_TEXT.into(),
+                    may_restore: failed == 0,
+                };
+                n.min(1)
+            ],
             failed: vec![failure; failed],
             stripped: vec![format!("/home/{HOSTILE_TEXT}/b.jpg"); n.min(1)],
             location_unsure: vec![

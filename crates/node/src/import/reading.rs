@@ -26,6 +26,7 @@ pub const GROUP_BYTES: usize = 24 << 20;
 /// A file that was read.
 pub enum ReadFile {
     Known(KnownFile),
+    Unwanted(PathBuf, BlobHash),
     New(Box<UncheckedFile>),
 }
 
@@ -101,7 +102,11 @@ impl Import {
         &self,
         files: Vec<Result<UncheckedFile, FailedFile>>,
     ) -> Vec<Result<ReadFile, FailedFile>> {
-        let new_file = |file| ReadFile::New(Box::new(file));
+        let new_file = |file: UncheckedFile| {
+            let is_unwanted =
+                self.unwanted.hashes.contains(&file.hash) && !self.unwanted.except.contains(&file.path);
+            if is_unwanted { ReadFile::Unwanted(file.path, file.hash) } else { ReadFile::New(Box::new(file)) }
+        };
         let hashes: Vec<BlobHash> = files.iter().flatten().map(|file| file.hash).collect();
         let album = self.album;
         let find_names = move |node: &mut Node| {

@@ -108,7 +108,7 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
         Fact::Rating { image, stars, .. } => {
             let view = album.images_of_blob(&image).into_iter().next()?;
             Some(News::Rated {
-                author: node.name_of(&view.user),
+                author: node.name_of(&view.added_by),
                 name: view.name,
                 hash: image.hex(),
                 by,
@@ -126,7 +126,7 @@ fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> 
     let Fact::Image(image) = album.fact(id)?.fact else {
         return None;
     };
-    let author = node.name_of(&album.user_of_actor(&id.actor)?);
+    let author = node.name_of(&album.added_by(id)?);
     Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })
 }
 

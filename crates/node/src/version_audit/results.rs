@@ -80,7 +80,7 @@ impl Node {
         let news = News::VersionFalse {
             name: view.name,
             hash: task.image.hash.hex(),
-            author: self.name_of(&view.user),
+            author: self.name_of(&view.added_by),
             version_of: task.version.source.hex(),
             source: source.map(|source| source.name),
             recipe: task.version.recipe.clone(),

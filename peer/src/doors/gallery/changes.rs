@@ -50,6 +50,8 @@ enum Change {
     /// Adds files that were sent to `api/upload` before, by their numbers.
     Add {
         uploads: Vec<u64>,
+        #[serde(default)]
+        from_folder: bool,
     },
     Undo {
         commands: Vec<String>,
@@ -127,10 +129,10 @@ async fn make_change(
             let request = Stage { album: gallery.album(), act };
             return gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await;
         }
-        Change::Add { uploads } => {
+        Change::Add { uploads, from_folder } => {
             uploaded_files = gallery.uploads.take(&uploads)?;
             let paths = uploaded_files.iter().map(|file| file.path.clone()).collect();
-            GalleryChange::Add { paths, strip_gps: gallery.strip_gps }
+            GalleryChange::Add { paths, strip_gps: gallery.strip_gps, from_folder }
         }
     };
     let stop = CancellationToken::new();

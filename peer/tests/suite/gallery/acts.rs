@@ -411,3 +411,35 @@ fn there_is_an_end_to_what_may_be_sent() {
     };
     assert_eq!((wish(CHANGE_BYTES_MAX), wish(CHANGE_BYTES_MAX + 1)), (404, 422));
 }
+
+/// The page restores by the rule of the typed command, and names who first added what another restored.
+#[test]
+fn the_page_restores_only_what_its_user_may() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|name| world.home(name));
+    for (home, name, seed) in [(&alice, "a.bmp", 1), (&bob, "b.bmp", 2)] {
+        world.image(name, seed);
+        home.ok(&["add-image", name]);
+    }
+    world.sync(&users);
+    let images = these(&alice, &["a.bmp", "b.bmp"]);
+    alice.ok(&["remove-image", "a.bmp", "b.bmp"]);
+    alice.ok(&["restore", "b.bmp"]);
+    world.sync(&users);
+    let gallery = Gallery::start(&bob, &[]);
+    let browser = gallery.enter();
+    let refused = browser.act(&json!({"do": "restore", "images": [images[0]]}));
+    assert_eq!(refused["error"]["code"], "denied", "{refused}");
+    let shown = browser.get("api/images").json();
+    assert_eq!(shown["total"], 1);
+    let image = &shown["images"][0];
+    assert_eq!((&image["author"], &image["restored_by"]), (&"bob".into(), &"alice".into()));
+
+    // Nor does it come back with a dropped folder; a file by itself is added.
+    let upload = browser.post("api/upload?name=a.bmp", BYTES, &world::bmp(1)).json()["upload"].clone();
+    let folder = browser.act(&json!({"do": "add", "uploads": [upload], "from_folder": true}));
+    assert_eq!((&folder["done"], &folder["failed"][0]["name"]), (&0.into(), &"a.bmp".into()), "{folder}");
+    assert_eq!(browser.add(&[("a.bmp", &world::bmp(1))])["done"], 1);
+}

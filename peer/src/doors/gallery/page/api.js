@@ -9,8 +9,10 @@ export const me = { user: null, role: "none", may: "", why: null, word: "", larg
 const ROLES = ["none", "viewer", "contributor", "curator", "owner"];
 /** Whether the user has this role or a higher one. */
 export const isAtLeast = (role) => ROLES.indexOf(me.role) >= ROLES.indexOf(role);
-/** Contributors may remove their own images, curators also those of others. */
-export const mayRemove = (image) => isAtLeast(image.author === me.user ? "contributor" : "curator");
+/** Contributors may remove what they put into the album, by adding or restoring it; curators may remove all. */
+export const mayRemove = (image) => isAtLeast((image.restored_by ?? image.author) === me.user ? "contributor" : "curator");
+/** Contributors may restore what they added or removed; curators may restore all. */
+export const mayRestore = (image) => isAtLeast([image.author, image.removed_by].includes(me.user) ? "contributor" : "curator");
 
 /** Loads a JSON object. Throws `{status, message, hint}`; status 0 means that there was no answer. */
 export async function loadJson(path) {

@@ -1,7 +1,7 @@
 // The changes that the user can make to images, and undo.
 
 import { changeShownImages, reload, state } from "./album.js";
-import { isAtLeast, mayRemove, postJson, requestChange } from "./api.js";
+import { isAtLeast, mayRemove, mayRestore, postJson, requestChange } from "./api.js";
 import { clearChoice } from "./choice.js";
 import { showLastingNotice, showNotice } from "./news.js";
 import { $, cleanText, countText, imagesText } from "./text.js";
@@ -75,8 +75,9 @@ export async function remove(images) {
   }
 }
 
-/** Brings images back from the trash. */
-export async function restore(images) {
+/** Brings back from the trash those images that the user may restore. If there are none, the refusal tells who can. */
+export async function restore(chosen) {
+  const images = chosen.some(mayRestore) ? chosen.filter(mayRestore) : chosen;
   if (!images.length) return;
   try {
     const reply = await requestChange({ do: "restore", images: imageIds(images) });

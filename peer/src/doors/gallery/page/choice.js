@@ -1,7 +1,7 @@
 // Choosing images by mouse, touch and keyboard. The bar at the bottom has the buttons for what to do with them.
 
 import { imageAt, loadImages, state } from "./album.js";
-import { isAtLeast, mayRemove } from "./api.js";
+import { isAtLeast, mayRemove, mayRestore } from "./api.js";
 import { rate } from "./changes.js";
 import { drawGridSoon, focusTile, indexAfterKey, indexInFocus } from "./grid.js";
 import { announce, showNotice } from "./news.js";
@@ -40,6 +40,8 @@ export function showChoiceBar() {
   $("remove-choice-button").hidden = state.showsTrash || !removable.length;
   $("remove-choice-button").textContent = removable.length === images.length ? "Remove" : `Remove ${removable.length} of yours`;
   $("restore-choice-button").hidden = isEmpty || !state.showsTrash || !isAtLeast("contributor");
+  const restorableCount = images.filter(mayRestore).length;
+  $("restore-choice-button").textContent = [0, images.length].includes(restorableCount) ? "Restore" : `Restore ${restorableCount} of yours`;
   drawGridSoon();
 }
 

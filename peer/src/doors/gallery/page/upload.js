@@ -14,6 +14,8 @@ const PHOTO_NAME = /\.(jpe?g|png|gif|webp|bmp|tiff?|hei[cf]|hif|avif|jxl|dng|cr[
 
 /** The upload in progress, if any. New files are added to its end. */
 let currentUpload = null;
+/** The files that were found in dropped folders. Of these the server leaves out what was removed from the album. */
+const filesOfFolders = new WeakSet();
 
 const makeUpload = (files) => ({
   files: [...files],
@@ -54,6 +56,7 @@ async function sendFiles(upload) {
   const { signal } = upload.stop;
   for (; upload.fileIndex < upload.files.length && !signal.aborted; upload.fileIndex++) {
     const file = upload.files[upload.fileIndex];
+    if (upload.group.length && filesOfFolders.has(upload.group[0].file) !== filesOfFolders.has(file)) await addGroup(upload);
     const onProgress = (fileBytes) => showProgress(upload, fileBytes);
     onProgress(0);
     try {
@@ -79,7 +82,7 @@ async function addGroup(upload) {
     $("upload-status").textContent = `Adding ${upload.addedCount + done} of ${upload.files.length}`;
   };
   try {
-    const reply = await requestChange({ do: "add", uploads }, onProgress);
+    const reply = await requestChange({ do: "add", uploads, from_folder: filesOfFolders.has(group[0].file) }, onProgress);
     upload.addedCount += reply.done;
     upload.alreadyCount += reply.already.length;
     upload.commands.unshift(...reply.commands);
@@ -154,6 +157,7 @@ $("file-input").onchange = () => {
 async function filesInFolder(entry) {
   if (entry.isFile) {
     const file = await new Promise((resolve) => entry.file(resolve, () => resolve(null)));
+    if (file) filesOfFolders.add(file);
     return file && PHOTO_NAME.test(file.name) && !file.name.startsWith(".") ? [file] : [];
   }
   const [reader, files] = [entry.createReader(), []];

@@ -133,7 +133,7 @@ export async function loadDetails() {
     const reply = await loadJson(`api/image/${image.hash}`);
     if (viewer.image !== image) return;
     // The answer is about the image's bytes. An album may have the same bytes under several names, so keep the one that was opened.
-    reply.image = { ...reply.image, name: image.name, author: image.author, added: image.added };
+    reply.image = { ...reply.image, name: image.name, author: image.author, restored_by: image.restored_by, added: image.added };
     showDetails(reply);
   } catch (error) {
     if (error.status === 404 && viewer.image === image) $("image-author").textContent = "not in the album any more";
@@ -146,7 +146,8 @@ export async function loadDetails() {
  */
 function showDetails({ image, source, versions, ratings }) {
   $("image-name").textContent = cleanText(image.name);
-  $("image-author").textContent = `by ${cleanText(image.author)}, ${dateText(image.added)}`;
+  const restoredText = image.restored_by ? `; restored by ${cleanText(image.restored_by)}, who can remove it, as curators can` : "";
+  $("image-author").textContent = `by ${cleanText(image.author)}, ${dateText(image.added)}${restoredText}`;
   $("recipe-section").hidden = !image.recipe;
   if (image.recipe) {
     const steps = cleanText(image.recipe).split("+");

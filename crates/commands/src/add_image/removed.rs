@@ -1,0 +1,95 @@
+//! Keeps removed images from coming back with their files. Removing an image does not delete the file that it was added from,
+//! so each later look into that folder finds it again, perhaps under another name. It is recognised by the hash of its bytes.
+
+use crdt::story::Undos;
+use node::import::UnwantedFiles;
+
+use crate::prelude::*;
+
+/// How many files are named in the text.
+const NAMED_MAX: usize = 5;
+
+/// Who chose the paths of an import.
+#[derive(Clone, Copy)]
+pub(crate) enum FoundBy {
+    /// A file that the user names is added, even if it was removed. So is a folder whose import they took back.
+    User,
+    /// The paths are the files of a folder that the user chose.
+    FolderSearch,
+    /// Nobody has asked for these very files, so nothing in the trash comes back.
+    Watcher,
+}
+
+/// A file that was left out because its image was removed from the album.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RemovedFile {
+    pub path: String,
+    /// The image's name in the trash.
+    pub name: String,
+    pub hash: String,
+    pub removed_by: String,
+    /// Whether `restore` would bring it back for this user.
+    pub may_restore: bool,
+}
+
+/// The files that an import of `paths` has to leave out.
+pub(super) async fn unwanted_files(
+    node: &Handle,
+    album: AlbumId,
+    found_by: FoundBy,
+    paths: &[PathBuf],
+) -> Result<UnwantedFiles> {
+    let (undos, except) = match found_by {
+        FoundBy::User => (Undos::Ignore, paths.iter().cloned().collect()),
+        FoundBy::FolderSearch => (Undos::Ignore, BTreeSet::new()),
+        FoundBy::Watcher => (Undos::Count, BTreeSet::new()),
+    };
+    node.with(move |node| Ok(UnwantedFiles { hashes: album_here(node, album)?.removed_files(undos), except }))
+        .await?
+}
+
+/// Looks up in the trash the files that were left out. One that was restored meanwhile is passed over.
+pub(super) async fn describe(
+    node: &Handle,
+    album: AlbumId,
+    files: Vec<(PathBuf, BlobHash)>,
+) -> Result<Vec<RemovedFile>> {
+    if files.is_empty() {
+        return Ok(Vec::new());
+    }
+    let read_trash = move |node: &mut Node| {
+        let album = album_here(node, album)?;
+        // Reversed, so that of several images with one file the last removed is kept.
+        let trash: BTreeMap<_, _> =
+            album.gone().into_iter().rev().map(|gone| (gone.image.hash, gone)).collect();
+        let describe_file = |(path, hash): (PathBuf, BlobHash)| {
+            let gone = trash.get(&hash)?;
+            Some(RemovedFile {
+                path: path.display().to_string(),
+                name: gone.name.clone(),
+                hash: hash.hex(),
+                removed_by: node.name_of(&gone.removed_by),
+                may_restore: rights::may_restore(node, album, gone),
+            })
+        };
+        Ok(files.into_iter().filter_map(describe_file).collect())
+    };
+    node.with(read_trash).await?
+}
+
+/// Remarks that name the files, and say how to get each back.
+pub(super) fn notes(files: &[RemovedFile]) -> String {
+    let note = |file: &RemovedFile| {
+        let remedy = match file.may_restore {
+            true => format!("/restore {} brings it back", as_argument(&file.name)),
+            false => format!("/addImage {} adds it anew", as_argument(&file.path)),
+        };
+        let remover = shorten(&file.removed_by, USER_NAME_COLUMNS);
+        format!("  not added, as {remover} removed it: {}; {remedy}\n", clean(&file.path))
+    };
+    let mut notes: String = files.iter().take(NAMED_MAX).map(note).collect();
+    if files.len() > NAMED_MAX {
+        notes.push_str(&format!("  and {} more; /trash lists them\n", files.len() - NAMED_MAX));
+    }
+    notes
+}

@@ -1,0 +1,61 @@
+//! Finds who first added an image that was brought back (docs/protocol.md §4).
+//!
+//! A restore or an undo writes the removed *entry* again, byte for byte. The rights take this *copy* for a fact of
+//! whoever wrote it. People are shown the author of its *original*: the oldest removed entry with the same text that
+//! the copy's author had received.
+
+use std::collections::BTreeSet;
+
+use crate::album::{Album, FactId};
+use crate::graph::{FactPosition, Graph, hash_prefix};
+use crate::id::UserId;
+use crate::packed::Class;
+
+/// How many removed entries with one text are examined, the oldest first. Honest members make the original the oldest;
+/// the limit keeps a cheat from making lists slow.
+const CANDIDATES_MAX: usize = 8;
+
+/// The entries that valid ops remove, by the first bytes of their text's hash, then by their Lamport clock.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct RemovedEntries(BTreeSet<(u64, u64, FactPosition)>);
+
+impl RemovedEntries {
+    /// Notes whether a valid op removes this fact. Facts other than images are passed over.
+    pub(crate) fn set(&mut self, graph: &Graph, fact: FactPosition, is_removed: bool) {
+        if graph.packed(fact).class() != Class::Image {
+            return;
+        }
+        let key = (hash_prefix(&graph.fact_hash(fact).0), graph.node(fact.op).lamport, fact);
+        if is_removed {
+            self.0.insert(key);
+        } else {
+            self.0.remove(&key);
+        }
+    }
+
+    /// The original of an entry; `None` if it is no copy.
+    fn original_of(&self, graph: &Graph, entry: FactPosition) -> Option<FactPosition> {
+        // All ops of an undo or a restore have a `batch`.
+        graph.node(entry.op).batch()?;
+        let text = graph.fact_hash(entry);
+        let first_key = (hash_prefix(&text.0), 0, FactPosition { op: 0, index: 0 });
+        let candidates = self.0.range(first_key..).take_while(|key| key.0 == first_key.0);
+        let is_original = |other: &FactPosition| {
+            graph.fact_hash(*other) == text && graph.node(other.op).valid && graph.sees(entry.op, other.op)
+        };
+        let originals = candidates.take(CANDIDATES_MAX).map(|key| key.2).filter(is_original);
+        originals.min_by_key(|original| graph.order(*original))
+    }
+}
+
+impl Album {
+    /// Who first added the image of this entry, also if another member has brought it back since. `None` if the entry
+    /// was not received.
+    pub fn added_by(&self, entry: &FactId) -> Option<UserId> {
+        self.find_fact(entry).map(|entry| self.first_adder(entry))
+    }
+
+    pub(crate) fn first_adder(&self, entry: FactPosition) -> UserId {
+        self.user_of(self.removed_entries.original_of(&self.graph, entry).unwrap_or(entry))
+    }
+}
