@@ -1,5 +1,5 @@
 //! For the tests that have other people's programs read what we write: seeds, content like photos and music, and the programs.
-//! The tests of several crates include this file by its path.
+//! The tests of several crates include this file by its path, and `scripts/lib/skip.rs` beside it.
 //!
 //! `READ_BACK_TIMES=100` runs a hundred times as many seeds, and `READ_BACK_SEED=7` only that one.
 
@@ -113,8 +113,7 @@ pub fn are_installed(programs: &[&str]) -> bool {
 }
 
 fn skip(missing: &str) {
-    assert!(!std::env::var("CI").is_ok_and(|ci| ci == "true"), "{missing} is not installed");
-    println!("not run: {missing} is not installed");
+    crate::skip::skip(&format!("{missing} is not installed"));
 }
 
 /// The output of a program that must succeed without a warning.

@@ -4,6 +4,8 @@
 
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 
 use std::io::{Cursor, Write as _};
 use std::process::Command;

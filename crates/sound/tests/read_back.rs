@@ -4,6 +4,8 @@
 
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 
 use readers::{are_installed, cases, flac_samples, music};
 

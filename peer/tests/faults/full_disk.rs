@@ -21,8 +21,7 @@ fn with_small_disk(test: fn(&World)) {
             command
         };
         if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
-            assert!(std::env::var_os("CI").is_none(), "there are no namespaces here");
-            return println!("not tried: there are no namespaces here");
+            return crate::skip::skip("there are no namespaces here");
         }
         let name = std::thread::current().name().unwrap().to_owned();
         let mut again = unshare();

@@ -10,6 +10,8 @@ mod helpers;
 mod homes;
 mod kills;
 mod liar;
+#[path = "../../../scripts/lib/skip.rs"]
+mod skip;
 mod stage;
 mod together;
 mod watchdog;
