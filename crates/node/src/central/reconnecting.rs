@@ -33,8 +33,12 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
     let mut search = None;
     let connection_request = handle.with(|node| node.central.connection_request.clone()).await?;
     loop {
-        let (choice, leave_request) =
-            handle.with(|node| (node.config.central.clone(), node.central.leave_request.clone())).await?;
+        let read_choice = |node: &mut Node| {
+            // An earlier request to leave was about the last connection, and must not end the next.
+            node.central.leave_request = Default::default();
+            (node.config.central.clone(), node.central.leave_request.clone())
+        };
+        let (choice, leave_request) = handle.with(read_choice).await?;
         match connect(handle, &choice, &mut served_central).await {
             Ok(connection) => {
                 (wait, search) = (RECONNECT_WAIT_MIN, None);
