@@ -19,6 +19,9 @@ mod records;
 mod rpc;
 mod separate;
 mod serve;
+#[cfg(test)]
+#[path = "../../scripts/lib/skip.rs"]
+mod skip;
 mod songs;
 mod state;
 mod storage;

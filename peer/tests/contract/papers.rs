@@ -28,6 +28,7 @@ fn taken(program: &str, words: &[&str], text: &str) -> Option<(bool, String)> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
+        .inspect_err(|_| crate::skip::skip(&format!("{program} is not installed")))
         .ok()?;
     let mut input = child.stdin.take().unwrap();
     let text = text.to_owned();
