@@ -75,6 +75,8 @@ pub struct CentralState {
     pub connect_error: Option<String>,
     /// Why the central is connected, but does not let this device log in.
     pub session_error: Option<String>,
+    /// Whether the connection is new and this device has still to log in on it.
+    is_logging_in: bool,
     /// Albums from which this user was removed according to the central, with who did it. Nothing but the central's
     /// word confirms that: see [`Node::uninvited`].
     uninvited: BTreeMap<AlbumId, String>,

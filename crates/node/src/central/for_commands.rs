@@ -7,19 +7,25 @@ use central::{Client, ClientError};
 use messages::{Code, Failure};
 
 use super::machine_off_message;
-use crate::run::Handle;
+use crate::run::{Handle, Node};
 
 /// Interval between two checks for a connection, while a command waits for one.
 const CLIENT_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Waits for a connection with the central, for at most `timeout`.
+/// Waits for a connection with the central, for at most `timeout`. Within that time it also waits until the node has logged in
+/// there: a command's request that overtook the login would be refused.
 /// Fails: `unreachable`, with the reason why the last attempt failed.
 pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Client, Failure> {
     let deadline = tokio::time::Instant::now() + timeout;
     loop {
-        match handle.with(|node| (node.central.client.clone(), node.central.connect_error.clone())).await? {
+        let is_late = tokio::time::Instant::now() >= deadline;
+        let read_state = move |node: &mut Node| {
+            let client = node.central.client.clone().filter(|_| is_late || !node.central.is_logging_in);
+            (client, node.central.connect_error.clone())
+        };
+        match handle.with(read_state).await? {
             (Some(client), _) if !client.is_closed() => return Ok(client),
-            (_, error) if tokio::time::Instant::now() >= deadline => {
+            (_, error) if is_late => {
                 let machine_off = handle.with(|node| machine_off_message(node, node.config.central.name()));
                 let message = error
                     .or(machine_off.await?)

@@ -84,6 +84,7 @@ fn take_connection(node: &mut Node, connection: CentralConnection, choice: &Cent
     let CentralConnection { client, address, key } = connection;
     let had_failed = node.central.connect_error.take().is_some();
     node.central.client = Some(client);
+    node.central.is_logging_in = node.signed_in;
     node.central.address = Some(address.clone());
     node.central.key = Some(key);
     if had_failed && node.signed_in {

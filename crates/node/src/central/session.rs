@@ -97,15 +97,21 @@ async fn update_session(
     albums: &mut AlbumUpdates,
     is_regular: bool,
 ) -> Result<bool, ClientError> {
-    let identity = handle.with(|node| if node.signed_in { node.identity() } else { None }).await;
-    let Ok(Some(identity)) = identity else {
+    let read_identity = |node: &mut Node| {
+        let identity = if node.signed_in { node.identity() } else { None };
+        node.central.is_logging_in &= identity.is_some();
+        identity
+    };
+    let Ok(Some(identity)) = handle.with(read_identity).await else {
         *in_session = false;
         return Ok(true);
     };
     let is_new_session = !*in_session;
     if is_new_session {
         // If the central has lost its database, it accepts the name again from a device that proves its key.
-        client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await?;
+        let resumed = client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await;
+        handle.enqueue(|node| node.central.is_logging_in = false);
+        resumed?;
         *in_session = true;
         *albums = AlbumUpdates::default();
         let possible_relay = client.clone();
