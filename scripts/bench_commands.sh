@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints how long people wait for whole commands, beside other programs on the same files, for docs/performance.md.
+# Prints how long people wait for whole commands, beside other programs on the same files, for docs/internals/performance.md.
 # Syncthing, libvips (`vips`) and OpenCV (in the Python of PYTHON) take part where they are installed.
 #
 #   scripts/bench_commands.sh [ROUNDS] [SMALL-PICTURES] [ENTRIES]     3, 5000, 100000; 0 entries leave the large album out

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the album's CRDT beside crdts, automerge and loro, for docs/performance.md. Argument: rounds (5).
+# Prints the album's CRDT beside crdts, automerge and loro, for docs/internals/performance.md. Argument: rounds (5).
 # proptests/benches/ is a package of its own, so that neither users nor the gate compile the others.
 set -euo pipefail
 cd "$(dirname "$0")/../proptests/benches"

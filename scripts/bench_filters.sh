@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the filters beside OpenCV and libvips, for docs/performance.md. Argument: rounds (5).
+# Prints the filters beside OpenCV and libvips, for docs/internals/performance.md. Argument: rounds (5).
 # Both are reached through Python: PYTHON names one that has cv2, numpy and pyvips (python3).
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Figures of the job service (docs/performance.md): frames a second, beside `apply`; an 8K picture; the queue with 100,000 jobs.
+# Figures of the job service (docs/internals/performance.md): frames a second, beside `apply`; an 8K picture; the queue with 100,000 jobs.
 # How the equalisation computes beside OpenCV: scripts/bench_filters.sh 5 equalize
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the figures of docs/performance.md, measured on release builds.
+# Prints the figures of docs/internals/performance.md, measured on release builds.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 cargo build --release --locked -p calotype --bin calotype --example figures

@@ -5,11 +5,11 @@
 #   scripts/nightly.sh PART…      these
 #   scripts/nightly.sh --list     their names, times and commands
 #
-# Date and figures go into docs/reliability.md; the rows of parts that were not run stay. Not 0 if one failed. The output
+# Date and figures go into docs/internals/reliability.md; the rows of parts that were not run stay. Not 0 if one failed. The output
 # of each is kept in NIGHTLY_LOGS (target/nightly). NIGHTLY_PATIENCE=4 allows four times the time, for a busy machine.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-REPORT=docs/reliability.md
+REPORT=docs/internals/reliability.md
 LOGS="${NIGHTLY_LOGS:-${CARGO_TARGET_DIR:-target}/nightly}"
 export CARGO_TERM_COLOR=never
 # Each test's own words hold its figures.

@@ -5,7 +5,7 @@
 //!
 //! A *connection* is one TCP connection of a client. While a device is logged in on it, the connection has a *session*.
 //!
-//! * [`proto`]: the messages (docs/protocol.md §8); [`frame`]: how they travel
+//! * [`proto`]: the messages (docs/internals/protocol.md §8); [`frame`]: how they travel
 //! * [`registry`]: what the central knows, as a pure state machine; [`store`]: its database
 //! * [`names`]: which names new accounts may have
 //! * [`server`]: accepts connections; [`client`]: the other end of a connection

@@ -55,7 +55,7 @@ pub fn read(text: &str) -> Result<AlbumList, ListError> {
     if text.len() > LIST_BYTES_MAX {
         return Err(ListError::Length(text.len()));
     }
-    // serde accepts more than the rule for signed texts allows (docs/protocol.md §1), so that is checked first.
+    // serde accepts more than the rule for signed texts allows (docs/internals/protocol.md §1), so that is checked first.
     crdt::text::check(text).map_err(|error| ListError::Form(error.to_string()))?;
     let list: AlbumList = serde_json::from_str(text).map_err(|error| ListError::Form(error.to_string()))?;
     if list.v != VERSION {

@@ -1,5 +1,5 @@
 //! The messages between a client and the central server, as serde types: requests ([`Ask`]), their answers (the types `…Ok`, or
-//! a [`Failure`]), and *pushes* ([`Push`]), which the central sends without being asked. docs/protocol.md describes them in §8,
+//! a [`Failure`]), and *pushes* ([`Push`]), which the central sends without being asked. docs/internals/protocol.md describes them in §8,
 //! those for mailboxes in §11.
 //!
 //! A request is `{"id":n,"do":…,…}`. Its answer is `{"id":n,"ok":{…}}` or `{"id":n,"error":{…}}`. A push has no id.

@@ -1,4 +1,4 @@
-//! The relay joins the connections of two devices that cannot reach each other (docs/protocol.md §15).
+//! The relay joins the connections of two devices that cannot reach each other (docs/internals/protocol.md §15).
 //!
 //! The relay is a part of the central server.
 //!

@@ -1,4 +1,4 @@
-//! Answers the requests of one client of the central server (docs/protocol.md §8).
+//! Answers the requests of one client of the central server (docs/internals/protocol.md §8).
 //!
 //! The task of a connection (`connection.rs`) passes each frame to [`RequestHandler::on_frame`], which decodes it and calls the
 //! `on_…` method for its kind. Those methods are in the three files below this one. Each request has a *cost*, usually 1, by
@@ -114,7 +114,7 @@ impl RequestHandler {
 fn decode_request(bytes: &[u8]) -> Result<Request, (Option<u64>, Failure)> {
     let usage = |message: String| Failure::new(Code::Usage, message, NO_HINT);
     let request = Request::decode(bytes).map_err(|(id, error)| (id, usage(error.to_string())))?;
-    // serde accepts more than the rule for messages allows (docs/protocol.md §1), so that is checked as well.
+    // serde accepts more than the rule for messages allows (docs/internals/protocol.md §1), so that is checked as well.
     let text = std::str::from_utf8(bytes).map_err(|error| error.to_string());
     match text.and_then(|text| crdt::text::check(text).map_err(|error| error.to_string())) {
         Ok(()) => Ok(request),

@@ -1,4 +1,4 @@
-//! The checks that an *op*, a member's signed edit, must pass against what its author had received (docs/protocol.md
+//! The checks that an *op*, a member's signed edit, must pass against what its author had received (docs/internals/protocol.md
 //! §2, Receipt). The album calls [`missing_parents`] first, and [`check_op`] once none is missing. An op that fails is
 //! refused for ever.
 //!

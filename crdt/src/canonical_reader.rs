@@ -1,7 +1,7 @@
 //! The fast reader for *ops*, the signed edits of an album. An op is JSON: a header, a signature, and *facts* such as
 //! images and ratings.
 //!
-//! It reads only the *canonical* spelling, the one that this program writes: keys in the order of docs/protocol.md §2,
+//! It reads only the *canonical* spelling, the one that this program writes: keys in the order of docs/internals/protocol.md §2,
 //! no white space, no escapes. That needs no JSON parser. Each method expects the very bytes that must come next, such
 //! as `,"first":`, and then reads a value.
 //!

@@ -1,4 +1,4 @@
-//! The header of an *op*, a member's edit of an album (docs/protocol.md §2). It is the part that the author signs: who
+//! The header of an *op*, a member's edit of an album (docs/internals/protocol.md §2). It is the part that the author signs: who
 //! wrote the op, on which ops it builds, the hash of the *facts* (images, ratings …) that it adds, and which earlier
 //! facts it removes. This file reads and writes its JSON, and makes the checks that need nothing but the header.
 //!

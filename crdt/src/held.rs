@@ -6,7 +6,7 @@
 //! *accept*, a fact that lets these ops count after all.
 //!
 //! [`Album::held`] lists the held commands, and [`Album::accepts`] makes the facts that accept some. Nothing here
-//! decides anything: an accept is judged like every op (docs/protocol.md §3).
+//! decides anything: an accept is judged like every op (docs/internals/protocol.md §3).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The limits of ops, with their units (docs/protocol.md §9). An *op* is one signed change to an album. It has a
+//! The limits of ops, with their units (docs/internals/protocol.md §9). An *op* is one signed change to an album. It has a
 //! header, which is signed, and *facts*, single statements such as one image. Its *envelope* is the JSON object around
 //! both. Most limits are tested at their value and one past it in `tests/suite/limits.rs`.
 //!
@@ -68,7 +68,7 @@ pub const NAME_BYTES_MAX: usize = 64;
 pub const STARS_MAX: u64 = 5;
 
 /// Hex digits of a blob hash that are added to a name which several entries have. All members see the same names
-/// (docs/protocol.md §4). Also the fewest digits by which a command may name an entry.
+/// (docs/internals/protocol.md §4). Also the fewest digits by which a command may name an entry.
 pub const HASH_DIGITS_MIN: usize = 6;
 /// Most images of one command that the history lists by name. Its counts include all of them.
 pub const HISTORY_NAMES_MAX: usize = 100;

@@ -1,4 +1,4 @@
-//! Which names images, albums and users may have (docs/protocol.md §2). Each name has one normal form (NFC, UAX #15),
+//! Which names images, albums and users may have (docs/internals/protocol.md §2). Each name has one normal form (NFC, UAX #15),
 //! so that equal names are equal bytes. Characters that break a path, a terminal line or the reading direction are
 //! refused (Unicode TR #36, "Trojan Source", CVE-2021-42574).
 

@@ -1,4 +1,4 @@
-//! The strict JSON rule for everything signed and every message (docs/protocol.md §1): no floats, exponents or
+//! The strict JSON rule for everything signed and every message (docs/internals/protocol.md §1): no floats, exponents or
 //! negative numbers, integers ≤ 2^53 − 1, no key twice in one object, bounded nesting. [`check`] decides that in one
 //! pass, without building the values. After it, texts are read with serde.
 //!

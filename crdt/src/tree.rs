@@ -1,5 +1,5 @@
 //! A hash tree over a set, by which two devices find out in which few entries their copies of an album differ (a Merkle
-//! tree as in Dynamo, DeCandia et al. 2007, §4.7; docs/protocol.md §4). They compare the roots, then the nodes, then
+//! tree as in Dynamo, DeCandia et al. 2007, §4.7; docs/internals/protocol.md §4). They compare the roots, then the nodes, then
 //! the leaves of each node that differs.
 //!
 //! ```text
@@ -209,7 +209,7 @@ mod tests {
         handle.to_be_bytes()
     }
 
-    /// The root as docs/protocol.md §4 defines it, without any caching.
+    /// The root as docs/internals/protocol.md §4 defines it, without any caching.
     fn by_definition(set: &BTreeSet<u32>) -> Digest {
         let nodes: Vec<u8> = (0..64u16)
             .flat_map(|node| {

@@ -1,5 +1,5 @@
 //! A bounded buffer for ops (signed edits) that arrived before the ops on which they build, their *parents*
-//! (docs/protocol.md §2). The album puts such an op in here. After each op that it receives, it takes out those that
+//! (docs/internals/protocol.md §2). The album puts such an op in here. After each op that it receives, it takes out those that
 //! waited for that one, and tries them again.
 //!
 //! When the buffer is full, the newest op is dropped, the one with the highest Lamport clock. It is not lost: devices

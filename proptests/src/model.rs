@@ -1,4 +1,4 @@
-//! The rules of docs/protocol.md §3 and §4, implemented a second time in the simplest way. Everything is a plain set: there are
+//! The rules of docs/internals/protocol.md §3 and §4, implemented a second time in the simplest way. Everything is a plain set: there are
 //! no branches, clocks, counters or indices, and no code of the crate `crdt` that judges ops. It is slow, and follows the text so
 //! closely that both can be read side by side.
 
@@ -18,7 +18,7 @@ pub fn fact_id(op: &Op, index: u64) -> FactId {
 
 type Ops = BTreeSet<HeaderHash>;
 
-/// What an album looks like after these ops were received, by docs/protocol.md.
+/// What an album looks like after these ops were received, by docs/internals/protocol.md.
 pub struct Model {
     ops: BTreeMap<HeaderHash, Arc<Op>>,
     /// For each op, all ops that its author had seen.

@@ -1,4 +1,4 @@
-//! A scenario is a simulated run as text: a list of steps, one on each line. docs/simulation.md explains the language. Numbers of
+//! A scenario is a simulated run as text: a list of steps, one on each line. docs/internals/simulation.md explains the language. Numbers of
 //! peers, albums and images wrap around at how many there are, so a scenario is still valid when steps are left out.
 
 use std::fmt;
@@ -9,7 +9,7 @@ use engine::Strategy;
 
 use crate::world::{Evil, Mood, Shape};
 
-/// Most peers of a world. docs/simulation.md promises that many. The number of each person must fit in one byte.
+/// Most peers of a world. docs/internals/simulation.md promises that many. The number of each person must fit in one byte.
 pub const PEERS_MAX: usize = 200;
 
 /// A run.
@@ -136,7 +136,7 @@ pub enum Relation {
 
 /// A line of a scenario that cannot be read.
 #[derive(Debug, thiserror::Error)]
-#[error("line {line}: {text:?} is no step of a scenario (docs/simulation.md)")]
+#[error("line {line}: {text:?} is no step of a scenario (docs/internals/simulation.md)")]
 pub struct UnreadableLine {
     pub line: usize,
     pub text: String,

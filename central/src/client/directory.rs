@@ -93,7 +93,7 @@ impl Client {
     }
 
     /// Asks for a connection through this central to a device that cannot be reached directly. The central tells that device,
-    /// and both then connect to [`Client::address`] and show the ticket (docs/protocol.md §15). `Code::NotFound` if the device
+    /// and both then connect to [`Client::address`] and show the ticket (docs/internals/protocol.md §15). `Code::NotFound` if the device
     /// has no session here.
     pub async fn relay(&self, device: &PublicKey) -> Result<Ticket, ClientError> {
         Ok(self.0.send_request::<RelayOk>(Ask::Relay { device: *device }).await?.ticket)

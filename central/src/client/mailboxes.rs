@@ -1,4 +1,4 @@
-//! The requests of [`Client`] for invitation codes (docs/protocol.md §11). Each method is one request to the central server.
+//! The requests of [`Client`] for invitation codes (docs/internals/protocol.md §11). Each method is one request to the central server.
 //!
 //! A code is a number and secret words. The central knows only the number, which names a *mailbox*.
 //!

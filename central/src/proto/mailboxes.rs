@@ -1,4 +1,4 @@
-//! What clients and the central server tell each other about invitation codes (docs/protocol.md §11).
+//! What clients and the central server tell each other about invitation codes (docs/internals/protocol.md §11).
 //!
 //! A *code* is the number of a *mailbox* at the central, and secret words. Whoever has it *knocks* there with a *guess* at the
 //! words, and a device of the inviters answers. Their messages are an *exchange*. A code allows one guess for each person that it
@@ -47,7 +47,7 @@ pub enum MailboxState {
     Expired,
 }
 
-/// What a device needs to answer a knock, sealed so that only this device can read it (docs/protocol.md §11).
+/// What a device needs to answer a knock, sealed so that only this device can read it (docs/internals/protocol.md §11).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealedBox {
     /// The device.

@@ -1,4 +1,4 @@
-//! The mailboxes of the central server, through which two people who share an invitation code find each other (docs/protocol.md
+//! The mailboxes of the central server, through which two people who share an invitation code find each other (docs/internals/protocol.md
 //! §11).
 //!
 //! A code is the number of a *mailbox* and secret words, which the central never learns. The mailbox has a *box* for each

@@ -1,4 +1,4 @@
-//! Answers the requests for invitation codes at the central server (docs/protocol.md §11). `requests.rs` calls one `on_…`
+//! Answers the requests for invitation codes at the central server (docs/internals/protocol.md §11). `requests.rs` calls one `on_…`
 //! method for each.
 //!
 //! Whoever invites opens a *mailbox*, whose number is the first part of the code. Whoever has the code *knocks* there with a

@@ -1,4 +1,4 @@
-//! The exact text of each message in docs/protocol.md §8. To change a text here is to change the protocol.
+//! The exact text of each message in docs/internals/protocol.md §8. To change a text here is to change the protocol.
 
 use central::proto::*;
 use crdt::id::{AlbumId, PublicKey, Signature, UserId};

@@ -1,4 +1,4 @@
-//! `approve-device`: makes a code that adds another machine to this account (docs/protocol.md §11, §12).
+//! `approve-device`: makes a code that adds another machine to this account (docs/internals/protocol.md §11, §12).
 //!
 //! The code's number is that of a mailbox at the central, the server that keeps the accounts. The two machines exchange
 //! messages through it. While the code is open, this node holds the account's root key in memory, with which it certifies the

@@ -1,4 +1,4 @@
-//! `invite`: makes a code that lets somebody into an album, or ends one (docs/protocol.md §11).
+//! `invite`: makes a code that lets somebody into an album, or ends one (docs/internals/protocol.md §11).
 //!
 //! A code is a number and three random words. The number is that of a mailbox at the central, the server through which
 //! members find each other. [`Invite`] signs an invitation with the words in it, and seals (encrypts) it into one box for

@@ -1,5 +1,5 @@
 //! `join`: enters an album with an invitation code, such as `7-carpet-monkey-lamp`. This is the guest's side of
-//! docs/protocol.md §11.
+//! docs/internals/protocol.md §11.
 //!
 //! [`Join`] goes through these steps:
 //! 1. It notes the attempt on disk (a try, `join/tries.rs`), so that it can go on after it was cut off.

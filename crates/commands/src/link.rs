@@ -1,5 +1,5 @@
 //! `link`: adds this machine to an account, with a code that `approve-device` made on another machine of the account
-//! (docs/protocol.md §11, §12). The two exchange four messages through the central, the server that keeps the accounts:
+//! (docs/internals/protocol.md §11, §12). The two exchange four messages through the central, the server that keeps the accounts:
 //!
 //! ```text
 //! this machine (the joiner)           the machine with the account

@@ -1,5 +1,5 @@
 //! Computes how much each [`Strategy`] would send for the last edits of an album, so that people can compare the
-//! strategies before they choose one (docs/strategies.md). A strategy is the form in which new *ops* (signed edits) go
+//! strategies before they choose one (docs/internals/strategies.md). A strategy is the form in which new *ops* (signed edits) go
 //! to the other members: each by itself, those of a moment together, or the whole album.
 //!
 //! Nothing is sent or even encoded here. [`Engine::sizes`] notes how long each op is, and [`Sizes::cost`] adds up

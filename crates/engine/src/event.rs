@@ -6,7 +6,7 @@
 //!
 //! Requests go both ways between two peers. One that this engine sends has an [`AskId`], one that it answers a
 //! [`CallId`]. *Blobs* are the bytes of images and previews, known by their hash. JSON means a text of
-//! docs/protocol.md §5 or §6.
+//! docs/internals/protocol.md §5 or §6.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

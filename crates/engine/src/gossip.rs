@@ -1,5 +1,5 @@
 //! Takes in a *gossip* message, by which a peer tells all linked members of an album of new *ops* (signed edits) within
-//! moments (docs/protocol.md §5). `publish` is the sending side.
+//! moments (docs/internals/protocol.md §5). `publish` is the sending side.
 //!
 //! Gossip may be lost. So after its ops are received, the message is also searched for signs that something was missed.
 //! If there is one, a comparison of the album with the sender is planned (`sync`), which fetches the rest.

@@ -98,7 +98,7 @@ pub struct Config {
     pub anti_entropy: bool,
 }
 
-/// The form in which new edits are sent to the linked members (docs/protocol.md §5).
+/// The form in which new edits are sent to the linked members (docs/internals/protocol.md §5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Strategy {
     /// Each op by itself.

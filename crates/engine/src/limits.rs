@@ -1,7 +1,7 @@
 //! Every limit of the engine, with its unit. Most have a test that reaches them.
 //!
 //! *Ops* are the signed changes to an album, *heads* the last ops of each writer, *blobs* the bytes of images and
-//! previews. *Anti-entropy* compares an album with a linked peer in rounds and gets what is missing (docs/protocol.md
+//! previews. *Anti-entropy* compares an album with a linked peer in rounds and gets what is missing (docs/internals/protocol.md
 //! §6 has its requests).
 
 /// Most bytes of one gossip payload.
@@ -32,7 +32,7 @@ pub const BLOBS_MAX: usize = 128;
 pub const CHUNK_RUNS_MAX: usize = 64;
 /// Most bytes of a request's first frame.
 pub const REQUEST_BYTES_MAX: usize = 64 * 1024;
-/// Most bytes of one answer frame: a chunk and its header (docs/protocol.md §6).
+/// Most bytes of one answer frame: a chunk and its header (docs/internals/protocol.md §6).
 pub const FRAME_BYTES_MAX: usize = 256 * 1024 + 64;
 
 /// Milliseconds for which the strategy `delta` gathers ops before it sends them together.

@@ -1,5 +1,5 @@
 //! Sends new *ops* (signed edits) to all linked members of an album, which is called *gossip*. They may be this
-//! device's own, or ops that it has just heard of and passes on. The [`Strategy`] decides the form (docs/protocol.md
+//! device's own, or ops that it has just heard of and passes on. The [`Strategy`] decides the form (docs/internals/protocol.md
 //! §5):
 //!
 //! | strategy | what goes out | when |

@@ -1,4 +1,4 @@
-//! Answers what linked peers ask about an album (docs/protocol.md §6). A peer that compares its copy with ours asks for
+//! Answers what linked peers ask about an album (docs/internals/protocol.md §6). A peer that compares its copy with ours asks for
 //! hashes of our hash tree, for *heads* (the last edits of each author) and for *ops* (the signed edits themselves).
 //! One that fetches images asks for their bytes, the *blobs*; those the shell (the node) sends.
 //!

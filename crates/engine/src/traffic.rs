@@ -8,7 +8,7 @@ use crdt::id::PublicKey;
 use crate::limits::TRAFFIC_PEERS_MAX;
 use crate::wire::Call;
 
-/// What a message is for (docs/protocol.md §5 and §6).
+/// What a message is for (docs/internals/protocol.md §5 and §6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     /// Gossip with ops: live edits, in the form of the strategy.

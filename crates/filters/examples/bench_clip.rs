@@ -1,4 +1,4 @@
-//! Prints how much processor time the frames of a painted clip take, for docs/performance.md:
+//! Prints how much processor time the frames of a painted clip take, for docs/internals/performance.md:
 //! `cargo run --release -p filters --example bench_clip`. Arguments: rounds (5), a style (starry).
 
 use std::ops::ControlFlow;

@@ -1,4 +1,4 @@
-//! Links through a relay (docs/protocol.md §15), for two peers that cannot reach each other. Both connect to the relay
+//! Links through a relay (docs/internals/protocol.md §15), for two peers that cannot reach each other. Both connect to the relay
 //! and show the same ticket. From then on the relay passes their bytes on, and the two use the connection like any other,
 //! with TLS between them.
 //!

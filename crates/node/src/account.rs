@@ -137,7 +137,7 @@ impl Account {
         Ok(Self::new(name, device, certificate, sealed_root))
     }
 
-    /// The root key, sealed under the password, in the form that another device keeps (docs/protocol.md §11).
+    /// The root key, sealed under the password, in the form that another device keeps (docs/internals/protocol.md §11).
     pub fn sealed_root(&self) -> Vec<u8> {
         serde_json::to_vec(&self.sealed_root).expect("plain data has a JSON text")
     }
@@ -287,7 +287,7 @@ fn unseal(nonce: &[u8], ciphertext: &[u8], key: &[u8; 32]) -> Option<KeyPair> {
 }
 
 /// The root key as the central keeps it for users who only have their password: encrypted with XChaCha20-Poly1305 under
-/// a key that only the user has, with the nonce in front (docs/protocol.md §12). That key comes from the `export_key` of a
+/// a key that only the user has, with the nonce in front (docs/internals/protocol.md §12). That key comes from the `export_key` of a
 /// login by OPAQUE, a protocol in which the central never learns the password.
 pub mod escrow {
     use super::*;

@@ -13,7 +13,7 @@ use super::address_book::KnownDevice;
 use super::news;
 use super::run::Node;
 
-/// What devices say about themselves when a link begins (docs/protocol.md §10).
+/// What devices say about themselves when a link begins (docs/internals/protocol.md §10).
 #[derive(Serialize, Deserialize)]
 struct Hello {
     #[serde(default)]

@@ -12,7 +12,7 @@ use super::run::{Handle, Node};
 
 /// How often the addresses and the clock are checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Sleep after which all links are dead: peers end a link after this long without a byte (docs/protocol.md §10).
+/// Sleep after which all links are dead: peers end a link after this long without a byte (docs/internals/protocol.md §10).
 const SLEEP_MIN: Duration = Duration::from_secs(30);
 
 /// This machine's addresses at one moment.

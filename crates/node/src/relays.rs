@@ -1,4 +1,4 @@
-//! Relays (docs/protocol.md §15): central servers that pass data on between devices which cannot reach each other directly.
+//! Relays (docs/internals/protocol.md §15): central servers that pass data on between devices which cannot reach each other directly.
 //! This node uses those at which it is logged in (has a *session*).
 //!
 //! To reach a peer, the network layer *calls* it: it asks a relay, which gives both devices the same *ticket*. The called

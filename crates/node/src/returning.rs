@@ -1,4 +1,4 @@
-//! Brings a user's albums back from their members, to a home that got its account by the recovery words (docs/protocol.md §12).
+//! Brings a user's albums back from their members, to a home that got its account by the recovery words (docs/internals/protocol.md §12).
 //!
 //! No central server is needed, as it may be lost together with the user's machine. The members' devices admit the new device
 //! anyway: they judge by its user. What is missing is a first connection, and the albums' ids:

@@ -10,7 +10,7 @@ pub const SAFETY_WORDS: usize = 12;
 /// Bytes of the hash that the words need: each word stands for 11 bits.
 const SAFETY_BYTES: usize = (SAFETY_WORDS * 11).div_ceil(8);
 
-/// The safety words of two users: the same for both, others for any other pair (docs/protocol.md §14).
+/// The safety words of two users: the same for both, others for any other pair (docs/internals/protocol.md §14).
 pub fn words_of_pair(a: &UserId, b: &UserId) -> String {
     let (first, second) = if a <= b { (a, b) } else { (b, a) };
     let mut hasher = blake3::Hasher::new_derive_key("calotype 1 safety words");

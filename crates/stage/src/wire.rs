@@ -1,4 +1,4 @@
-//! The messages that devices send each other about an album's live stage, and their encoding (docs/protocol.md §17).
+//! The messages that devices send each other about an album's live stage, and their encoding (docs/internals/protocol.md §17).
 //!
 //! One device, the coordinator, puts the members' acts (such as votes) into a list of events, which all others copy. The messages
 //! choose the coordinator, bring acts to it, and spread its events. Each is published to all connected devices of the album, as

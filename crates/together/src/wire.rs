@@ -1,4 +1,4 @@
-//! The request for rows of a filtered image, and its answer (docs/protocol.md §18).
+//! The request for rows of a filtered image, and its answer (docs/internals/protocol.md §18).
 
 use crdt::id::{AlbumId, BlobHash};
 use serde::{Deserialize, Serialize};

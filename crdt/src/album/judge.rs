@@ -6,7 +6,7 @@
 //! arrives here first, it is valid, and it becomes held when the removal arrives.
 //!
 //! Member facts need rights themselves. To avoid a circle, ops are judged in four stages, each of which depends on the
-//! earlier ones only (docs/protocol.md §3): revocations, the owner's ops, the curators' ops, the ops of plain members.
+//! earlier ones only (docs/internals/protocol.md §3): revocations, the owner's ops, the curators' ops, the ops of plain members.
 //! The member facts of the owner's and the curators' valid ops are *in force*: later stages are judged by them.
 //! An op's *standing* says as which of the three its author wrote it.
 //!

@@ -1,4 +1,4 @@
-//! How an op, a member's signed edit, enters an album (docs/protocol.md §2, Receipt).
+//! How an op, a member's signed edit, enters an album (docs/internals/protocol.md §2, Receipt).
 //!
 //! Each op names the ops that its author had received last, its *parents*. These, their parents and so on are its *past*.
 //! Ops may arrive in any order, but the album takes each only after its past. [`Album::receive`] does this:

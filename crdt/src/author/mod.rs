@@ -1,4 +1,4 @@
-//! Writing to an album: what a user's command changes becomes one or more *ops*, signed edits (docs/protocol.md §2). An
+//! Writing to an album: what a user's command changes becomes one or more *ops*, signed edits (docs/internals/protocol.md §2). An
 //! op adds *facts* (an image, a rating …) and removes earlier ones.
 //!
 //! A command goes through four steps: `check` makes sure that the author may do it, `split` cuts it into parts that fit

@@ -34,7 +34,7 @@ impl JudgedOps {
 
 /// Judges all ops without a look at the verdicts that the album keeps.
 ///
-/// Ops that give or take roles need rights themselves. So the order is that of docs/protocol.md §3, in which each stage
+/// Ops that give or take roles need rights themselves. So the order is that of docs/internals/protocol.md §3, in which each stage
 /// depends on earlier ones only: revoked devices, the owner's ops, the curators' ops, the ops of all others.
 pub(super) fn judge_all_ops(album: &Album) -> JudgedOps {
     // A copy, since `put_in_force` may add a user to the graph. New users get the next numbers, so the users of the original

@@ -1,4 +1,4 @@
-//! Reads and writes the JSON of *facts*, the single statements of which an album consists (docs/protocol.md §2). For
+//! Reads and writes the JSON of *facts*, the single statements of which an album consists (docs/internals/protocol.md §2). For
 //! example: `{"kind":"rating","image":"…","stars":4,"at":1700000000000}`.
 //!
 //! Reading takes two steps: first the key `kind` alone, then the whole text as the struct of that kind, whose values
@@ -20,7 +20,7 @@ struct Kind {
 
 /// Declares a serde struct for each kind of fact. `XJson { a: u64; b: String = "read_b" }` has the keys `kind` and `a`,
 /// and the optional key `b`, which the function `read_b` reads and which is left out if it is `None`. The keys stand in
-/// the order of docs/protocol.md §2, in which they are written.
+/// the order of docs/internals/protocol.md §2, in which they are written.
 macro_rules! json_forms {
     ($($Name:ident {
         $($key:ident: $type:ty),*

@@ -1,5 +1,5 @@
 //! Facts: the single statements of which an album consists, such as "this image is in it", "I give that image 4 stars"
-//! or "this user may add images" (docs/protocol.md §2). They travel as JSON inside *ops*, the signed edits of the
+//! or "this user may add images" (docs/internals/protocol.md §2). They travel as JSON inside *ops*, the signed edits of the
 //! members.
 //!
 //! *Member facts* decide who may do what, so an op with a malformed one is refused. All other facts are *content*. If
@@ -278,7 +278,7 @@ impl Fact {
         }
     }
 
-    /// Canonical text: the keys in the order of docs/protocol.md §2, without white space. An opaque fact is written
+    /// Canonical text: the keys in the order of docs/internals/protocol.md §2, without white space. An opaque fact is written
     /// as its kind alone.
     pub fn to_text(&self) -> String {
         write_fact(self)

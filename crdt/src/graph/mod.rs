@@ -1,4 +1,4 @@
-//! The store of all ops that an album has received, as a graph that says which came after which (docs/protocol.md §2).
+//! The store of all ops that an album has received, as a graph that says which came after which (docs/internals/protocol.md §2).
 //!
 //! An *op* is a signed edit with some *facts* (an image, a rating …). Its author is an *actor*: one device of a user.
 //! Its *parents* are `prev`, the op that the same actor wrote before, and `deps`, the newest ops of others that the

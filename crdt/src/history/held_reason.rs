@@ -1,5 +1,5 @@
 //! Tells people why an op (a signed edit) is *held*: kept, but without effect, since its author lacked the right to
-//! write it (docs/protocol.md §3). The history, the story of an image and the list of held commands show the reason.
+//! write it (docs/internals/protocol.md §3). The history, the story of an image and the list of held commands show the reason.
 
 use crate::album::Album;
 use crate::fact::Role;

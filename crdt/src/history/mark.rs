@@ -1,4 +1,4 @@
-//! The *mark* by which an undo or a restore says what it takes back (docs/protocol.md §2, Commands).
+//! The *mark* by which an undo or a restore says what it takes back (docs/internals/protocol.md §2, Commands).
 //!
 //! A person's command becomes one or more *ops*, signed edits. Each op's header has an optional field `batch` of 16
 //! bytes. In the later ops of a command it holds the short hash of the first op. In the first op it is free, and
@@ -43,7 +43,7 @@ enum Mask {
     Restore = 1,
 }
 
-/// A short hash XOR a mask, see docs/protocol.md §2, Commands.
+/// A short hash XOR a mask, see docs/internals/protocol.md §2, Commands.
 fn masked(short: HeaderRef, mask: Mask) -> HeaderRef {
     static MASKS: OnceLock<[[u8; 32]; 2]> = OnceLock::new();
     let masks = MASKS.get_or_init(|| {

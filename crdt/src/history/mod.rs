@@ -2,7 +2,7 @@
 //! was taken back itself. [`Album::deeds`] says what a command did.
 //!
 //! An album keeps only *ops*, signed edits. A *command* is what a person did at once: one op, or several in a row if it
-//! was too large for one (docs/protocol.md §2). [`History`] walks the ops from the newest to the oldest. It puts the
+//! was too large for one (docs/internals/protocol.md §2). [`History`] walks the ops from the newest to the oldest. It puts the
 //! later ops of each command aside, and returns the command when it meets its first op. Chat and empty ops are no
 //! commands.
 //!

@@ -1,5 +1,5 @@
 //! How one fact of an album (an image, a rating …) enters the hash tree by which two devices compare their copies
-//! (docs/protocol.md §4). Its *entry* is these 88 bytes:
+//! (docs/internals/protocol.md §4). Its *entry* is these 88 bytes:
 //!
 //! ```text
 //! 0       16            24                          56                   88

@@ -1,4 +1,4 @@
-//! Ops: the signed edits that members of an album send each other (docs/protocol.md §2).
+//! Ops: the signed edits that members of an album send each other (docs/internals/protocol.md §2).
 //!
 //! An op adds *facts*, single statements such as one image or one rating, and may remove earlier ones. Its text is an
 //! object, the *envelope*: `{"header":{…},"sig":"…","facts":[…]}`. The author's device signs the header, and the header

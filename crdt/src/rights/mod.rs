@@ -1,4 +1,4 @@
-//! Who may do what in an album (docs/protocol.md §3). This file keeps the statements that decide it, the *member facts*:
+//! Who may do what in an album (docs/internals/protocol.md §3). This file keeps the statements that decide it, the *member facts*:
 //!
 //! * A *grant* ([`Fact::Grant`]) gives a user a role.
 //! * A *limit* ([`Fact::Role`]) gives a role too, and takes away any higher one.

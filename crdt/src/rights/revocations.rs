@@ -1,4 +1,4 @@
-//! Decides which ops (signed edits) of a revoked device still count (docs/protocol.md §3, rules 1 and 2).
+//! Decides which ops (signed edits) of a revoked device still count (docs/internals/protocol.md §3, rules 1 and 2).
 //!
 //! A user revokes a lost device with their *root key*, the key that certifies their devices. The revocation is an op
 //! itself. It *sees* the ops that its author had received, and these stay valid. All other ops of that device are
@@ -50,7 +50,7 @@ impl Rights {
             return self.revokes(user, &intro.device).any(unseen);
         }
         // The op is held only if, at each of these limits, the owner already had a revocation that missed it.
-        // docs/protocol.md asks this of the earliest limits only. That is the same, as later ones see all that these saw.
+        // docs/internals/protocol.md asks this of the earliest limits only. That is the same, as later ones see all that these saw.
         let holds = |limit: &OpNumber| {
             self.revokes(user, &intro.device).any(|revoke| graph.sees(*limit, revoke) && unseen(revoke))
         };

@@ -1,5 +1,5 @@
 //! Decides whether the author of an op (a signed edit) had the right to write it, and which role a user has now. The
-//! numbered rules are those of docs/protocol.md §3.
+//! numbered rules are those of docs/internals/protocol.md §3.
 //!
 //! A *grant* gives a user a role. A *limit* sets a user's role too, and takes away any higher one; a removal is a limit
 //! to no role. An *accept* lifts limits from the ops that it names. Members edit without waiting for each other, so

@@ -1,4 +1,4 @@
-//! Finds who first added an image that was brought back (docs/protocol.md §4).
+//! Finds who first added an image that was brought back (docs/internals/protocol.md §4).
 //!
 //! A restore or an undo writes the removed *entry* again, byte for byte. The rights take this *copy* for a fact of
 //! whoever wrote it. People are shown the author of its *original*: the oldest removed entry with the same text that

@@ -1,4 +1,4 @@
-//! What two devices compare to find out whether their copies of an album differ, and where (docs/protocol.md §4 and
+//! What two devices compare to find out whether their copies of an album differ, and where (docs/internals/protocol.md §4 and
 //! §6). The engine sends and compares these values; `ops` then hands out what the other side lacks.
 //!
 //! An album has two hash trees (`tree`), each of 64 nodes with 64 leaves:

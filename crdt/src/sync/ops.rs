@@ -1,5 +1,5 @@
 //! Hands out an album's *ops*, its signed edits, to the engine, which sends them to peers that lack them
-//! (docs/protocol.md §6).
+//! (docs/internals/protocol.md §6).
 //!
 //! An *actor* is one device of a user. Its ops form a chain, in which each names the one before as `prev`, and they
 //! take rising sequence numbers (*seq*). So a peer can ask for "this last op (*head*) of that actor, and all before it

@@ -1,5 +1,5 @@
 //! Plans the undo of one command: which *facts* (images, ratings, the album's name) to remove, and which to write
-//! again. Nothing is erased; the undo is a new edit. The rules are those of docs/protocol.md §2, Commands:
+//! again. Nothing is erased; the undo is a new edit. The rules are those of docs/internals/protocol.md §2, Commands:
 //!
 //! 1. What the command added is removed, if it is still *live* (in the album).
 //! 2. What the command removed *comes back*, unless another command removed it too, or something newer has taken its

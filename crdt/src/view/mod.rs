@@ -1,4 +1,4 @@
-//! What people see of an album (docs/protocol.md §4). Images, ratings, members and invites each have a module below.
+//! What people see of an album (docs/internals/protocol.md §4). Images, ratings, members and invites each have a module below.
 //! This file has the chat, and the questions about facts of any kind.
 //!
 //! A *fact* is a single statement: an image, a rating, a line of chat … An *op*, a member's signed edit, adds and

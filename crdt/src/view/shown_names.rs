@@ -1,4 +1,4 @@
-//! Tells apart images that have the same name (docs/protocol.md §4). Members add images without asking each other, so
+//! Tells apart images that have the same name (docs/internals/protocol.md §4). Members add images without asking each other, so
 //! an album may have several *entries* called `cat.jpg`. Each gets as many endings as it takes to be unique, the same
 //! ones on all devices:
 //!

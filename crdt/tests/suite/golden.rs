@@ -1,5 +1,5 @@
 //! Golden bytes: one op of each kind, signed by fixed keys. The files freeze the format; `CRDT_GOLDEN=write` writes them
-//! anew, which a change of docs/protocol.md's version must justify.
+//! anew, which a change of docs/internals/protocol.md's version must justify.
 
 use std::fmt::Write as _;
 use std::fs;

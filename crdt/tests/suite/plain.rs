@@ -1,4 +1,4 @@
-//! A second, plain reading of docs/protocol.md §3 and §4, word by word, over sets of ops held as bit masks: who is
+//! A second, plain reading of docs/internals/protocol.md §3 and §4, word by word, over sets of ops held as bit masks: who is
 //! valid, what is live, needed, a head, and who has which role. It uses nothing but who wrote, what was said and what
 //! was seen: no op's text, and no graph, clock or counter of the crate. It stands beside [`proptests::model::Model`],
 //! and is quick enough to judge millions of histories. Histories of three free ops and random ones compare the two.

@@ -146,7 +146,7 @@ fn a_code_gives_albums_back_to_nobody_else() {
     assert!(run.code == 4 && run.err.contains("no album here has a member \"bob\""), "{run:?}");
 }
 
-/// Calls as docs/protocol.md §13 has them. Only a recovered home answers, and only somebody who knows its user's id.
+/// Calls as docs/internals/protocol.md §13 has them. Only a recovered home answers, and only somebody who knows its user's id.
 #[test]
 fn a_call_needs_the_users_id() {
     let (lost, new) = (World::new(), World::new());

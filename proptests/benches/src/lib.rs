@@ -1,4 +1,4 @@
-//! Compares the album's CRDT with other libraries, at the same size and with the same texts (docs/performance.md). Each library
+//! Compares the album's CRDT with other libraries, at the same size and with the same texts (docs/internals/performance.md). Each library
 //! builds its own states from the same facts.
 
 pub mod ours;

@@ -1,5 +1,5 @@
 //! Checks the albums of a world. Each replica is compared with the simple model at any time. When the world is quiet, more
-//! sentences of docs/protocol.md are checked that do not need the model.
+//! sentences of docs/internals/protocol.md are checked that do not need the model.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 //! Gets a guest into an album with a code (a number and some words) that a member gave them. That takes four messages, which the
-//! central server passes on like mail (docs/protocol.md §11).
+//! central server passes on like mail (docs/internals/protocol.md §11).
 //! `join.rs` calls [`join_at_central`]; `node::code::exchange` builds the messages and does the cryptography.
 //!
 //! ```text

@@ -1,5 +1,5 @@
 //! Anti-entropy: finds out which *ops* (signed edits) of an album this device has missed, and gets them from a linked
-//! peer (docs/protocol.md §6). This file has the state that is kept for it.
+//! peer (docs/internals/protocol.md §6). This file has the state that is kept for it.
 //!
 //! Each side has a hash tree over its *heads*, the last ops of each author. A *round* with one peer about one album is
 //! a row of requests:

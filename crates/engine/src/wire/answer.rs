@@ -1,4 +1,4 @@
-//! The answers to a peer's requests about an album, as JSON (docs/protocol.md §6). An answer is one or more *frames*,
+//! The answers to a peer's requests about an album, as JSON (docs/internals/protocol.md §6). An answer is one or more *frames*,
 //! each one object. A frame has no tag; its keys say what it is, as in `{"have":[true,false]}` or `{"end":true}`.
 //! [`encode_answer`] writes frames, and [`decode_answer`] reads them.
 //!

@@ -1,4 +1,4 @@
-//! The gossip message, by which a device tells all linked members of an album what is new in it (docs/protocol.md §5):
+//! The gossip message, by which a device tells all linked members of an album what is new in it (docs/internals/protocol.md §5):
 //!
 //! ```text
 //! {"v":1,"kind":"ops","epoch":"…","seq":12,"heads":"…","ops":[…]}
@@ -42,7 +42,7 @@ pub enum Unreadable {
     /// Longer than [`GOSSIP_BYTES_MAX`], or an answer past one of its limits.
     #[error("gossip over {GOSSIP_BYTES_MAX} bytes")]
     TooLong,
-    /// Not the JSON of docs/protocol.md §5 or §6.
+    /// Not the JSON of docs/internals/protocol.md §5 or §6.
     #[error("gossip of the wrong form")]
     Form,
     /// A kind or version from a newer program: counted and skipped.

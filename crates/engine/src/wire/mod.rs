@@ -1,4 +1,4 @@
-//! What engines say to each other, as JSON (docs/protocol.md §5 and §6): *gossip* messages, which go to all linked
+//! What engines say to each other, as JSON (docs/internals/protocol.md §5 and §6): *gossip* messages, which go to all linked
 //! members of an album, and requests to one peer with their answers. This file has what they have in common.
 //!
 //! Messages and answers carry *ops*, the signed edits of an album. Ops are embedded as the raw text that was signed,
@@ -50,7 +50,7 @@ fn raw_json(op: &Op) -> &RawValue {
     serde_json::from_str(text).expect("an op's text was JSON when it was decoded")
 }
 
-/// A message's text, if it is an object in the strict JSON of docs/protocol.md §1 (no floats, no key twice), nested at
+/// A message's text, if it is an object in the strict JSON of docs/internals/protocol.md §1 (no floats, no key twice), nested at
 /// most `depth_max` deep.
 fn checked_text(bytes: &[u8], depth_max: usize) -> Option<&str> {
     let text = std::str::from_utf8(bytes).ok().filter(|text| text.starts_with('{'))?;

@@ -1,4 +1,4 @@
-//! What two linked peers ask of each other about an album, as JSON (docs/protocol.md §6), for example
+//! What two linked peers ask of each other about an album, as JSON (docs/internals/protocol.md §6), for example
 //! `{"v":1,"do":"tree","album":"…"}`. `answer` has the answers.
 //!
 //! The first five requests compare the album's *ops*, its signed edits, and fetch missing ones. Each side has a hash

@@ -1,4 +1,4 @@
-//! Golden bytes: every message, request and answer of docs/protocol.md §5 and §6. The files freeze the format;
+//! Golden bytes: every message, request and answer of docs/internals/protocol.md §5 and §6. The files freeze the format;
 //! `ENGINE_GOLDEN=write` writes them anew, which a change of the protocol's version must justify.
 
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Adds a second machine to an account by a code (docs/protocol.md §11 and §12). This is the side of the machine that has the
+//! Adds a second machine to an account by a code (docs/internals/protocol.md §11 and §12). This is the side of the machine that has the
 //! account. It answers while its command `approve-device` waits, and allows one guess. The new machine runs the command `link`.
 //!
 //! The central server passes four messages on (see `exchange.rs`). The new machine's first one, the *knock*, is a guess at the
@@ -126,7 +126,7 @@ pub async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, 
             Ok((device, claim)) if claim.central == approval.central => {
                 let certificate = Certificate::issue(&approval.root, &device);
                 let answer = Answer::certified(certificate.clone(), Some(approval.sealed_root));
-                // Devices are named by the rule for albums (docs/protocol.md §12).
+                // Devices are named by the rule for albums (docs/internals/protocol.md §12).
                 let label = crdt::name::album_name(&claim.name).unwrap_or_default();
                 let (no_name, no_addresses) = (None, Vec::new());
                 node.learn_device(device, certificate, no_name, no_addresses);

@@ -1,5 +1,5 @@
 //! The four messages by which somebody uses a *code*: a number and some words that let a person into an album, or a new machine
-//! into an account (docs/protocol.md §11). The *joiner* has typed the code; the *responder* is a device that knows it.
+//! into an account (docs/internals/protocol.md §11). The *joiner* has typed the code; the *responder* is a device that knows it.
 //!
 //! SPAKE2, a password-authenticated key exchange, turns the code into a key that both sides share only if they have the same code.
 //! Everything after that is *sealed*: encrypted and authenticated under this key (`secret.rs`). `texts.rs` has the contents. This

@@ -1,4 +1,4 @@
-//! Answers a code that gives a member their albums back on a new machine (docs/protocol.md §12).
+//! Answers a code that gives a member their albums back on a new machine (docs/internals/protocol.md §12).
 //!
 //! Such a code lets nobody in, so a member of any role may make one. It only brings two devices together: the four messages tell
 //! the guest that this device is the one that was meant, and the connection then becomes a link. The gate judges that link like any

@@ -1,4 +1,4 @@
-//! Makes this node's invitation codes reachable across the internet, without a central server (docs/protocol.md §16). This node is
+//! Makes this node's invitation codes reachable across the internet, without a central server (docs/internals/protocol.md §16). This node is
 //! the *host*; whoever types a code is a *guest*, and runs `visiting.rs`.
 //!
 //! From a code's number, both compute two *meeting points*: keys in the public DHT, under which each stores its addresses. [`run`]

@@ -1,5 +1,5 @@
 //! Codes such as `7-carpet-monkey-lamp`, by which people join an album or add a second machine to their account
-//! (docs/protocol.md §11).
+//! (docs/internals/protocol.md §11).
 //!
 //! An example: Alice's node makes a code and opens a mailbox for it at the central; the code's number is the mailbox's.
 //! Bob types the code. His node (the joiner) sends a first message to the mailbox, and a device that may let him in

@@ -1,4 +1,4 @@
-//! Codes in the local network without a central server (docs/protocol.md §13): the inviter's central may be off, or the guest may
+//! Codes in the local network without a central server (docs/internals/protocol.md §13): the inviter's central may be off, or the guest may
 //! be tied to another one.
 //!
 //! For each open code, the inviter's node (the *host*) announces a mark that follows from the code's number. A guest who hears it

@@ -1,4 +1,4 @@
-//! An invitation code for several people has one *seat* for each of them (docs/protocol.md §11 and the central server call it a
+//! An invitation code for several people has one *seat* for each of them (docs/internals/protocol.md §11 and the central server call it a
 //! place). A seat allows one guess at the code's words, and lets one person in. Seats are tracked in two places:
 //!
 //! * Guesses: this node keeps a [`SeatNote`] for each seat at which it has answered a guess ([`take_seat`]).

@@ -1,4 +1,4 @@
-//! A code that works across the internet, on the side of the person who types it, the *guest* (docs/protocol.md §16). The
+//! A code that works across the internet, on the side of the person who types it, the *guest* (docs/internals/protocol.md §16). The
 //! inviter's node is the *host*, and runs `hosting.rs`. The command `join` takes two steps:
 //!
 //! 1. [`find_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored

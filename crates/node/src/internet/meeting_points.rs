@@ -1,4 +1,4 @@
-//! Meeting points in the DHT, where a device leaves its addresses for another one (docs/protocol.md §16 calls them
+//! Meeting points in the DHT, where a device leaves its addresses for another one (docs/internals/protocol.md §16 calls them
 //! places). A meeting point is a key that both can compute: the writer signs with it, and the reader finds the value by
 //! it. Values are encrypted and all have the same length, so the DHT nodes learn nothing but the address from which a
 //! value came.

@@ -1,4 +1,4 @@
-//! Connections across the internet without a server (docs/protocol.md §16). Two devices exchange their addresses through
+//! Connections across the internet without a server (docs/internals/protocol.md §16). Two devices exchange their addresses through
 //! the public BitTorrent DHT, and then connect by TCP through both home routers ([`net::punch`]).
 //!
 //! * [`meeting_points`]: where in the DHT two devices leave their addresses for each other, and in which form

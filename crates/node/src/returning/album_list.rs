@@ -1,4 +1,4 @@
-//! The request `albums` (docs/protocol.md §6), both sides: a linked device asks which albums it may read here, and where
+//! The request `albums` (docs/internals/protocol.md §6), both sides: a linked device asks which albums it may read here, and where
 //! their members' devices are.
 
 use std::collections::BTreeSet;

@@ -1,5 +1,5 @@
 //! How a member's device in the local network connects with a device that searches for its user's albums
-//! (docs/protocol.md §13). Neither knows the other's key.
+//! (docs/internals/protocol.md §13). Neither knows the other's key.
 //!
 //! The searching device announces a mark that only those recognise who know its user's id. A member's device then *calls*:
 //!

@@ -1,4 +1,4 @@
-//! Limits and times of shared work: how much members may use each other's machines (docs/protocol.md §18). A *part* is some rows of a
+//! Limits and times of shared work: how much members may use each other's machines (docs/internals/protocol.md §18). A *part* is some rows of a
 //! filtered image, which one device makes.
 
 use std::time::Duration;

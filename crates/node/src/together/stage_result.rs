@@ -1,4 +1,4 @@
-//! The result of a stage. On a stage, members look at one image together and vote on how to filter it (docs/protocol.md §17). The
+//! The result of a stage. On a stage, members look at one image together and vote on how to filter it (docs/internals/protocol.md §17). The
 //! result is that image, filtered by the recipe that won. Members who share work make it together, and screens show its rows as they
 //! arrive. It is in no album until somebody keeps it.
 //!

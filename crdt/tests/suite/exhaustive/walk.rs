@@ -5,7 +5,7 @@
 //! reached once, by adding ops that come after the last one told.
 //!
 //! A's devices `A` and `a` have equal parts and nothing in the base. Changing them for each other in a whole history
-//! changes ids and hashes only, which no rule of docs/protocol.md §3 reads; so of two such histories the lower one
+//! changes ids and hashes only, which no rule of docs/internals/protocol.md §3 reads; so of two such histories the lower one
 //! stands for both where `mirror` is set. Whatever begins a lower one is lower itself: let P begin S and P' < P be its
 //! mirror image; the lowest ops of S' ⊇ P' are, place by place, no higher than those of P', so S' < S. Cutting at P
 //! loses nothing.

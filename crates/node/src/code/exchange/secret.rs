@@ -1,5 +1,5 @@
 //! The cryptography of an exchange between a *joiner*, who has typed a code, and the *responder*, who answers for that code
-//! (docs/protocol.md §11).
+//! (docs/internals/protocol.md §11).
 //!
 //! The key exchange SPAKE2 has given both sides the same key, if they began with the same code. With it they *seal* (encrypt and
 //! authenticate) their three texts: offer, claim and answer. Each side also signs the *transcript*, a hash of how this exchange

@@ -231,7 +231,7 @@ fn kinds_do_not_mix() {
     }
 }
 
-/// The texts of docs/protocol.md §11, and what the keys are made of.
+/// The texts of docs/internals/protocol.md §11, and what the keys are made of.
 #[test]
 fn golden() {
     let key = |byte: u8| serde_json::to_string(&PublicKey([byte; 32])).unwrap();

@@ -1,4 +1,4 @@
-//! What the two sides of a code tell each other, as JSON (docs/protocol.md §11). A *code* is a number and some words. One of kind
+//! What the two sides of a code tell each other, as JSON (docs/internals/protocol.md §11). A *code* is a number and some words. One of kind
 //! `album` lets a person into an album; one of kind `device` lets a new machine into an account.
 //!
 //! The *joiner* has typed the code and sends the first message, which has no text. The responder sends an [`Offer`], the joiner a

@@ -1,5 +1,5 @@
 //! Answers a *guest*: somebody who typed a code of this node, and has connected to it directly, across the internet or in the
-//! local network (docs/protocol.md §16, §13). The four messages are the same as through a central server (see `code::exchange`):
+//! local network (docs/internals/protocol.md §16, §13). The four messages are the same as through a central server (see `code::exchange`):
 //!
 //! ```text
 //! guest → host   GUEST_FIRST_BYTE, then a tag of 16 bytes that names the code
