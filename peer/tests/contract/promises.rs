@@ -144,7 +144,7 @@ fn flags_of_every_command() {
     let args = all.get_arguments().chain(all.get_subcommands().flat_map(clap::Command::get_arguments));
     let secret: BTreeSet<_> =
         args.filter_map(clap::Arg::get_long).filter(|long| long.contains("pass")).collect();
-    assert_eq!(secret, BTreeSet::from(["password-file", "password-stdin"]));
+    assert_eq!(secret, BTreeSet::from(["new-password-file", "password-file", "password-stdin"]));
     let mut command = home.command(&["login", "alice"]);
     let output = command.env("CALOTYPE_PASSWORD", "a password of tests").output().unwrap();
     assert_eq!(output.status.code(), Some(3));
@@ -260,7 +260,9 @@ fn images_are_added_as_people_name_them() {
     assert_eq!(there["added"][0]["name"], "2.bmp", "{there}");
     home.ok(&["remove-image", "2.bmp"]);
     let folder = home.json(&["add-image", "photos"]);
-    assert_eq!((folder["added"].as_array().unwrap().len(), &folder["skipped"]), (3, &1.into()), "{folder}");
+    assert_eq!((folder["added"].as_array().unwrap().len(), &folder["skipped"]), (2, &1.into()), "{folder}");
+    assert_eq!(folder["removed"][0]["name"], "2.bmp", "{folder}");
+    home.ok(&["add-image", "photos/deep/2.bmp"]);
     // The quotes of a script, `~` that no shell expanded, a pattern, a dropped link.
     let link = format!("file://{}", world.path("sun%20set.bmp").display());
     let script = format!("/addImage '~/4.bmp' '?.bmp' \"{link}\" --json\n");
