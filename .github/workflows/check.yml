@@ -5,8 +5,10 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
-      - run: bash .ci/run
+      - uses: mamba-org/setup-micromamba@v2
+      # As root, which installs the tools and mounts the small disks: in CI a skipped test fails.
+      - run: sudo --preserve-env env "PATH=$PATH" bash .ci/run
