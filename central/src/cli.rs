@@ -4,8 +4,8 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use platform::signals::Signals;
 use serde::Serialize;
-use tokio::signal::unix::{SignalKind, signal};
 
 use crate::embedded::{JoinError, default_dir};
 use crate::folder::{FolderError, remove_if_there, write_whole};
@@ -82,8 +82,7 @@ struct Ready {
 /// Serves until SIGTERM or SIGINT.
 pub async fn run(args: Args) -> Result<(), RunError> {
     // Signals are caught before anything else, so that none ends the process halfway through the start.
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut stop_signal = Signals::listen(Signals::STOP)?;
     if let Some(file) = &args.ready_file {
         remove_old_ready_file(file)?;
     }
@@ -112,8 +111,7 @@ pub async fn run(args: Args) -> Result<(), RunError> {
     let announces_itself = args.listen.is_empty();
     let announcement = if args.no_mdns || announces_itself { None } else { announce(&server) };
     let result = tokio::select! {
-        _ = terminate.recv() => Ok(()),
-        _ = interrupt.recv() => Ok(()),
+        () = stop_signal.received() => Ok(()),
         reason = server.broken() => Err(RunError::Broken(reason)),
     };
     drop(announcement);
@@ -163,9 +161,7 @@ async fn resolve_address(listen: &str) -> Result<SocketAddr, RunError> {
 /// Raises the limit on open files as far as the system allows. Each session needs one, and the default limit is often a
 /// tenth of the sessions that a central accepts.
 fn raise_descriptor_limit() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }) {
+    if let Err(error) = platform::process::allow_open_files(u64::MAX) {
         tracing::warn!(%error, "the limit on open files stays as it is");
     }
 }

@@ -78,9 +78,7 @@ pub fn default_dir() -> Result<PathBuf, JoinError> {
     if let Some(central_dir) = std::env::var_os("CALOTYPE_CENTRAL_DIR").filter(|dir| !dir.is_empty()) {
         return Ok(central_dir.into());
     }
-    let absolute_path = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let data_dir =
-        absolute_path("XDG_DATA_HOME").or_else(|| Some(absolute_path("HOME")?.join(".local/share")));
+    let data_dir = platform::dirs::UserFolders::OWN.data().filter(|folder| folder.is_absolute());
     Ok(data_dir.ok_or(JoinError::NoFolder)?.join("calotype/central"))
 }
 

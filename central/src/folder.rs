@@ -1,12 +1,12 @@
 //! A central's data folder. Only its user can read it (0700), and files are written whole or not at all. One process at
 //! a time owns the folder, by a lock on one of its files.
 
-use std::fs::{DirBuilder, File, OpenOptions, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::net::SocketAddr;
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
+use platform::private;
 use serde::{Deserialize, Serialize};
 
 /// Name of the lock file. It holds the owner's process id as text.
@@ -67,14 +67,8 @@ impl Folder {
         create_private_folder(path)?;
         let lock_path = path.join(LOCK);
         let lock_error = |source| io_error(&lock_path, source);
-        let mut lock = OpenOptions::new()
-            .read(true)
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(0o600)
-            .open(&lock_path)
-            .map_err(lock_error)?;
+        let mut lock =
+            private::file().read(true).create(true).truncate(false).open(&lock_path).map_err(lock_error)?;
         match lock.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
@@ -142,14 +136,14 @@ pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), FolderError> {
     let temp = path.with_file_name(name);
     let write = || {
         remove_if_there(&temp)?;
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temp)?;
+        let mut file = private::file().create_new(true).open(&temp)?;
         file.write_all(bytes)?;
         file.sync_all()?;
         std::fs::rename(&temp, path)?;
         // The folder is synced too, so that the new name survives a power cut.
         match path.parent() {
-            Some(parent) if !parent.as_os_str().is_empty() => File::open(parent)?.sync_all(),
-            _ => File::open(".")?.sync_all(),
+            Some(parent) if !parent.as_os_str().is_empty() => platform::disk::sync_folder(parent),
+            _ => platform::disk::sync_folder(Path::new(".")),
         }
     };
     write().map_err(|source| io_error(path, source))
@@ -172,20 +166,19 @@ pub(crate) fn remove_if_there(path: &Path) -> io::Result<()> {
 fn create_private_folder(path: &Path) -> Result<(), FolderError> {
     let folder_error = |source| io_error(path, source);
     let not_ours = |reason| FolderError::NotOurs { path: path.to_owned(), reason };
-    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(folder_error)?;
+    private::folder().recursive(true).create(path).map_err(folder_error)?;
     let meta = std::fs::metadata(path).map_err(folder_error)?;
-    if meta.uid() != rustix::process::geteuid().as_raw() {
+    if private::owner(&meta) != private::own_user() {
         return Err(not_ours("it belongs to another user"));
     }
-    let is_private = meta.permissions().mode() & 0o077 == 0;
-    if is_private {
+    if !private::is_open_to_others(&meta) {
         return Ok(());
     }
     let is_empty = std::fs::read_dir(path).map_err(folder_error)?.next().is_none();
     if !is_empty && !path.join(LOCK).exists() && !path.join(crate::identity::KEY).exists() {
         return Err(not_ours("it is open to other users and holds other things; give an empty or new one"));
     }
-    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700)).map_err(folder_error)
+    private::close_to_others(path).map_err(folder_error)
 }
 
 fn io_error(path: &Path, source: io::Error) -> FolderError {
@@ -194,6 +187,8 @@ fn io_error(path: &Path, source: io::Error) -> FolderError {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
 
     fn mode(path: &Path) -> u32 {

@@ -8,8 +8,6 @@
 //!    does not have their keys.
 
 mod copy;
-#[cfg(target_os = "linux")]
-mod splice;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -152,8 +150,7 @@ impl Relay {
             tcp.set_nodelay(true)?;
             // By this timeout the relay notices that a side has vanished. The other side is then closed too, and looks
             // for another way.
-            #[cfg(target_os = "linux")]
-            rustix::net::sockopt::set_tcp_user_timeout(tcp, RELAY_GONE_MS)?;
+            platform::tcp::give_up_after(tcp, std::time::Duration::from_millis(RELAY_GONE_MS.into()))?;
         }
         let pair_limit = RateLimit::new(self.bytes_per_s / PAIR_RATE_DIVISOR);
         let ((from_one, to_one), (from_other, to_other)) = (one.split(), other.split());

@@ -5,12 +5,11 @@
 use std::io;
 use std::time::Duration;
 
+use platform::tcp::Pipe;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, sleep_until, timeout};
 
-#[cfg(target_os = "linux")]
-use super::splice;
 use crate::limits::{RELAY_BUFFER_BYTES, RELAY_IDLE};
 
 /// How far a transfer may run ahead of its rate. Timers are exact to a millisecond only.
@@ -23,18 +22,16 @@ pub(super) async fn relay_direction(
     to: WriteHalf<'_>,
     limits: [&RateLimit; 2],
 ) -> io::Result<()> {
-    #[cfg(target_os = "linux")]
     // Without a pipe, for example because there are too many open files, the bytes are copied as on other systems.
-    if let Ok(pipe) = splice::Pipe::new() {
+    if let Ok(pipe) = Pipe::new() {
         return splice_direction(&pipe, from, to, limits).await;
     }
     copy_direction(from, to, limits).await
 }
 
 /// Like [`copy_direction`], but the bytes go through a pipe instead of this process's memory.
-#[cfg(target_os = "linux")]
 async fn splice_direction(
-    pipe: &splice::Pipe,
+    pipe: &Pipe,
     from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,
     limits: [&RateLimit; 2],

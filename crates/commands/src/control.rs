@@ -13,8 +13,8 @@
 
 use std::path::{Path, PathBuf};
 
+use platform::local;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::UnixStream;
 use tokio_util::sync::CancellationToken;
 
 use crate::api::{Answer, Code, Failure, Notice, Progress, Reply, Request, RequestLine, Result};
@@ -120,7 +120,7 @@ impl Control {
         Ok(AnswerStream { lines: BufReader::with_capacity(READ_BYTES, stream), line: Vec::new() })
     }
 
-    async fn connect(&self) -> Result<UnixStream> {
+    async fn connect(&self) -> Result<local::Stream> {
         let stream = self.connect_to_any().await;
         match &self.own_sockets {
             Some(sockets) if stream.is_err() && sockets.recreate_missing().is_ok() => {
@@ -131,7 +131,7 @@ impl Control {
     }
 
     /// Connects through the first of the folders in which the node's socket may be.
-    async fn connect_to_any(&self) -> Result<UnixStream> {
+    async fn connect_to_any(&self) -> Result<local::Stream> {
         let owner = node::home_owner(&self.home).ok_or_else(ended_before_request)?;
         let mut untrusted = None;
         for folder in node::folders_to_search(&self.home) {
@@ -156,16 +156,16 @@ enum NoConnection {
 }
 
 /// Connects to the node that listens in this folder, if folder and node belong to the home's owner alone.
-async fn connect_in(folder: &Path, owner: u32) -> Result<UnixStream, NoConnection> {
+async fn connect_in(folder: &Path, owner: u32) -> Result<local::Stream, NoConnection> {
     match node::is_private_folder(folder, owner) {
         Ok(true) => {}
         Ok(false) => return Err(NoConnection::Untrusted),
         Err(_) => return Err(NoConnection::NotRunning),
     }
     let stream =
-        UnixStream::connect(node::control_socket_in(folder)).await.map_err(|_| NoConnection::NotRunning)?;
-    match stream.peer_cred() {
-        Ok(cred) if cred.uid() == owner => Ok(stream),
+        local::connect(&node::control_socket_in(folder)).await.map_err(|_| NoConnection::NotRunning)?;
+    match local::other_user(&stream) {
+        Some(user) if user == owner => Ok(stream),
         _ => Err(NoConnection::Untrusted),
     }
 }
@@ -219,7 +219,7 @@ impl ReadReply for Reply {
 
 /// The lines that the node sends for one request.
 struct AnswerStream {
-    lines: BufReader<UnixStream>,
+    lines: BufReader<local::Stream>,
     /// The part of a line that has arrived so far. It survives a cancelled `next`.
     line: Vec<u8>,
 }

@@ -1,7 +1,6 @@
 //! `save`: writes images to files.
 
 use std::ffi::OsString;
-use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
 use node::blobs::discard_if_damaged;
@@ -69,7 +68,7 @@ impl Arguments {
 
 /// Whether a path ends with a slash, and so means a folder.
 fn ends_with_slash(path: &Path) -> bool {
-    path.as_os_str().as_bytes().ends_with(b"/")
+    path.as_os_str().as_encoded_bytes().ends_with(b"/")
 }
 
 /// The request for a single image.

@@ -3,7 +3,6 @@
 //! others to `add-image`, and notes them as added.
 
 use std::ffi::OsString;
-use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
 use node::import::FailedFile;
@@ -124,7 +123,7 @@ fn leave_out_unlucky(mut files: Vec<NewFile>, failed_files: &[FailedFile]) -> Ve
 
 /// The key for the note that a file was added to an album.
 fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
-    [album.0, *blake3::hash(path.as_os_str().as_bytes()).as_bytes()].concat()
+    [album.0, *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()].concat()
 }
 
 /// Identifies the content of a file by its length and the time of its last change; `None` if the file is gone.

@@ -4,11 +4,10 @@
 //! [`AnswerFailure::into_error`] makes the [`DecodeError`] that users of this crate see. It takes two steps because a closed
 //! pipe does not say why the decoder ended: only the exit status does.
 
-use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 
+use platform::process::{Killed, why_killed};
 use codec::CodecError;
-use rustix::process::Signal;
 
 use crate::wire;
 
@@ -75,15 +74,10 @@ fn error_of_status(status: Option<ExitStatus>) -> DecodeError {
     let Some(status) = status else {
         return DecodeError::Killed("it cannot be said how".to_owned());
     };
-    let was_killed_by = |signal: Signal| status.signal() == Some(signal.as_raw());
-    if was_killed_by(Signal::XCPU) {
-        DecodeError::Time
-    } else if was_killed_by(Signal::ABORT) || was_killed_by(Signal::SEGV) {
-        // A refused allocation aborts the process. A stack that cannot grow ends in a segmentation fault.
-        DecodeError::Memory
-    } else if let Some(signal) = status.signal() {
-        DecodeError::Killed(format!("signal {signal}"))
-    } else {
-        DecodeError::Killed(format!("it gave up, {status}"))
+    match why_killed(status) {
+        Some(Killed::Time) => DecodeError::Time,
+        Some(Killed::Memory) => DecodeError::Memory,
+        Some(Killed::Otherwise(how)) => DecodeError::Killed(how),
+        None => DecodeError::Killed(format!("it gave up, {status}")),
     }
 }

@@ -98,12 +98,7 @@ pub struct CheckedPicture {
 impl Decoder {
     /// A `Decoder` whose processes run the program that is running now.
     pub fn own() -> Decoder {
-        // On Linux this path leads to the running program, even if an update has replaced its file.
-        let program = if cfg!(target_os = "linux") {
-            Ok(PathBuf::from("/proc/self/exe"))
-        } else {
-            std::env::current_exe()
-        };
+        let program = platform::process::own_program();
         Decoder::new(program.unwrap_or_else(|_| "calotype".into()), Limits::default())
     }
 

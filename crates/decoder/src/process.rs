@@ -2,8 +2,6 @@
 //!
 //! A decoder is this program started once more, with a hidden argument and two pipes. What it does then is in [`crate::child`].
 
-#[cfg(target_os = "linux")]
-use std::os::fd::AsFd as _;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -18,7 +16,6 @@ use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES};
 /// The unit in which waiting time is counted.
 const TICK: Duration = Duration::from_millis(100);
 /// Bytes that a pipe to or from a decoder can hold. Linux gives 64 KiB unless it is asked for more.
-#[cfg(target_os = "linux")]
 const PIPE_BYTES: usize = 512 << 10;
 
 /// A running decoder process and its pipes.
@@ -81,17 +78,14 @@ impl Decoder {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
-            // A process group of its own: Ctrl-C and Ctrl-Z at the terminal must reach only the main program.
-            .process_group(0)
             .kill_on_drop(true);
+        platform::process::shield_from_terminal(command.as_std_mut());
         let mut child = command.spawn().map_err(|error| DecodeError::NotStarted(error.to_string()))?;
         match (child.stdin.take(), child.stdout.take()) {
             (Some(stdin), Some(stdout)) => {
-                // With fewer bytes the processes would wait for each other more often. The system may refuse it, which is no error.
-                #[cfg(target_os = "linux")]
-                for pipe in [stdin.as_fd(), stdout.as_fd()] {
-                    let _ = rustix::pipe::fcntl_setpipe_size(pipe, PIPE_BYTES);
-                }
+                // With fewer bytes the processes would wait for each other more often.
+                platform::process::enlarge_pipe(&stdin, PIPE_BYTES);
+                platform::process::enlarge_pipe(&stdout, PIPE_BYTES);
                 Ok(DecoderProcess { child, stdin, stdout })
             }
             _ => Err(DecodeError::NotStarted("it has no pipes".to_owned())),

@@ -2,7 +2,6 @@
 //! makes up an account and keeps that in `~/.config/calotype-lab/login`.
 
 use std::io::{ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure, Secret};
@@ -59,19 +58,15 @@ fn own_login_file() -> Result<PathBuf> {
     }
 }
 
-/// `$XDG_CONFIG_HOME`, or `~/.config`.
 fn config_folder() -> Result<PathBuf> {
-    let path_in =
-        |variable: &str| std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let folder = path_in("XDG_CONFIG_HOME").or_else(|| Some(path_in("HOME")?.join(".config")));
-    folder
+    platform::dirs::UserFolders::OWN.config()
         .ok_or_else(|| Failure::new(Code::Usage, "there is no HOME to keep a login in", "name a login file"))
 }
 
 /// Writes a line to `unfinished`, and then gives that the name `file`. So `file` appears only when it is complete; an empty one
 /// would make every later login fail.
 fn write_whole(line: &str, unfinished: &Path, file: &Path) -> std::io::Result<()> {
-    let mut output = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(unfinished)?;
+    let mut output = platform::private::file().create_new(true).open(unfinished)?;
     writeln!(output, "{line}")?;
     output.sync_all()?;
     // A link does not replace the login that another process has just written, as a rename would. The rename is for file

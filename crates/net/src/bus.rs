@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crdt::id::{AlbumId, PublicKey};
-use tokio::net::UnixStream;
+use platform::local;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -103,11 +103,11 @@ impl Bus {
         })
     }
 
-    pub(crate) async fn connect_pub(&self) -> std::io::Result<UnixStream> {
+    pub(crate) async fn connect_pub(&self) -> std::io::Result<local::Stream> {
         self.pub_connector.connect().await
     }
 
-    pub(crate) async fn connect_sub(&self) -> std::io::Result<UnixStream> {
+    pub(crate) async fn connect_sub(&self) -> std::io::Result<local::Stream> {
         self.sub_connector.connect().await
     }
 

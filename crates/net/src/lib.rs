@@ -296,13 +296,7 @@ impl Net {
 /// Raises the soft limit of open files. A link needs five file descriptors, so a hundred links need more than many
 /// systems allow by default.
 fn raise_file_limit() {
-    use rustix::process::{Resource, getrlimit, setrlimit};
-    let mut limit = getrlimit(Resource::Nofile);
-    let wanted = limit.maximum.map_or(limits::FILES_WANTED, |maximum| maximum.min(limits::FILES_WANTED));
-    if limit.current.is_some_and(|current| current < wanted) {
-        limit.current = Some(wanted);
-        if let Err(error) = setrlimit(Resource::Nofile, limit) {
-            tracing::debug!(%error, "file descriptors");
-        }
+    if let Err(error) = platform::process::allow_open_files(limits::FILES_WANTED) {
+        tracing::debug!(%error, "file descriptors");
     }
 }

@@ -12,15 +12,13 @@
 mod sockets;
 
 use std::io;
-use std::os::unix::net::UnixListener;
 use std::time::Duration;
 
 use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::UnixStream;
-use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
+use platform::{local, private};
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -93,16 +91,15 @@ pub(super) async fn serve<R: Requests>(
     }
 }
 
-async fn accept_doors<R: Requests>(socket: UnixListener, handle: Handle, requests: TaskTracker) {
-    let listener = match tokio::net::UnixListener::from_std(socket) {
+async fn accept_doors<R: Requests>(socket: local::Listener, handle: Handle, requests: TaskTracker) {
+    let listener = match local::start_accepting(socket) {
         Ok(listener) => listener,
         Err(error) => return tracing::warn!("control socket: {error}"),
     };
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let own_user = rustix::process::getuid().as_raw();
-                if stream.peer_cred().is_ok_and(|cred| socket_folders::may_ask(cred.uid(), own_user)) {
+                if local::other_user(&stream).is_some_and(|user| socket_folders::may_ask(user, private::own_user())) {
                     // When a node is told to end, it lets running requests finish.
                     tokio::spawn(serve_door::<R>(stream, handle.clone(), requests.token()));
                 }
@@ -117,7 +114,7 @@ async fn accept_doors<R: Requests>(socket: UnixListener, handle: Handle, request
 }
 
 /// Carries out the one request of a connection. The end of the node waits for it while `running_request` exists.
-async fn serve_door<R: Requests>(stream: UnixStream, handle: Handle, running_request: TaskTrackerToken) {
+async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_request: TaskTrackerToken) {
     let (read_half, mut write_half) = stream.into_split();
     let mut reader = BufReader::new(read_half);
     let mut line = String::new();
@@ -153,8 +150,8 @@ async fn serve_door<R: Requests>(stream: UnixStream, handle: Handle, running_req
 async fn carry_out<R: Requests>(
     request: R,
     handle: Handle,
-    write_half: &mut OwnedWriteHalf,
-    reader: &mut BufReader<OwnedReadHalf>,
+    write_half: &mut local::WriteHalf,
+    reader: &mut BufReader<local::ReadHalf>,
 ) {
     let _running_command = request.is_work().then(|| handle.running_commands.begin_command());
     let (progress_sender, mut progress_receiver) = mpsc::channel::<Progress>(PROGRESS_QUEUE);
@@ -186,8 +183,8 @@ async fn carry_out<R: Requests>(
 /// Sends all notices to a door until it hangs up.
 async fn send_notices(
     mut notices: broadcast::Receiver<Notice>,
-    write_half: &mut OwnedWriteHalf,
-    reader: &mut BufReader<OwnedReadHalf>,
+    write_half: &mut local::WriteHalf,
+    reader: &mut BufReader<local::ReadHalf>,
 ) {
     let mut next_byte = [0; 1];
     loop {
@@ -208,7 +205,7 @@ async fn send_notices(
     }
 }
 
-async fn send_answer(write_half: &mut OwnedWriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
+async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
     let mut line = serde_json::to_vec(answer).expect("plain data has a JSON text");
     line.push(b'\n');
     write_half.write_all(&line).await

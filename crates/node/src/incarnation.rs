@@ -15,8 +15,7 @@ use crate::{explain_read_error, random_bytes};
 /// machine or the file is another one than when the incarnation was drawn.
 pub(crate) fn load_incarnation(db: &Db) -> Result<Incarnation, Failure> {
     let (disk, inode) = db.identity();
-    let machine_id = std::fs::read_to_string("/etc/machine-id").unwrap_or_default();
-    let file_identity = format!("{} {disk} {inode}", machine_id.trim()).into_bytes();
+    let file_identity = format!("{} {disk} {inode}", platform::machine::id()).into_bytes();
     let stored = db.get("node", b"incarnation").map_err(explain_read_error)?;
     let stored_identity = db.get("node", b"place").map_err(explain_read_error)?;
     let is_same_file = stored_identity.is_some_and(|stored| stored == file_identity);

@@ -37,7 +37,6 @@ pub mod diagnose;
 mod disk_failure_tests;
 pub mod disk_room;
 pub mod display_names;
-pub mod firewall;
 pub mod fsck;
 pub mod gate;
 pub mod import;
@@ -82,6 +81,7 @@ pub use code::invite_words::normalize_code;
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
 pub use control::{ProgressSender, Requests, Sockets};
 pub use fsck::check;
+pub use platform::machine::firewall;
 pub use signing_in::sign_in;
 pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,

@@ -66,7 +66,7 @@ fn read_state() -> NetworkState {
         IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
     };
     let outward = interfaces.iter().filter(|it| it.is_oper_up()).map(if_addrs::Interface::ip);
-    NetworkState { addresses, outward: outward.filter(leads_out).collect(), clock: read_clock() }
+    NetworkState { addresses, outward: outward.filter(leads_out).collect(), clock: platform::machine::clock_with_sleep() }
 }
 
 /// What happened between these two checks. That the network is gone is no change: there is nothing to do until the machine has one
@@ -76,15 +76,6 @@ fn find_change(before: &NetworkState, now: &NetworkState) -> Option<Change> {
         return Some(Change::Slept);
     }
     (now.outward != before.outward && !now.outward.is_empty()).then_some(Change::Network)
-}
-
-/// A clock that goes on while the machine sleeps, which `Instant` does not. On Linux it is the time since the start of the system,
-/// elsewhere the wall clock.
-fn read_clock() -> Duration {
-    #[cfg(target_os = "linux")]
-    return Duration::from_secs(u64::try_from(rustix::system::sysinfo().uptime).unwrap_or_default());
-    #[cfg(not(target_os = "linux"))]
-    std::time::UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
 impl Node {

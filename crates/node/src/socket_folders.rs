@@ -4,11 +4,10 @@
 //! short. The folder is named after the home. Its path depends on the node's environment, and a door may have another
 //! one (cron, sudo, a service). So a file in the home, the *record*, lists the folders.
 
-use std::ffi::OsStr;
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::ffi::OsStrExt as _;
-use std::os::unix::fs::{DirBuilderExt as _, FileTypeExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+
+use platform::{local, private};
 
 /// Longest path that a local socket may have, in bytes, the final zero included (`sun_path` on macOS; Linux has more).
 const SOCKET_PATH_BYTES_MAX: usize = 104;
@@ -26,14 +25,14 @@ const CONTROL_SOCKET: &str = "control";
 /// The folder for the sockets of this home's node, according to this process's environment: in `$XDG_RUNTIME_DIR`, else
 /// under `/tmp`.
 pub(super) fn default_folder(home: &Path) -> PathBuf {
-    folder_in_xdg_dir(home).unwrap_or_else(|| folder_in_tmp(home, own_user_id()))
+    folder_in_xdg_dir(home).unwrap_or_else(|| folder_in_tmp(home, private::own_user()))
 }
 
 /// The path of the control socket of this home's node, whether or not a node runs.
 pub fn control_socket_path(home: &Path) -> PathBuf {
     let is_socket = |path: &PathBuf| {
         let metadata = std::fs::symlink_metadata(path);
-        metadata.is_ok_and(|metadata| metadata.file_type().is_socket())
+        metadata.is_ok_and(|metadata| local::is_socket(&metadata))
     };
     let mut paths = folders_to_search(home).into_iter().map(|folder| control_socket_in(&folder));
     paths.find(is_socket).unwrap_or_else(|| control_socket_in(&default_folder(home)))
@@ -43,25 +42,20 @@ pub fn control_socket_in(folder: &Path) -> PathBuf {
     folder.join(CONTROL_SOCKET)
 }
 
-fn own_user_id() -> u32 {
-    rustix::process::getuid().as_raw()
-}
-
 /// The names of all folders for this home's sockets begin with this text.
 fn folder_name(home: &Path) -> String {
     let home = std::fs::canonicalize(home).unwrap_or_else(|_| home.to_path_buf());
-    let hash = blake3::hash(home.as_os_str().as_bytes()).to_hex();
+    let hash = blake3::hash(home.as_os_str().as_encoded_bytes()).to_hex();
     format!("calotype-{}", &hash[..8])
 }
 
 fn folder_in_xdg_dir(home: &Path) -> Option<PathBuf> {
-    let xdg_dir = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)?;
-    folder_in(&xdg_dir, home)
+    folder_in(&local::named_socket_folder()?, home)
 }
 
 /// The folder that the system gives a logged-in user, even if this process's environment does not name it.
 fn folder_in_run_user(home: &Path, user: u32) -> Option<PathBuf> {
-    folder_in(&PathBuf::from(format!("/run/user/{user}")), home)
+    folder_in(&local::login_socket_folder(user), home)
 }
 
 /// The folder for this home's sockets in `parent`; `None` if `parent` does not exist, or the sockets' paths would be too
@@ -73,13 +67,13 @@ fn folder_in(parent: &Path, home: &Path) -> Option<PathBuf> {
 }
 
 fn folder_in_tmp(home: &Path, user: u32) -> PathBuf {
-    PathBuf::from(format!("/tmp/{}-{user}", folder_name(home)))
+    local::shared_socket_folder().join(format!("{}-{user}", folder_name(home)))
 }
 
 /// The folders in which the node of this home makes its sockets. Without `XDG_RUNTIME_DIR` there are two, since a
 /// service may have a `/tmp` of its own that no door sees.
 pub(super) fn folders_to_listen_in(home: &Path) -> Vec<PathBuf> {
-    let user = own_user_id();
+    let user = private::own_user();
     match folder_in_xdg_dir(home) {
         Some(folder) => vec![folder],
         None => [folder_in_tmp(home, user)].into_iter().chain(folder_in_run_user(home, user)).collect(),
@@ -89,7 +83,7 @@ pub(super) fn folders_to_listen_in(home: &Path) -> Vec<PathBuf> {
 /// Other folders for the sockets, if the usual ones do not work. The last one has a random name, so nobody can have
 /// taken it, but doors find it only by the record.
 pub(super) fn fallback_folders(home: &Path) -> [PathBuf; 2] {
-    let in_tmp = folder_in_tmp(home, own_user_id());
+    let in_tmp = folder_in_tmp(home, private::own_user());
     let mut random_name = in_tmp.clone().into_os_string();
     random_name.push(format!("-{:08x}", rand::random::<u32>()));
     [in_tmp, random_name.into()]
@@ -108,35 +102,31 @@ pub fn folders_to_search(home: &Path) -> Vec<PathBuf> {
 
 /// The user id of the home's owner, if this process's user may ask the home's node.
 pub fn home_owner(home: &Path) -> Option<u32> {
-    let owner = std::fs::metadata(home).ok()?.uid();
-    may_ask(rustix::process::geteuid().as_raw(), owner).then_some(owner)
+    let owner = private::owner(&std::fs::metadata(home).ok()?);
+    may_ask(private::own_user(), owner).then_some(owner)
 }
 
 /// Whether `user` may ask the node of `owner`. Root can do everything that the owner can anyway.
 pub(super) fn may_ask(user: u32, owner: u32) -> bool {
-    user == owner || user == 0
+    user == owner || private::is_administrator(user)
 }
 
 /// The folders that the record in the home lists.
 pub(super) fn read_record(home: &Path) -> Vec<PathBuf> {
     let read_bytes = || -> io::Result<Vec<u8>> {
         // Somebody else may have put something there that would make its reader wait.
-        let flags = rustix::fs::OFlags::NONBLOCK | rustix::fs::OFlags::NOFOLLOW;
-        let file = std::fs::OpenOptions::new()
-            .read(true)
-            .custom_flags(flags.bits().cast_signed())
-            .open(home.join(RECORD))?;
+        let file = private::open_untrusted(&home.join(RECORD))?;
         let mut bytes = Vec::new();
         file.take(RECORD_BYTES_MAX).read_to_end(&mut bytes)?;
         Ok(bytes)
     };
     let bytes = read_bytes().unwrap_or_default();
-    let folders = bytes.split(|byte| *byte == b'\n').map(|line| Path::new(OsStr::from_bytes(line)));
+    let folders = bytes.split(|byte| *byte == b'\n').map(platform::disk::path_of_bytes);
     // If a home was copied or moved, its record still lists the folder of the old one.
     let own_name = folder_name(home);
     let is_of_this_home = |folder: &&Path| {
         let has_own_name =
-            folder.file_name().is_some_and(|name| name.as_bytes().starts_with(own_name.as_bytes()));
+            folder.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(own_name.as_bytes()));
         folder.is_absolute() && has_own_name
     };
     folders.filter(is_of_this_home).map(Path::to_path_buf).collect()
@@ -149,11 +139,11 @@ pub(super) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
         return std::fs::remove_file(path);
     }
     let text: Vec<u8> =
-        folders.iter().flat_map(|folder| [folder.as_os_str().as_bytes(), b"\n"].concat()).collect();
+        folders.iter().flat_map(|folder| [folder.as_os_str().as_encoded_bytes(), b"\n"].concat()).collect();
     // Readers see either the old text or the new one. The file need not survive a crash, as the sockets do not either.
     let new_path = home.join(NEW_RECORD);
     let mut file =
-        std::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&new_path)?;
+        private::file().create(true).truncate(true).open(&new_path)?;
     file.write_all(&text)?;
     std::fs::rename(new_path, path)
 }
@@ -161,9 +151,9 @@ pub(super) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
 /// Makes a folder with the mode 0700. Refuses one that belongs to somebody else or is open to others, since whoever
 /// owns it controls the node.
 pub fn make_private_folder(folder: &Path) -> io::Result<()> {
-    match std::fs::DirBuilder::new().mode(0o700).create(folder) {
+    match private::folder().create(folder) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
-        _ if is_private_folder(folder, own_user_id())? => Ok(()),
+        _ if is_private_folder(folder, private::own_user())? => Ok(()),
         _ => Err(io::Error::new(io::ErrorKind::PermissionDenied, "it is not a folder of ours alone")),
     }
 }
@@ -171,9 +161,7 @@ pub fn make_private_folder(folder: &Path) -> io::Result<()> {
 /// Whether this is a folder of this user alone. In a shared `/tmp` anybody could have made one with that name.
 pub fn is_private_folder(folder: &Path, owner: u32) -> io::Result<bool> {
     let metadata = std::fs::symlink_metadata(folder)?;
-    // The last six bits of the mode are the rights of the group and of everybody else.
-    let others_have_no_rights = metadata.mode() & 0o077 == 0;
-    Ok(metadata.is_dir() && metadata.uid() == owner && others_have_no_rights)
+    Ok(metadata.is_dir() && private::owner(&metadata) == owner && !private::is_open_to_others(&metadata))
 }
 
 #[cfg(test)]

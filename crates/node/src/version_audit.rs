@@ -87,10 +87,7 @@ fn start_thread() -> Result<rayon::ThreadPool, rayon::ThreadPoolBuildError> {
     rayon::ThreadPoolBuilder::new()
         .num_threads(1)
         .thread_name(|_| "audit".into())
-        .start_handler(|_| {
-            // The lowest priority, if the system grants it.
-            let _ = rustix::process::nice(19);
-        })
+        .start_handler(|_| platform::process::lower_this_thread())
         // `work_on` notices that there is no result.
         .panic_handler(|_| tracing::error!("making a version failed"))
         .build()

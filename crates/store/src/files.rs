@@ -3,17 +3,12 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::Path;
 
+pub(crate) use platform::disk::{space as disk_space, sync_folder as sync_dir};
 use tempfile::NamedTempFile;
 
 use crate::Hash;
-
-/// Mode of the home and every folder in it.
-pub(crate) const DIR_MODE: u32 = 0o700;
-/// Mode of every file in the home.
-pub(crate) const FILE_MODE: u32 = 0o600;
 
 /// Lower-case hex of a hash: its file name.
 pub fn hex(hash: &Hash) -> String {
@@ -29,20 +24,10 @@ pub fn unhex(text: &str) -> Option<Hash> {
 
 /// Creates a folder with mode 0700, or gives an existing one that mode.
 pub(crate) fn private_dir(path: &Path) -> io::Result<()> {
-    match fs::DirBuilder::new().mode(DIR_MODE).create(path) {
-        Err(e) if e.kind() == io::ErrorKind::AlreadyExists => {
-            if fs::metadata(path)?.permissions().mode() & 0o777 != DIR_MODE {
-                fs::set_permissions(path, fs::Permissions::from_mode(DIR_MODE))?;
-            }
-            Ok(())
-        }
+    match platform::private::folder().create(path) {
+        Err(e) if e.kind() == io::ErrorKind::AlreadyExists => platform::private::close_to_others(path),
         other => other,
     }
-}
-
-/// Makes the names in a folder durable: without it a rename may vanish in a power cut.
-pub(crate) fn sync_dir(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 /// Makes the names in a folder of the user's durable, as far as it can be synced: some folders may be written to but not
@@ -80,20 +65,6 @@ fn rename_over_placeholder(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
 pub(crate) fn is_full(e: &io::Error) -> bool {
     use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
     matches!(e.kind(), StorageFull | QuotaExceeded | FileTooLarge)
-}
-
-/// The size of a disk, and how much of it this user may still write.
-pub(crate) struct DiskSpace {
-    pub total_bytes: u64,
-    pub free_bytes: u64,
-}
-
-/// The space on the disk of `path`. `None` if its file system does not tell.
-pub(crate) fn disk_space(path: &Path) -> Option<DiskSpace> {
-    // FUSE file systems without `statfs` report no blocks at all.
-    let disk = rustix::fs::statvfs(path).ok().filter(|disk| disk.f_blocks > 0)?;
-    let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
-    Some(DiskSpace { total_bytes: bytes(disk.f_blocks), free_bytes: bytes(disk.f_bavail) })
 }
 
 /// Removes a file. Returns false if there was none.

@@ -1,13 +1,11 @@
 //! Folds lines that are wider than the terminal, between words.
 
-use std::os::fd::AsFd;
 
 use unicode_width::UnicodeWidthStr;
 
 /// Width of the terminal behind a stream, in columns. `None` if the stream is not a terminal, or the terminal does not tell.
-pub fn terminal_width(stream: impl AsFd) -> Option<usize> {
-    let size = rustix::termios::tcgetwinsize(stream).ok()?;
-    (size.ws_col > 0).then_some(usize::from(size.ws_col))
+pub fn terminal_width(stream: impl platform::tty::Stream) -> Option<usize> {
+    platform::tty::size(stream).map(|(columns, _)| columns).filter(|columns| *columns > 0)
 }
 
 /// Folds each line to at most `columns` columns. Only a single word may be wider. Continuation lines are indented. The

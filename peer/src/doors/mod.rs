@@ -177,7 +177,7 @@ fn read_invocation(cli: Cli) -> Result<(Invocation, Option<ShellCommand>)> {
         settings,
         flags: cli.flags,
         cwd,
-        user_home: std::env::var_os("HOME").filter(|h| !h.is_empty()).map(PathBuf::from),
+        user_home: platform::dirs::UserFolders::OWN.home(),
         keep_going: cli.keep_going,
         no_sync: cli.process.no_sync,
     };

@@ -2,7 +2,6 @@
 
 use std::fs::File;
 use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
@@ -23,11 +22,7 @@ pub(super) struct NewFile {
 impl NewFile {
     /// Creates the temporary file in the folder of `to`, because a file can only be renamed within one file system.
     pub fn beside(to: &Path) -> Result<NewFile> {
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(".calotype-");
-        // The process's umask applies, as for any new file.
-        builder.permissions(std::fs::Permissions::from_mode(0o666));
-        let file = builder.tempfile_in(to.parent().unwrap_or(Path::new(".")));
+        let file = platform::private::ordinary_temp_file(to.parent().unwrap_or(Path::new(".")));
         Ok(NewFile { to: to.to_path_buf(), file: file.map_err(|error| write_failure(to, &error))? })
     }
 

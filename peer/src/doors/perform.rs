@@ -251,7 +251,7 @@ fn fail_if_incomplete(reply: Reply) -> Result<Reply> {
 
 /// Opens a picture in the system's viewer.
 async fn open_viewer(path: &str) -> Result<()> {
-    let viewer = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
+    let viewer = platform::process::VIEWER;
     let failure = |why: String| {
         Failure::new(Code::Internal, why, "/save NAME PATH writes it where another program finds it")
     };

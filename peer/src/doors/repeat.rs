@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use rustix::termios::{self, LocalModes, OptionalActions, SpecialCodeIndex, Termios};
-use tokio::signal::unix::{SignalKind, signal};
+use platform::signals::{Signal, Signals};
+use platform::tty::{self, CTRL_C, SingleKeys};
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -16,8 +16,6 @@ use commands::api::{Failure, Request};
 use commands::control::Control;
 use commands::ui::{Screen, Ui};
 
-/// Comes as a key only where the terminal makes no signal of it. Otherwise the caller gets the signal, and drops the command.
-const CTRL_C: u8 = 3;
 /// The end of input, for a terminal.
 const CTRL_D: u8 = 4;
 /// A read without a key normally takes a tenth of a second. If it returns sooner than this, the terminal is closed.
@@ -44,13 +42,13 @@ pub async fn run(
         }
     };
     let mut keys = Keys::listen();
-    let mut window_changes = signal(SignalKind::window_change()).map_err(|e| terminal_failure(&e))?;
+    let mut window_changes = Signals::listen(&[Signal::TerminalResized]).map_err(|e| terminal_failure(&e))?;
     let mut reply = None;
     loop {
         tokio::select! {
             // A key is heard even while the node is slow to answer.
             new_reply = next_reply() => reply = Some(new_reply?),
-            _ = window_changes.recv() => {}
+            () = window_changes.received() => {}
             () = keys.wait_for_quit() => return Ok(()),
         }
         if let Some(reply) = &reply {
@@ -69,26 +67,20 @@ struct Keys {
     /// Tells the thread to end.
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
-    /// The settings that the terminal had before, to restore them. `None` if standard input is no terminal.
-    saved_modes: Option<Termios>,
+    /// Restores the terminal when the thread has ended. `None` if standard input is no terminal.
+    _mode: Option<SingleKeys>,
 }
 
 impl Keys {
     fn listen() -> Self {
         let (key_sender, keys) = mpsc::unbounded_channel();
         let stop = Arc::new(AtomicBool::new(false));
-        let saved_modes = termios::tcgetattr(std::io::stdin()).ok();
-        let thread = saved_modes.clone().and_then(|mut modes| {
-            // Keys are not shown, and arrive at once instead of with the next Enter.
-            modes.local_modes -= LocalModes::ECHO | LocalModes::ICANON;
-            // Let each read wait for a tenth of a second at most, so that the thread can end.
-            modes.special_codes[SpecialCodeIndex::VMIN] = 0;
-            modes.special_codes[SpecialCodeIndex::VTIME] = 1;
-            termios::tcsetattr(std::io::stdin(), OptionalActions::Now, &modes).ok()?;
+        let mode = SingleKeys::begin();
+        let thread = mode.is_some().then(|| {
             let stop = stop.clone();
-            Some(std::thread::spawn(move || read_keys(&key_sender, &stop)))
+            std::thread::spawn(move || read_keys(&key_sender, &stop))
         });
-        Keys { keys, stop, thread, saved_modes }
+        Keys { keys, stop, thread, _mode: mode }
     }
 
     /// Waits for a key that ends the command, or until the terminal is closed. Without a terminal this waits for ever.
@@ -105,11 +97,11 @@ fn read_keys(key_sender: &mpsc::UnboundedSender<u8>, stop: &AtomicBool) {
     let mut key = [0];
     while !stop.load(Ordering::Relaxed) {
         let read_start = Instant::now();
-        match rustix::io::read(std::io::stdin(), &mut key) {
+        match tty::read_unbuffered(&mut key) {
             // No key came in time. A closed terminal reads as 0 bytes too, but at once.
             Ok(0) if read_start.elapsed() > CLOSED_READ_MAX => {}
             Ok(1..) if key_sender.send(key[0]).is_ok() => {}
-            Err(rustix::io::Errno::INTR) => {}
+            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
             _ => return,
         }
     }
@@ -120,8 +112,5 @@ impl Drop for Keys {
         // End the thread first, or it would take the next line from the prompt.
         self.stop.store(true, Ordering::Relaxed);
         let _ = self.thread.take().map(JoinHandle::join);
-        if let Some(modes) = &self.saved_modes {
-            let _ = termios::tcsetattr(std::io::stdin(), OptionalActions::Now, modes);
-        }
     }
 }

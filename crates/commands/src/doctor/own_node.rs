@@ -3,7 +3,6 @@
 //! each other.
 
 use std::net::SocketAddr;
-use std::path::Path;
 
 use ::central::client::Fingerprint;
 use net::DialError;
@@ -45,8 +44,7 @@ pub(super) fn collect_facts(node: &mut Node) -> (Facts, OwnNode) {
 fn first_facts(node: &Node) -> Facts {
     let name = node.account.as_ref().map(|account| account.name.clone());
     let (_, wanted_bytes) = node.engine.pending();
-    let disk = rustix::fs::statvfs(node.home.path()).ok();
-    let free_bytes = disk.map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+    let free_bytes = platform::disk::space(node.home.path()).map(|space| space.free_bytes);
     let counters = node.net.as_ref().map(net::Net::counters).unwrap_or_default();
     let totals = node.refusals.totals(&counters);
     // Lists and devices from the central that were refused, as a signature was missing or wrong.
@@ -58,7 +56,7 @@ fn first_facts(node: &Node) -> Facts {
             (Some(name), true) => AccountState::LoggedIn(name),
         },
         disk: free_bytes.map(|free_bytes| DiskSpace { free_bytes, wanted_bytes }),
-        open_files_max: rustix::process::getrlimit(rustix::process::Resource::Nofile).current,
+        open_files_max: platform::process::open_files_max(),
         relays: node.signed_in.then(|| check_relays(node)),
         listen_address: node.net.as_ref().map(net::Net::local_addr),
         unsigned_count: unsigned_counts.sum(),
@@ -141,7 +139,7 @@ pub(super) async fn check_guests(handle: &Handle, own_node: &OwnNode) -> Result<
         code,
         closed_because,
         has_network: !reach::own_addresses().is_empty(),
-        firewall: Firewall::find(Path::new("/")).filter(|_| !was_reached),
+        firewall: Firewall::active().filter(|_| !was_reached),
         ports,
     }))
 }

@@ -7,6 +7,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use platform::dirs::UserFolders;
 use super::checks::{check_device_name, check_dht_nodes, parse_centrals};
 use super::file::{ConfigFile, OneOrSeveral};
 use super::{Origin, Settings, WithOrigin};
@@ -29,7 +30,7 @@ impl Settings {
         var: &dyn Fn(&str) -> Option<OsString>,
     ) -> Result<Self> {
         let env = Environment { cwd, read_var: var };
-        let config_path = env.xdg_folder("XDG_CONFIG_HOME", ".config").join("calotype/config.toml");
+        let config_path = UserFolders(env.read_var).config().unwrap_or_else(|| "/.config".into()).join("calotype/config.toml");
         let file = ConfigFile::read(&config_path)?;
         let flag = Origin::Flag;
         let in_file = Origin::File(config_path.clone());
@@ -111,7 +112,7 @@ impl Environment<'_> {
     }
 
     fn user_home(&self) -> PathBuf {
-        self.var("HOME").map(PathBuf::from).unwrap_or_else(|| PathBuf::from("/"))
+        UserFolders(self.read_var).home().unwrap_or_else(|| PathBuf::from("/"))
     }
 
     /// Replaces a leading `~`, and starts a relative path at the working folder.
@@ -122,19 +123,13 @@ impl Environment<'_> {
         }
     }
 
-    /// The folder that an XDG variable names by an absolute path, else `~/DEFAULT`.
-    fn xdg_folder(&self, name: &str, default: &str) -> PathBuf {
-        let folder = self.var(name).map(PathBuf::from).filter(|folder| folder.is_absolute());
-        folder.unwrap_or_else(|| self.user_home().join(default))
-    }
-
     /// The chosen folder as an absolute path; if none was chosen, usually `~/.local/share/calotype/DEFAULT_NAME`.
     fn folder_or_default(
         &self,
         chosen: Option<WithOrigin<PathBuf>>,
         default_name: &str,
     ) -> WithOrigin<PathBuf> {
-        let data_folder = self.xdg_folder("XDG_DATA_HOME", ".local/share").join("calotype");
+        let data_folder = UserFolders(self.read_var).data().unwrap_or_else(|| "/.local/share".into()).join("calotype");
         let WithOrigin { value, origin } = chosen.unwrap_or_else(|| data_folder.join(default_name).into());
         WithOrigin { value: self.absolute(value), origin }
     }
@@ -147,8 +142,7 @@ fn default_device_name(home: &Path) -> WithOrigin<String> {
 
 /// The machine's name without its domain; a default if that cannot be a device's name.
 fn host_name() -> String {
-    let system = rustix::system::uname();
-    let full = system.nodename().to_string_lossy();
+    let full = platform::machine::host_name();
     let host = full.split('.').next().unwrap_or_default();
     crdt::name::album_name(host).unwrap_or_else(|_| "device".to_owned())
 }

@@ -3,7 +3,6 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
-use std::os::fd::AsFd;
 
 use crate::LocalAnswer;
 use crate::api::{Failure, Notice, Reply};
@@ -135,7 +134,7 @@ impl Ui {
 }
 
 /// Breaks the lines of a text at the width of the terminal that a stream leads to, if it leads to one.
-pub fn fold_for_terminal<'a>(text: &'a str, stream: &impl AsFd) -> Cow<'a, str> {
+pub fn fold_for_terminal<'a>(text: &'a str, stream: &impl platform::tty::Stream) -> Cow<'a, str> {
     match fold::terminal_width(stream) {
         Some(columns) => Cow::Owned(fold::fold(text, columns)),
         None => Cow::Borrowed(text),

@@ -3,7 +3,6 @@
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
-use rustix::termios::tcgetwinsize;
 use unicode_width::UnicodeWidthChar as _;
 
 use super::{Paint, Ui, human, render_reply};
@@ -11,9 +10,7 @@ use crate::api::Reply;
 
 /// Columns and rows of the terminal on stdout; `None` if stdout is no terminal, or the terminal does not say.
 pub fn terminal_size() -> Option<(usize, usize)> {
-    let out = io::stdout();
-    let size = out.is_terminal().then(|| tcgetwinsize(&out))?.ok()?;
-    (size.ws_col > 0 && size.ws_row > 0).then_some((size.ws_col.into(), size.ws_row.into()))
+    platform::tty::size(io::stdout()).filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }
 
 /// Columns of the terminal on stdout; `None` if a page may have any width.

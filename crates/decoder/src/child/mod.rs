@@ -9,14 +9,11 @@
 
 mod clip;
 mod confine;
-mod memory;
 mod picture;
 mod sidecar;
 
 use std::ffi::OsString;
-use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
-use std::os::fd::AsFd as _;
 use std::process::ExitCode;
 
 use codec::CodecError;
@@ -24,7 +21,8 @@ use codec::CodecError;
 use crate::limits::Limits;
 use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES, GO, Question, SentMoment, SentUndecodedFile};
 use confine::{confine, limit_memory};
-pub use memory::Memory;
+pub use platform::process::Memory;
+use platform::process::unbuffered_stdout;
 
 /// Runs the decoder if this process was started as one, and returns its exit code. `None` for all other processes. `arguments` are
 /// those of the process; the first one is the name of the program.
@@ -63,11 +61,6 @@ fn decode_many_files(limits: &Limits) -> io::Result<()> {
         limit_memory(limits.before_header(limits.codec.file_bytes_max), largest_picture)?;
         answer_question(limits, &memory, stdin, &mut stdout, Some(largest_picture))?;
     }
-}
-
-/// Standard output as a plain file. Rust's own would buffer line by line.
-fn unbuffered_stdout() -> io::Result<File> {
-    Ok(File::from(io::stdout().as_fd().try_clone_to_owned()?))
 }
 
 /// Reads one question with its file, and sends the whole answer. `later_memory` is the address space in bytes that later pictures

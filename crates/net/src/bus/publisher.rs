@@ -10,12 +10,12 @@
 //!   a fence between the two. A `send` on another core at that moment still reads the old note and wakes nobody: its message
 //!   stays until the next one comes. On one thread the two never run at once.
 
-use std::os::unix::net::UnixListener;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use crdt::id::{AlbumId, PublicKey};
+use platform::local;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 use zeromq::{PubSocket, Socket as _, SocketSend as _, ZmqMessage};
@@ -38,9 +38,9 @@ pub(super) enum Command {
 /// What the PUB's task needs.
 pub(super) struct PublisherSetup {
     /// Where the links connect to the PUB.
-    pub(super) listener: UnixListener,
+    pub(super) listener: local::Listener,
     /// Brings a new listener if the socket's file was removed.
-    pub(super) new_listeners: mpsc::Receiver<UnixListener>,
+    pub(super) new_listeners: mpsc::Receiver<local::Listener>,
     pub(super) queue: mpsc::Receiver<Command>,
     /// Our device's key, which each message names as its publisher.
     pub(super) key: PublicKey,
@@ -86,7 +86,7 @@ impl Publisher {
     async fn run(
         mut self,
         mut queue: mpsc::Receiver<Command>,
-        listeners: &mut mpsc::Receiver<UnixListener>,
+        listeners: &mut mpsc::Receiver<local::Listener>,
         stop: CancellationToken,
     ) {
         // Messages and bytes since the last marker.

@@ -6,11 +6,9 @@
 //! another folder if need be, and hands its listener to the task that owns the ZeroMQ socket.
 
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{DirBuilderExt as _, FileTypeExt as _, MetadataExt as _};
-use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
-use tokio::net::UnixStream;
+use platform::{local, private};
 use tokio::sync::mpsc;
 
 use crate::{StartError, limits};
@@ -29,7 +27,7 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), String> {
     for name in ["pub", "sub"] {
         let path = folder.join(name);
         match std::fs::symlink_metadata(&path) {
-            Ok(found) if found.file_type().is_socket() => {
+            Ok(found) if local::is_socket(&found) => {
                 std::fs::remove_file(&path).map_err(|error| error.to_string())?;
             }
             Ok(_) => return Err(format!("{name} in it is not a socket")),
@@ -42,27 +40,25 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), String> {
 
 /// Creates the folder if it is missing. Fails if others may use it.
 fn ensure_private_folder(folder: &Path) -> Result<(), String> {
-    std::fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
+    private::folder().recursive(true)
         .create(folder)
         .map_err(|error| error.to_string())?;
     let found = std::fs::symlink_metadata(folder).map_err(|error| error.to_string())?;
     if !found.is_dir() {
         return Err("not a folder".to_owned());
     }
-    if found.uid() != rustix::process::geteuid().as_raw() {
-        return Err(format!("it belongs to user {}", found.uid()));
+    if private::owner(&found) != private::own_user() {
+        return Err(format!("it belongs to user {}", private::owner(&found)));
     }
-    if found.mode() & 0o077 != 0 {
-        return Err(format!("its mode is {:o}, not 700", found.mode() & 0o777));
+    if private::is_open_to_others(&found) {
+        return Err(format!("its mode is {}, not 700", private::rights_text(&found)));
     }
     Ok(())
 }
 
 /// Creates a socket's file, and listens there.
-pub(super) fn listen(path: &Path) -> Result<UnixListener, StartError> {
-    UnixListener::bind(path)
+pub(super) fn listen(path: &Path) -> Result<local::Listener, StartError> {
+    local::listen(path)
         .map_err(|error| StartError::Folder { path: path.to_owned(), why: error.to_string() })
 }
 
@@ -74,12 +70,12 @@ pub(super) struct SocketConnector {
     /// The socket's path now.
     pub(super) path: tokio::sync::Mutex<PathBuf>,
     /// Hands a new listener to the socket's task.
-    listeners: mpsc::Sender<UnixListener>,
+    listeners: mpsc::Sender<local::Listener>,
 }
 
 impl SocketConnector {
     /// Also returns the channel on which the socket's task gets a new listener, for [`replace_listener`].
-    pub(super) fn new(folder: &Path, name: &'static str) -> (Self, mpsc::Receiver<UnixListener>) {
+    pub(super) fn new(folder: &Path, name: &'static str) -> (Self, mpsc::Receiver<local::Listener>) {
         let (listeners, new_listeners) = mpsc::channel(1);
         let connector = Self {
             name,
@@ -91,9 +87,9 @@ impl SocketConnector {
     }
 
     /// Connects. If the socket's file is gone, makes a new one first.
-    pub(super) async fn connect(&self) -> io::Result<UnixStream> {
+    pub(super) async fn connect(&self) -> io::Result<local::Stream> {
         let mut path = self.path.lock().await;
-        let error = match UnixStream::connect(&*path).await {
+        let error = match local::connect(&path).await {
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused) => error,
             other => return other,
         };
@@ -101,24 +97,24 @@ impl SocketConnector {
         let (new_path, listener) = self.listen_anew()?;
         self.listeners.send(listener).await.map_err(|_| io::Error::from(ErrorKind::BrokenPipe))?;
         *path = new_path;
-        UnixStream::connect(&*path).await
+        local::connect(&path).await
     }
 
     /// Listens in the usual folder, or in a new one if that fails. The file always gets a new name: when `zeromq`
     /// closes the old listener, it removes the file with the old name.
-    fn listen_anew(&self) -> io::Result<(PathBuf, UnixListener)> {
+    fn listen_anew(&self) -> io::Result<(PathBuf, local::Listener)> {
         let file = format!("{}-{:08x}", self.name, rand::random::<u32>());
         // The parent of the usual folder belongs to the caller, and is not created here.
         if self.folder.parent().is_some_and(Path::is_dir) && ensure_private_folder(&self.folder).is_ok() {
             let path = self.folder.join(&file);
-            if let Ok(listener) = UnixListener::bind(&path) {
+            if let Ok(listener) = local::listen(&path) {
                 return Ok((path, listener));
             }
         }
         let folder = std::env::temp_dir().join(format!("calotype-{file}"));
         ensure_private_folder(&folder).map_err(io::Error::other)?;
         let path = folder.join(self.name);
-        let listener = UnixListener::bind(&path)?;
+        let listener = local::listen(&path)?;
         Ok((path, listener))
     }
 
@@ -132,7 +128,7 @@ impl SocketConnector {
 }
 
 /// Makes a socket listen on this listener instead of its earlier one.
-pub(super) async fn replace_listener(socket: &mut impl zeromq::Socket, listener: UnixListener) {
+pub(super) async fn replace_listener(socket: &mut impl zeromq::Socket, listener: local::Listener) {
     socket.unbind_all().await;
     if let Err(error) = socket.bind_listener(listener).await {
         tracing::warn!(%error, "a local socket cannot be made anew");

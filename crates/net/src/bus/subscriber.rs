@@ -2,10 +2,10 @@
 //! The links to peers have checked the messages already ([`crate::gossip`]); here each becomes an [`Event::Gossip`] for the
 //! caller of this crate.
 
-use std::os::unix::net::UnixListener;
 
 use bytes::Bytes;
 use crdt::id::{AlbumId, PublicKey};
+use platform::local;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use zeromq::{Socket as _, SocketRecv as _, SubSocket, ZmqMessage};
@@ -17,7 +17,7 @@ use crate::Event;
 /// Turns messages into events, until `stop`. `listeners` brings a new listener if the socket's file was removed.
 pub(super) async fn receive_gossip(
     mut socket: SubSocket,
-    mut listeners: mpsc::Receiver<UnixListener>,
+    mut listeners: mpsc::Receiver<local::Listener>,
     topics: Topics,
     events: mpsc::Sender<Event>,
     stop: CancellationToken,

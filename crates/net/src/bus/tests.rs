@@ -72,7 +72,7 @@ fn the_last_message_leaves_by_itself() {
     let publisher = run_on_own_thread(async move {
         let mut socket = PubSocket::new();
         socket.bind_listener(listener).await.unwrap();
-        let mut near = UnixStream::connect(&path).await.unwrap();
+        let mut near = local::connect(&path).await.unwrap();
         let mut said = crate::tests::shake("SUB");
         put_subscribe(&mut said, &[1; 32]);
         near.write_all(&said).await.unwrap();

@@ -39,12 +39,5 @@ pub(crate) async fn connect(address: SocketAddr, user_timeout: Duration) -> std:
 /// bytes stay unacknowledged for `user_timeout`.
 pub(crate) fn tune(tcp: &TcpStream, user_timeout: Duration) -> std::io::Result<()> {
     tcp.set_nodelay(true)?;
-    #[cfg(target_os = "linux")]
-    {
-        let ms = u32::try_from(user_timeout.as_millis()).unwrap_or(u32::MAX);
-        rustix::net::sockopt::set_tcp_user_timeout(tcp, ms)?;
-    }
-    #[cfg(not(target_os = "linux"))]
-    let _ = user_timeout;
-    Ok(())
+    platform::tcp::give_up_after(tcp, user_timeout)
 }

@@ -60,8 +60,7 @@ impl Node {
 
 /// The work of the thread: reads each album's unread ops, and has the node's loop repair the album if some are damaged.
 fn find_damaged_ops(db: &Weak<Db>, handle: &Handle, unread: Vec<UnreadOps>) {
-    // The lowest priority, if the system grants it.
-    let _ = rustix::process::nice(19);
+    platform::process::lower_this_thread();
     for UnreadOps { album, count, until } in unread {
         let Some(good_ops) = read_good_ops(db, album, until) else { return };
         match good_ops {

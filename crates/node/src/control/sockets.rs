@@ -7,11 +7,10 @@
 
 use std::io;
 use std::io::ErrorKind;
-use std::os::unix::fs::MetadataExt as _;
-use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use platform::local;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -128,8 +127,7 @@ impl ControlSocket {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
             _ => {}
         }
-        let socket = UnixListener::bind(&path)?;
-        socket.set_nonblocking(true)?;
+        let socket = local::listen(&path)?;
         let file_id = FileId::of(&path)?;
         let until = CancellationToken::new();
         let accepting = until.clone().drop_guard();
@@ -146,21 +144,17 @@ impl ControlSocket {
 
 /// Tells whether a socket's file was replaced by another one.
 #[derive(Debug, PartialEq)]
-struct FileId {
-    device: u64,
-    inode: u64,
-}
+struct FileId((u64, u64));
 
 impl FileId {
     fn of(path: &Path) -> io::Result<Self> {
-        let metadata = std::fs::symlink_metadata(path)?;
-        Ok(FileId { device: metadata.dev(), inode: metadata.ino() })
+        Ok(FileId(platform::disk::file_id(&std::fs::symlink_metadata(path)?)))
     }
 }
 
 /// A socket on which to accept connections until the token is cancelled.
 pub(crate) struct Listener {
-    pub(super) socket: UnixListener,
+    pub(super) socket: local::Listener,
     pub(super) until: CancellationToken,
 }
 

@@ -2,7 +2,8 @@
 //! farther. Nothing here sends a packet or looks up a name.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
+
+use platform::machine::is_bridge;
 
 use crate::address_book::ADDRESSES_MAX;
 use crate::without_duplicates;
@@ -24,10 +25,6 @@ pub fn own_addresses() -> Vec<Ipv4Addr> {
     let interfaces = interfaces.filter(|it| it.is_oper_up() && !it.is_loopback() && !is_bridge(&it.name));
     let others = interfaces.filter_map(|interface| ipv4_only(interface.ip()));
     without_duplicates(first.into_iter().chain(others).filter(|ip| !ip.is_loopback()))
-}
-
-fn is_bridge(interface: &str) -> bool {
-    Path::new("/sys/class/net").join(interface).join("bridge").exists()
 }
 
 /// The addresses at which others can reach a node that listens on `address`. For `0.0.0.0:7` these are, for example,

@@ -3,9 +3,7 @@
 //! A copy is written under a temporary name in its folder, and verified on the way. Then it is synced and renamed. So a
 //! file appears only if every byte of it is right.
 
-use std::fs::Permissions;
 use std::io::{self, Write as _};
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use tempfile::NamedTempFile;
@@ -68,12 +66,7 @@ impl Blobs {
             return Err(BlobError::Exists { path: dest.into() });
         }
         let write_failed = write_error(dest, size);
-        // This file is the user's, so others may read and write it as far as the umask allows.
-        let mut temp = tempfile::Builder::new()
-            .prefix(".calotype-")
-            .permissions(Permissions::from_mode(0o666))
-            .tempfile_in(folder_of(dest))
-            .map_err(&write_failed)?;
+        let mut temp = platform::private::ordinary_temp_file(folder_of(dest)).map_err(&write_failed)?;
         read_pieces(&self.paths.blob(hash), hash, &mut |piece| temp.write_all(piece).map_err(&write_failed))?;
         Ok(UnnamedCopy { size, dest, temp })
     }

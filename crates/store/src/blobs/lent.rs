@@ -9,9 +9,8 @@
 //! in its place, one of the two times changes. Such a folder is left alone, and the next copy gets a new one,
 //! `opened/KEY-2`.
 
-use std::fs::{self, File, OpenOptions, Permissions};
+use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 use std::time::{Duration, SystemTime};
@@ -20,7 +19,7 @@ use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::verify::verify;
 use crate::blobs::{BlobError, Blobs};
-use crate::files::{DIR_MODE, hex, private_dir};
+use crate::files::{hex, private_dir};
 
 /// How long an unchanged copy is kept after it was last handed out.
 const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -30,8 +29,6 @@ const OPENING_TIME: Duration = Duration::from_secs(60);
 /// sets the two times this far apart by chance. It is a multiple of two seconds, since some file systems count in such
 /// steps.
 const TIMES_APART: Duration = Duration::from_secs(60 * 60);
-/// Mode of a copy.
-const READ_ONLY: u32 = 0o400;
 
 impl Blobs {
     /// Makes a verified copy of a blob for another program, and returns the copy's path. The copy is read-only and
@@ -119,13 +116,9 @@ fn make_copy(paths: &BlobPaths, hash: &Hash, folder: &Path, name: &str) -> Resul
     let mut from = File::open(&blob).map_err(read_error(&blob, hash))?;
     let write_failed = write_error(&folder.join(name), paths.size(hash).unwrap_or(0));
     private_dir(&paths.opened()).map_err(&write_failed)?;
-    let temp_folder = tempfile::Builder::new()
-        .permissions(Permissions::from_mode(DIR_MODE))
-        .tempdir_in(paths.tmp())
-        .map_err(&write_failed)?;
+    let temp_folder = platform::private::temp_folder(&paths.tmp()).map_err(&write_failed)?;
     let file = temp_folder.path().join(name);
-    let mut to =
-        OpenOptions::new().write(true).create_new(true).mode(READ_ONLY).open(&file).map_err(&write_failed)?;
+    let mut to = platform::private::create_read_only(&file).map_err(&write_failed)?;
     // The system makes the copy. Some file systems let both files share their bytes until one is changed.
     io::copy(&mut from, &mut to).map_err(&write_failed)?;
     verify(&file, hash)?;

@@ -7,7 +7,6 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -18,8 +17,6 @@ use crate::blobs::paths::BlobPaths;
 use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, Blobs, ListError, PartError};
 use crate::files::{self, unhex};
 
-/// The system tells in blocks of this many bytes how much room a file takes (`st_blocks`), on every file system.
-const BLOCK_BYTES: u64 = 512;
 
 /// A download, as [`crate::Blobs::parts`] lists it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,7 +103,7 @@ impl Blobs {
                 };
                 let have_bytes = match open_parts.get(&hash).and_then(Weak::upgrade) {
                     Some(inner) => inner.progress(&inner.lock()).have_bytes,
-                    None => about.len().min(about.blocks() * BLOCK_BYTES),
+                    None => about.len().min(platform::disk::bytes_taken(&about)),
                 };
                 infos.push(PartInfo { hash, size: about.len(), have_bytes });
             }

@@ -6,7 +6,6 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Hash;
@@ -34,7 +33,7 @@ impl Blobs {
             return Err(BlobError::NoSuchChunk { hash: *hash, index, chunks });
         }
         let mut bytes = vec![0; chunk_len(size, index)];
-        file.read_exact_at(&mut bytes, chunk_begin(index)).map_err(&read_failed)?;
+        platform::disk::read_exact_at(&file, &mut bytes, chunk_begin(index)).map_err(&read_failed)?;
         let is_right = match chunks {
             // A blob of one chunk has no list: its own hash verifies that chunk.
             1 => blake3::hash(&bytes).as_bytes() == hash,

@@ -2,12 +2,11 @@
 //! some room. So on a full disk the thread that writes the database removes this file, and people can still leave an album
 //! and delete images. The file is made again once there is room.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self};
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
-use crate::files::{self, FILE_MODE};
+use crate::files;
 
 /// Size of the reserve in bytes. It is enough for about 200 small commits, each of about five pages in SQLite's log.
 pub(super) const BALLAST_BYTES: u64 = 4 * 1024 * 1024;
@@ -60,17 +59,13 @@ impl Ballast {
     }
 
     fn fill(&self) -> io::Result<()> {
-        let mut file: File =
-            OpenOptions::new().write(true).create(true).truncate(true).mode(FILE_MODE).open(&self.path)?;
-        match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, BALLAST_BYTES) {
-            Ok(()) => Ok(()),
-            Err(rustix::io::Errno::OPNOTSUPP) => {
-                // This file system cannot reserve space. So the file is filled.
-                let zeros = [0; 64 * 1024];
-                (0..BALLAST_BYTES / zeros.len() as u64).try_for_each(|_| file.write_all(&zeros))
-            }
-            Err(e) => Err(e.into()),
+        let mut file = platform::private::file().create(true).truncate(true).open(&self.path)?;
+        if platform::disk::reserve(&file, BALLAST_BYTES)? {
+            return Ok(());
         }
+        // This file system cannot reserve space. So the file is filled.
+        let zeros = [0; 64 * 1024];
+        (0..BALLAST_BYTES / zeros.len() as u64).try_for_each(|_| file.write_all(&zeros))
     }
 }
 

@@ -4,9 +4,7 @@
 //! turns on SQLite's write-ahead *log*, and brings the tables up to date (`schema.rs`). [`open_reader`] opens further
 //! connections for reading. [`create`] and [`open_damaged`] serve the repair of a damaged database (`rebuild.rs`).
 
-use std::fs::OpenOptions;
 use std::io;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,7 +14,7 @@ use rusqlite::{Connection, ErrorCode, OpenFlags};
 use crate::Home;
 use crate::db::schema::{FileMarks, NEWEST_SCHEMA, migrate};
 use crate::db::{OpenError, Recovered, Trouble, sqlite};
-use crate::files::{self, FILE_MODE};
+use crate::files;
 
 /// The oldest SQLite that is accepted. 3.51.3 mends a reset of the log that could corrupt the file.
 const SQLITE_MIN: i32 = 3_051_003;
@@ -44,7 +42,7 @@ pub(super) fn open_writer(home: &Home) -> Result<(Connection, Recovered), OpenEr
         true => OpenError::DiskFull { path: path.clone() },
         false => OpenError::Io { path: path.clone(), source },
     };
-    let file = OpenOptions::new().write(true).create(true).truncate(false).mode(FILE_MODE).open(&path);
+    let file = platform::private::file().create(true).truncate(false).open(&path);
     let created = file.and_then(|file| file.metadata()).map_err(io_error)?.len() == 0;
     let wal_bytes = std::fs::metadata(path.with_extension("db-wal")).map_or(0, |about| about.len());
     let mut db = sqlite::open(&path, OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX)

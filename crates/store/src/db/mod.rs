@@ -27,7 +27,6 @@ mod schema;
 mod sqlite;
 mod writer;
 
-use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
@@ -77,7 +76,7 @@ impl Db {
         };
         let thread = std::thread::Builder::new().name("store-writer".into());
         let writer = Some(thread.spawn(|| writer.run()).map_err(io_error)?);
-        let identity = (file.dev(), file.ino());
+        let identity = platform::disk::file_id(&file);
         let reader = Reader::new(path);
         Ok((Db { identity, queue, reader, writer }, recovered))
     }

@@ -7,7 +7,6 @@
 use std::path::Path;
 
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
-use rustix::io::Errno;
 
 /// Bytes of one page of SQLite.
 pub(super) const PAGE_BYTES: usize = 4096;
@@ -19,26 +18,12 @@ pub(super) const PAGE_BYTES: usize = 4096;
 /// before, and the kernel ends the process (SIGBUS). On these the index is kept in memory alone. Other programs then
 /// cannot open the database while this process has it open.
 pub fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection> {
-    if copies_on_write(path) {
+    let folder = path.parent().filter(|folder| folder.as_os_str() != "");
+    if platform::disk::copies_on_write(folder.unwrap_or(Path::new("."))) {
         Connection::open_with_flags_and_vfs(path, flags, "unix-excl")
     } else {
         Connection::open_with_flags(path, flags)
     }
-}
-
-#[cfg(target_os = "linux")]
-fn copies_on_write(path: &Path) -> bool {
-    /// `BTRFS_SUPER_MAGIC` and `BCACHEFS_STATFS_MAGIC` of the kernel.
-    const COPYING_SYSTEMS: [u64; 2] = [0x9123_683e, 0xca45_1a4e];
-    let folder = path.parent().filter(|folder| folder.as_os_str() != "");
-    let file_system = rustix::fs::statfs(folder.unwrap_or(Path::new(".")));
-    // The number has 32 bits. On some machines its type is signed or longer.
-    file_system.is_ok_and(|system| COPYING_SYSTEMS.contains(&(system.f_type as u64 & 0xffff_ffff)))
-}
-
-#[cfg(not(target_os = "linux"))]
-fn copies_on_write(_: &Path) -> bool {
-    false
 }
 
 /// What a failure of SQLite means, sorted by what to do next.
@@ -70,21 +55,17 @@ impl Trouble {
         match code {
             ErrorCode::DiskFull => Trouble::NoRoom,
             ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked => Trouble::Busy,
-            _ if may_lack_room && is_no_room(system_error(db)) => Trouble::NoRoom,
+            _ if may_lack_room && crate::files::is_full(&system_error(db)) => Trouble::NoRoom,
             _ => Trouble::Other,
         }
     }
 }
 
-fn is_no_room(error: Errno) -> bool {
-    [Errno::NOSPC, Errno::DQUOT, Errno::FBIG].contains(&error)
-}
-
 /// The system's reason for the last I/O error of this connection.
 #[allow(unsafe_code, reason = "rusqlite has no safe way to ask")]
-fn system_error(db: &Connection) -> Errno {
+fn system_error(db: &Connection) -> std::io::Error {
     // SAFETY: the handle is that of an open connection, which is borrowed here; the call reads one number of it.
-    Errno::from_raw_os_error(unsafe { ffi::sqlite3_system_errno(db.handle()) })
+    std::io::Error::from_raw_os_error(unsafe { ffi::sqlite3_system_errno(db.handle()) })
 }
 
 /// Whether the log's index could not be opened or made larger. `writer/transaction.rs` treats such a failure specially.

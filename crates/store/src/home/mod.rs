@@ -6,17 +6,14 @@
 
 mod private;
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rustix::fs::{FlockOperation, flock};
-
 use crate::checkpoints;
-use crate::files::{self, FILE_MODE, private_dir, sync_dir};
+use crate::files::{self, private_dir, sync_dir};
 
 pub use private::{PRIVATE_BYTES_MAX, PrivateError};
 
@@ -80,8 +77,7 @@ impl Home {
 
     /// The first bytes of BLAKE3 of [`Home::path`]. They tell the homes of one machine apart in the names of sockets.
     pub fn id(&self) -> [u8; 4] {
-        use std::os::unix::ffi::OsStrExt;
-        let hash = blake3::hash(self.inner.path.as_os_str().as_bytes());
+        let hash = blake3::hash(self.inner.path.as_os_str().as_encoded_bytes());
         let [a, b, c, d, ..] = *hash.as_bytes();
         [a, b, c, d]
     }
@@ -109,8 +105,8 @@ fn error_at(path: &Path) -> impl Fn(io::Error) -> HomeError + use<> {
 
 /// Refuses a folder that belongs to another user, or that is not empty and not a home.
 fn refuse_foreign(path: &Path) -> Result<(), HomeError> {
-    let uid = fs::metadata(path).map_err(error_at(path))?.uid();
-    if uid != rustix::process::geteuid().as_raw() {
+    let uid = platform::private::owner(&fs::metadata(path).map_err(error_at(path))?);
+    if uid != platform::private::own_user() {
         return Err(HomeError::NotOurs { path: path.into(), uid });
     }
     let is_home = path.join("lock").exists() || path.join("calotype.db").exists();
@@ -125,14 +121,13 @@ fn refuse_foreign(path: &Path) -> Result<(), HomeError> {
 
 /// Takes the lock. Returns the locked file, or `None` if another process kept the lock for all of `wait`.
 fn take_lock(path: &Path, wait: Duration) -> io::Result<Option<File>> {
-    let lock =
-        OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(FILE_MODE).open(path)?;
+    let lock = platform::private::file().read(true).create(true).truncate(false).open(path)?;
     let deadline = Instant::now() + wait;
     loop {
-        match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
+        match lock.try_lock() {
             Ok(()) => break,
-            Err(rustix::io::Errno::WOULDBLOCK) => {}
-            Err(e) => return Err(e.into()),
+            Err(fs::TryLockError::WouldBlock) => {}
+            Err(fs::TryLockError::Error(e)) => return Err(e),
         }
         let time_left = deadline.saturating_duration_since(Instant::now());
         if time_left.is_zero() {
@@ -141,7 +136,7 @@ fn take_lock(path: &Path, wait: Duration) -> io::Result<Option<File>> {
         std::thread::sleep(time_left.min(LOCK_RETRY));
     }
     // This is one write of constant length, so that a reader sees the old pid or the new one, never a part.
-    lock.write_all_at(format!("{:>10}\n", std::process::id()).as_bytes(), 0)?;
+    platform::disk::write_all_at(&lock, format!("{:>10}\n", std::process::id()).as_bytes(), 0)?;
     Ok(Some(lock))
 }
 

@@ -1,12 +1,11 @@
 //! *Private files*: small files, such as keys and settings, that the caller keeps by name in the user's data folder (the
 //! *home*). Only their owner may read them, and a crash never leaves half of one.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read, Write as _};
-use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
-use crate::files::{self, FILE_MODE, sync_dir};
+use crate::files::{self, sync_dir};
 use crate::{Home, checkpoints};
 
 /// Longest file that [`Home::write_private`] keeps, in bytes. Such files are keys and small settings, never images.
@@ -38,10 +37,9 @@ impl Home {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened.map_err(read_error)?,
         };
-        let is_open_to_others = file.metadata().map_err(read_error)?.permissions().mode() & 0o077 != 0;
-        if is_open_to_others {
+        if platform::private::is_open_to_others(&file.metadata().map_err(read_error)?) {
             tracing::warn!(path = %path.display(), "private file was open to others; closing it to them");
-            file.set_permissions(fs::Permissions::from_mode(FILE_MODE)).map_err(read_error)?;
+            platform::private::close_to_others(&path).map_err(read_error)?;
         }
         let mut bytes = Vec::new();
         // One byte more than the limit shows that the file is too long.

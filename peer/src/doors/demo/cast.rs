@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde::Deserialize;
 use tokio::process::{Child, Command};
 
@@ -126,9 +125,8 @@ impl Peer {
     /// Asks the process to exit, with SIGTERM, and kills it if it does not in time. Returns whether it exited with 0 in time.
     pub async fn stop(&mut self) -> bool {
         let Some(mut child) = self.child.take() else { return true };
-        let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
-        if let Some(pid) = pid {
-            let _ = kill_process(pid, Signal::TERM);
+        if let Some(id) = child.id() {
+            let _ = platform::process::ask_to_end(id);
         }
         match tokio::time::timeout(EXIT_TIMEOUT, child.wait()).await {
             Ok(Ok(status)) => status.success(),
@@ -215,17 +213,8 @@ fn command(dir: &Path, home: &Path, name: &str) -> Result<Command> {
         .open(dir.join(format!("{name}.log")))
         .map_err(|e| io_failure(&format!("write the log of {name}"), &e))?;
     let mut command = Command::new(program);
-    for (variable, folder) in [
-        ("HOME", "user"),
-        ("XDG_CONFIG_HOME", "user/config"),
-        ("XDG_DATA_HOME", "user/data"),
-        ("XDG_STATE_HOME", "user/state"),
-        ("XDG_CACHE_HOME", "user/cache"),
-        ("XDG_RUNTIME_DIR", "run"),
-        ("CALOTYPE_CENTRAL_DIR", "central"),
-    ] {
-        command.env(variable, dir.join(folder));
-    }
+    command.envs(platform::dirs::environment_of_another_home(&dir.join("user"), &dir.join("run")));
+    command.env("CALOTYPE_CENTRAL_DIR", dir.join("central"));
     for variable in ["CALOTYPE_HOME", "CALOTYPE_CENTRAL"] {
         command.env_remove(variable);
     }

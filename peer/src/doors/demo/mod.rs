@@ -17,7 +17,7 @@ mod steps;
 mod vote;
 mod world;
 
-use super::interrupt::StopSignal;
+use super::interrupt::stop_signal;
 use super::{CANCELLED, Invocation, block_on};
 use commands::api::{Code, Failure, Result};
 use commands::demo::Demo;
@@ -80,7 +80,7 @@ pub fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
 }
 
 async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
-    let mut stop_signal = StopSignal::listen()?;
+    let mut stop_signal = stop_signal()?;
     let (photos, left_out) = match &flags.photos {
         Some(dir) => photos::photos_in(&invocation.cwd.join(dir))?,
         None => (Vec::new(), 0),

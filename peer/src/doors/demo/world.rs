@@ -42,8 +42,7 @@ impl World {
     pub fn new(dir: &Path, photos: Vec<PathBuf>) -> Result<Self> {
         let write_files = || {
             for name in ["homes", "user", "run", "central", "pictures"] {
-                use std::os::unix::fs::DirBuilderExt as _;
-                std::fs::DirBuilder::new().mode(0o700).create(dir.join(name))?;
+                platform::private::folder().create(dir.join(name))?;
             }
             let password = u128::from_ne_bytes(rand::random());
             std::fs::write(dir.join("password"), format!("{password:032x}\n"))

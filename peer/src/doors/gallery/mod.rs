@@ -15,7 +15,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::interrupt::StopSignal;
+use super::interrupt::stop_signal;
 use super::{Invocation, block_on, exit_code_of_output, oneshot};
 use clips::Clips;
 use commands::api::{self, Code, Failure, GetMetadata, Metadata, PhonePage, Reply, Result, SelectFlags};
@@ -78,7 +78,7 @@ pub fn run(invocation: &Invocation, flags: &commands::gallery::Gallery) -> Resul
 }
 
 async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery, ui: &Ui) -> Result<u8> {
-    let mut stop_signal = StopSignal::listen()?;
+    let mut stop_signal = stop_signal()?;
     let node = tokio::select! {
         node = NodeConnection::open(invocation.settings.clone()) => node?,
         () = stop_signal.received() => return Ok(0),

@@ -1,12 +1,12 @@
-//! Asks a person for one line at the terminal (`/dev/tty`), such as a password, which is not shown while it is typed.
+//! Asks a person for one line at the terminal, such as a password, which is not shown while it is typed.
 //!
-//! [`ask_line`] changes the terminal's modes, reads the keys, and restores the modes. Meanwhile Ctrl-C is a key and no signal:
-//! a signal would end the program and leave the terminal without echo.
+//! [`ask_line`] changes the terminal's modes, reads the keys, and restores the modes.
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};
 
-use rustix::termios::{self, LocalModes, OptionalActions, SpecialCodeIndex};
+
+use platform::tty::{self, CTRL_C, Question};
 
 use super::{BYTES_MAX, NoPassword};
 use commands::api::{Code, Failure, Secret};
@@ -20,7 +20,7 @@ pub enum Echo {
 
 /// Shows a line on the terminal, also if the program's output goes elsewhere.
 pub fn print_line(line: &str) {
-    if let Ok(mut tty) = File::options().write(true).open("/dev/tty") {
+    if let Ok(mut tty) = tty::open() {
         let _ = tty.write_all(format!("{}\n", commands::ui::clean(line)).as_bytes());
     }
 }
@@ -32,24 +32,11 @@ pub fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
         let why = format!("the terminal cannot be asked for a password: {e}");
         Failure::new(Code::Auth, why, "give it with --password-file FILE")
     };
-    let mut tty = File::options().read(true).write(true).open("/dev/tty").map_err(terminal_failure)?;
-    let saved_modes = termios::tcgetattr(&tty).map_err(|e| terminal_failure(e.into()))?;
-    let mut modes = saved_modes.clone();
-    // ISIG makes signals of keys, ECHO shows them, and ICANON collects them into lines.
-    modes.local_modes -= LocalModes::ISIG;
-    match echo {
-        // The terminal shows what is typed and lets the person edit the line.
-        Echo::On => {
-            modes.local_modes |= LocalModes::ECHO | LocalModes::ICANON;
-            // It gives the line to this program only at its end, so let Ctrl-C end it as Enter does.
-            modes.special_codes[SpecialCodeIndex::VEOL] = CTRL_C;
-        }
-        Echo::Off => modes.local_modes -= LocalModes::ECHO | LocalModes::ICANON,
-    }
+    let mut tty = &tty::open().map_err(terminal_failure)?;
     // Switch off the echo before the question appears, as people may type at once.
-    termios::tcsetattr(&tty, OptionalActions::Flush, &modes).map_err(|e| terminal_failure(e.into()))?;
-    let typed = tty.write_all(prompt.as_bytes()).and_then(|()| read_keys(&mut tty));
-    let _ = termios::tcsetattr(&tty, OptionalActions::Flush, &saved_modes);
+    let question = Question::begin(tty, echo == Echo::On).map_err(terminal_failure)?;
+    let typed = tty.write_all(prompt.as_bytes()).and_then(|()| read_keys(tty));
+    drop(question);
     // The terminal itself shows the end of a line only for Enter, and only with echo.
     if echo == Echo::Off || matches!(typed, Ok(None)) {
         let _ = tty.write_all(b"\n");
@@ -61,7 +48,6 @@ pub fn ask_line(prompt: &str, echo: Echo) -> Result<Secret, NoPassword> {
 }
 
 // The bytes that a terminal sends for these keys.
-const CTRL_C: u8 = 3;
 const CTRL_D: u8 = 4;
 const CTRL_U: u8 = 21;
 const BACKSPACE: u8 = 127;
@@ -71,7 +57,7 @@ const OTHER_BACKSPACE: u8 = 8;
 /// Reads keys until Enter. Ctrl-D ends the line too, if something was typed. Returns `None` if the person cancels, by Ctrl-C or by
 /// Ctrl-D in an empty line. Backspace removes a character, with all its bytes in UTF-8, and Ctrl-U removes everything. With
 /// [`Echo::On`] the terminal handles these keys itself, except Ctrl-C, and gives whole lines.
-fn read_keys(tty: &mut File) -> std::io::Result<Option<Vec<u8>>> {
+fn read_keys(mut tty: &File) -> std::io::Result<Option<Vec<u8>>> {
     let mut typed: Vec<u8> = Vec::new();
     let mut key = [0u8];
     loop {

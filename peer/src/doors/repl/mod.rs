@@ -11,14 +11,14 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use platform::signals::{Signal, Signals};
+use platform::tty::SavedModes;
 use tokio::time::Interval;
 
 use self::completion_source::CompletionSource;
 use self::news::{NewsDisplay, TerminalUse};
 use self::prompt_text::format_prompt;
 use self::reader::{ReadResult, Reader};
-use self::terminal_modes::SavedModes;
 use super::host::Host;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
@@ -41,7 +41,6 @@ mod reader;
 mod result;
 mod run_line;
 mod split_line;
-mod terminal_modes;
 
 /// How often the state that the prompt shows is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -131,7 +130,7 @@ impl<'a> Prompt<'a> {
 
     /// Runs the prompt until its end. Returns the exit code.
     async fn run(mut self) -> Result<u8> {
-        let Ok(mut end_signals) = EndSignals::listen() else { return Ok(1) };
+        let Ok(mut end_signals) = Signals::listen(&[Signal::Terminate, Signal::TerminalClosed]) else { return Ok(1) };
         let mut interrupt = Interrupt::listen()?;
         let exit_code = self.read_and_run_lines(&mut end_signals, &mut interrupt).await;
         self.news.use_terminal(TerminalUse::Command);
@@ -142,7 +141,7 @@ impl<'a> Prompt<'a> {
     }
 
     /// The loop of the prompt. Returns the exit code.
-    async fn read_and_run_lines(&mut self, end_signals: &mut EndSignals, interrupt: &mut Interrupt) -> u8 {
+    async fn read_and_run_lines(&mut self, end_signals: &mut Signals, interrupt: &mut Interrupt) -> u8 {
         // How often Ctrl-C was pressed in a row without anything typed.
         let mut empty_interrupts = 0;
         let mut ticks = tokio::time::interval(CHECK_INTERVAL);
@@ -189,7 +188,7 @@ impl<'a> Prompt<'a> {
     /// Waits until the person ends the line. Breaks with an exit code if a signal comes first, or the node of this process ends.
     async fn wait_for_input(
         &mut self,
-        end_signals: &mut EndSignals,
+        end_signals: &mut Signals,
         ticks: &mut Interval,
     ) -> ControlFlow<u8, ReadResult> {
         loop {
@@ -279,24 +278,5 @@ impl<'a> Prompt<'a> {
         } else {
             "the node of this home had ended; this prompt follows the one that took its place"
         }))
-    }
-}
-
-/// The signals that end the prompt: SIGTERM, and SIGHUP, which comes when the terminal is closed.
-struct EndSignals {
-    terminate: Signal,
-    hangup: Signal,
-}
-
-impl EndSignals {
-    fn listen() -> std::io::Result<Self> {
-        Ok(EndSignals { terminate: signal(SignalKind::terminate())?, hangup: signal(SignalKind::hangup())? })
-    }
-
-    async fn received(&mut self) {
-        tokio::select! {
-            _ = self.terminate.recv() => {}
-            _ = self.hangup.recv() => {}
-        }
     }
 }

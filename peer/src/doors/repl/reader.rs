@@ -14,8 +14,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustix::process::{Signal, kill_current_process_group};
 use rustyline::config::Configurer as _;
+use platform::tty::RawMode;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{
@@ -28,7 +28,6 @@ use super::completion_source::CompletionSource;
 use super::helper::Helper;
 use super::history;
 use super::live_prompt::{LeftReadline, LivePrompt, TypedText};
-use super::terminal_modes::RawMode;
 use commands::api::{Code, Failure, Result};
 use commands::ui::Paint;
 
@@ -183,7 +182,7 @@ impl ConditionalEventHandler for SuspendHandler {
 /// Suspends the process, as the terminal does for Ctrl-Z. Returns when the process is continued.
 fn suspend() {
     let _ = writeln!(io::stdout());
-    if kill_current_process_group(Signal::TSTP).is_ok() {
+    if platform::tty::suspend().is_ok() {
         std::thread::sleep(SUSPEND_WAIT);
     }
 }

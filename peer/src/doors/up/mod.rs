@@ -10,12 +10,11 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use sd_notify::NotifyState;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::host::warn_other_central;
-use super::interrupt::StopSignal;
+use super::interrupt::stop_signal;
 use super::perform::CommandError;
 use super::{Invocation, block_on, folder};
 use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, WatchedFolder};
@@ -47,7 +46,7 @@ pub fn run(invocation: &Invocation, flags: Up) -> Result<u8> {
 }
 
 async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8> {
-    let mut stop_signal = StopSignal::listen()?;
+    let mut stop_signal = stop_signal()?;
     let running =
         commands::start(invocation.settings.node_config(LOCK_WAIT), invocation.settings.start_choices())
             .await?;
@@ -85,8 +84,7 @@ async fn run_node(invocation: &Invocation, flags: &Up, running: &RunningNode, ui
         write_ready(&invocation.cwd.join(file), &ready)?;
     }
     let user = ready.user.as_deref().unwrap_or("nobody yet");
-    // Tells systemd that the service has started. Without a service manager this does nothing.
-    if let Err(error) = sd_notify::notify(&[NotifyState::Ready]) {
+    if let Err(error) = platform::process::report_service_ready() {
         tracing::warn!(%error, "the service manager was not told that calotype is ready");
     }
     // Without an account the node does not listen for peers, so it has no address.

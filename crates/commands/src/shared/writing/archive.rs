@@ -1,9 +1,7 @@
 //! Writes images into a new ZIP archive, for `export --zip`. The archive grows in a temporary file beside its path, and gets
 //! its name only when it is complete. The bytes come from `Blobs`, this machine's store of image files.
 
-use std::fs::Permissions;
 use std::io::{BufWriter, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
@@ -29,11 +27,7 @@ impl ArchiveWriter {
             return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
         }
         let folder = path.parent().unwrap_or(Path::new("/"));
-        // The file belongs to the person: others may read it as far as the umask allows.
-        let file = tempfile::Builder::new()
-            .prefix(".calotype-")
-            .permissions(Permissions::from_mode(0o666))
-            .tempfile_in(folder)
+        let file = platform::private::ordinary_temp_file(folder)
             .map_err(|error| archive_failure(&path, &error))?;
         Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
     }

@@ -100,10 +100,7 @@ impl HelperService {
         let start = || {
             let threads = rayon::ThreadPoolBuilder::new()
                 .thread_name(|_| "helper".into())
-                .start_handler(|_| {
-                    // The lowest priority, if the system allows it.
-                    let _ = rustix::process::nice(19);
-                })
+                .start_handler(|_| platform::process::lower_this_thread())
                 // The task that waits for the rows notices by itself that none come.
                 .panic_handler(|_| tracing::error!("making rows for others failed"))
                 .build();

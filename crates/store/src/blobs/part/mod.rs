@@ -14,7 +14,6 @@ mod resume;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -147,7 +146,7 @@ impl Part {
         inner.verify(&list, index, bytes)?;
         let path = inner.paths.part(&inner.hash);
         let has_room = inner.paths.require_room(bytes.len() as u64);
-        has_room.and_then(|()| inner.file.write_all_at(bytes, chunk_begin(index))).map_err(|e| {
+        has_room.and_then(|()| platform::disk::write_all_at(&inner.file, bytes, chunk_begin(index))).map_err(|e| {
             let progress = self.progress();
             write_error(&path, progress.size - progress.have_bytes)(e)
         })?;

@@ -7,9 +7,7 @@
 //! No record says which chunks have arrived. Instead, each chunk that is not a hole is hashed and compared with the list.
 //! So a chunk that a crash has left half written counts as missing.
 
-use std::fs::{File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
@@ -18,14 +16,14 @@ use crate::Hash;
 use crate::blobs::PartError;
 use crate::blobs::list::{chunk_begin, chunk_count, chunk_len, verify_list};
 use crate::blobs::paths::BlobPaths;
-use crate::files::{self, FILE_MODE};
+use crate::files;
 
 impl Inner {
     /// Opens the files of a download. Makes them, or finds out which chunks they hold.
     pub fn open(paths: &BlobPaths, hash: &Hash, size: u64) -> Result<Inner, PartError> {
         let path = paths.part(hash);
-        let mut options = OpenOptions::new();
-        options.read(true).write(true).create(true).truncate(false).mode(FILE_MODE);
+        let mut options = platform::private::file();
+        options.read(true).create(true).truncate(false);
         let file = options.open(&path).map_err(write_error(&path, size))?;
         let chunks = chunk_count(size) as usize;
         // A blob of one chunk or none has the empty list. For one without bytes `part_begin` has checked the hash.
@@ -66,23 +64,14 @@ impl Inner {
         let mut bytes = Vec::new();
         for (index, is_here) in (0..).zip(&mut state.is_here) {
             let (begin, len) = (chunk_begin(index), chunk_len(self.size, index));
-            if has_data(&self.file, begin, len) {
+            // Holes need not be hashed.
+            if platform::disk::has_data(&self.file, begin, len) {
                 bytes.resize(len, 0);
-                self.file.read_exact_at(&mut bytes, begin)?;
+                platform::disk::read_exact_at(&self.file, &mut bytes, begin)?;
                 *is_here = self.verify(&list, index, &bytes).is_ok();
             }
         }
         Ok(state.is_here.iter().filter(|is_here| **is_here).count())
-    }
-}
-
-/// Whether anything was ever written to this part of the file. Holes need not be hashed. If the system cannot tell,
-/// the answer is yes.
-fn has_data(file: &File, begin: u64, len: usize) -> bool {
-    match rustix::fs::seek(file, rustix::fs::SeekFrom::Data(begin)) {
-        Ok(data) => data < begin + len as u64,
-        Err(rustix::io::Errno::NXIO) => false,
-        Err(_) => true,
     }
 }
 

@@ -9,7 +9,6 @@ mod writer;
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read as _, Seek as _};
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command};
 
@@ -62,8 +61,9 @@ impl FfmpegProcess {
         };
         let messages = tempfile::tempfile().map_err(start_failure)?;
         let stderr = messages.try_clone().map_err(start_failure)?;
-        // A process group of its own: Ctrl-C at the terminal reaches only calotype, which then ends ffmpeg.
-        let child = command.stderr(stderr).process_group(0).spawn().map_err(start_failure)?;
+        // Ctrl-C at the terminal reaches only calotype, which then ends ffmpeg.
+        platform::process::shield_from_terminal(command);
+        let child = command.stderr(stderr).spawn().map_err(start_failure)?;
         Ok(FfmpegProcess { child, messages })
     }
 

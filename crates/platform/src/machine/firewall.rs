@@ -13,6 +13,11 @@ pub enum Firewall {
 }
 
 impl Firewall {
+    /// The firewall that is on on this machine.
+    pub fn active() -> Option<Self> {
+        Self::find(Path::new("/"))
+    }
+
     /// The firewall that is on. `root` is the folder with the system's files, `/` outside of tests.
     pub fn find(root: &Path) -> Option<Self> {
         let ufw = std::fs::read_to_string(root.join("etc/ufw/ufw.conf")).unwrap_or_default();
@@ -24,6 +29,7 @@ impl Firewall {
         unit_link.symlink_metadata().is_ok().then_some(Self::Firewalld)
     }
 
+    /// The name of its program.
     pub fn name(self) -> &'static str {
         match self {
             Self::Ufw => "ufw",

@@ -12,26 +12,27 @@ use tokio::net::TcpStream;
 const FLAGS: SpliceFlags = SpliceFlags::MOVE.union(SpliceFlags::NONBLOCK);
 
 /// A pipe that holds what is on its way. By default Linux gives it room for 64 KiB.
-pub(super) struct Pipe {
+pub struct Pipe {
     read_end: OwnedFd,
     write_end: OwnedFd,
 }
 
 impl Pipe {
-    pub(super) fn new() -> io::Result<Pipe> {
+    /// Fails if too many files are open.
+    pub fn new() -> io::Result<Pipe> {
         let (read_end, write_end) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         Ok(Pipe { read_end, write_end })
     }
 
     /// Waits until `from` has bytes, and moves at most `bytes_max` of them into the pipe, which must be empty. Returns their
     /// number, which is 0 at the end of the connection.
-    pub(super) async fn fill(&self, from: &TcpStream, bytes_max: usize) -> io::Result<usize> {
+    pub async fn fill(&self, from: &TcpStream, bytes_max: usize) -> io::Result<usize> {
         let move_bytes = || Ok(splice(from, None, &self.write_end, None, bytes_max, FLAGS)?);
         from.async_io(Interest::READABLE, move_bytes).await
     }
 
     /// Moves the next `length` bytes out of the pipe into `to`. They must be in the pipe already.
-    pub(super) async fn drain(&self, to: &TcpStream, mut length: usize) -> io::Result<()> {
+    pub async fn drain(&self, to: &TcpStream, mut length: usize) -> io::Result<()> {
         while length > 0 {
             let move_bytes = || Ok(splice(&self.read_end, None, to, None, length, FLAGS)?);
             length -= to.async_io(Interest::WRITABLE, move_bytes).await?;

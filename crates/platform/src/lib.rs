@@ -1,0 +1,16 @@
+//! Everything that the album program needs from the operating system beyond the portable part of `std` and `tokio`.
+//!
+//! Functions are named for what the caller wants, so that another system can do it in its own way. They are tested on Linux.
+//! `peer/tests/tidy.rs` keeps such calls out of the other crates.
+
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+pub mod dirs;
+pub mod disk;
+pub mod local;
+pub mod machine;
+pub mod private;
+pub mod process;
+pub mod signals;
+pub mod tcp;
+pub mod tty;

@@ -1,0 +1,58 @@
+//! What `tokio` cannot do with a TCP socket on every system.
+
+#[cfg(target_os = "linux")]
+mod splice;
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use tokio::net::{TcpSocket, TcpStream};
+
+#[cfg(target_os = "linux")]
+pub use splice::Pipe;
+
+/// Ends a connection if sent bytes stay unacknowledged for this long. Other systems than Linux keep their own time.
+pub fn give_up_after(tcp: &TcpStream, timeout: Duration) -> io::Result<()> {
+    #[cfg(target_os = "linux")]
+    rustix::net::sockopt::set_tcp_user_timeout(tcp, u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX))?;
+    #[cfg(not(target_os = "linux"))]
+    let _ = (tcp, timeout);
+    Ok(())
+}
+
+/// A socket that shares its port with others of this kind, so that one can listen while others connect.
+pub fn bind_shared_port(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => {
+            let socket = TcpSocket::new_v6()?;
+            rustix::net::sockopt::set_ipv6_v6only(&socket, true)?;
+            socket
+        }
+    };
+    socket.set_reuseaddr(true)?;
+    socket.set_reuseport(true)?;
+    socket.bind(address)?;
+    Ok(socket)
+}
+
+/// Only Linux moves bytes between connections without a copy; here `new` always fails.
+#[cfg(not(target_os = "linux"))]
+pub enum Pipe {}
+
+#[cfg(not(target_os = "linux"))]
+#[allow(missing_docs, reason = "as on Linux")]
+impl Pipe {
+    pub fn new() -> io::Result<Pipe> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub async fn fill(&self, _from: &TcpStream, _bytes_max: usize) -> io::Result<usize> {
+        match *self {}
+    }
+
+    pub async fn drain(&self, _to: &TcpStream, _length: usize) -> io::Result<()> {
+        match *self {}
+    }
+}
