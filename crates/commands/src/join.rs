@@ -137,10 +137,7 @@ impl Command for Begin {
         };
         let reply = self.account.run(node, progress_sender).await?;
         // Kept for the join that follows: asking the central for a code's number counts against a limit.
-        node.with(move |node| {
-            (node.codes.located_number, node.codes.located_host) = (Some(code.number), inviter_host)
-        })
-        .await?;
+        node.with(move |node| node.codes.note_located(code.number, inviter_host)).await?;
         Ok(reply)
     }
 }
@@ -156,8 +153,7 @@ impl Command for Join {
         let join_try = resume_or_begin(node, &code).await?;
         // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
         // a central.
-        let (located_number, mut inviter_host) =
-            node.with(|node| (node.codes.located_number.take(), node.codes.located_host.take())).await?;
+        let (located_number, mut inviter_host) = node.with(|node| node.codes.take_located()).await?;
         // A try that has received an offer goes on, even if the code has ended meanwhile.
         if join_try.offer.is_none() && located_number != Some(code.number) {
             match find_code(node, code.number, self.host, deadline, progress_sender).await {
@@ -202,7 +198,7 @@ async fn find_code(
     progress_sender: &ProgressSender,
 ) -> Result<Option<CodeHost>> {
     let is_central_named = central.is_some();
-    let not_found = match visiting::find_host(node, number, central, CENTRAL_WAIT).await {
+    let not_found = match visiting::find_code_host(node, number, central, CENTRAL_WAIT).await {
         Err(failure) if failure.code == Code::NotFound && !is_central_named => failure,
         other => return other,
     };

@@ -6,8 +6,8 @@
 
 use std::process::ExitStatus;
 
-use platform::process::{Killed, why_killed};
 use codec::CodecError;
+use platform::process::{Killed, why_killed};
 
 use crate::wire;
 

@@ -59,7 +59,8 @@ fn own_login_file() -> Result<PathBuf> {
 }
 
 fn config_folder() -> Result<PathBuf> {
-    platform::dirs::UserFolders::OWN.config()
+    platform::dirs::UserFolders::OWN
+        .config()
         .ok_or_else(|| Failure::new(Code::Usage, "there is no HOME to keep a login in", "name a login file"))
 }
 

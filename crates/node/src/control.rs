@@ -15,10 +15,10 @@ use std::io;
 use std::time::Duration;
 
 use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use platform::{local, private};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use platform::{local, private};
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -99,7 +99,9 @@ async fn accept_doors<R: Requests>(socket: local::Listener, handle: Handle, requ
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                if local::other_user(&stream).is_some_and(|user| socket_folders::may_ask(user, private::own_user())) {
+                if local::other_user(&stream)
+                    .is_some_and(|user| socket_folders::may_ask(user, private::own_user()))
+                {
                     // When a node is told to end, it lets running requests finish.
                     tokio::spawn(serve_door::<R>(stream, handle.clone(), requests.token()));
                 }

@@ -66,7 +66,11 @@ fn read_state() -> NetworkState {
         IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
     };
     let outward = interfaces.iter().filter(|it| it.is_oper_up()).map(if_addrs::Interface::ip);
-    NetworkState { addresses, outward: outward.filter(leads_out).collect(), clock: platform::machine::clock_with_sleep() }
+    NetworkState {
+        addresses,
+        outward: outward.filter(leads_out).collect(),
+        clock: platform::machine::clock_with_sleep(),
+    }
 }
 
 /// What happened between these two checks. That the network is gone is no change: there is nothing to do until the machine has one

@@ -142,8 +142,7 @@ pub(super) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
         folders.iter().flat_map(|folder| [folder.as_os_str().as_encoded_bytes(), b"\n"].concat()).collect();
     // Readers see either the old text or the new one. The file need not survive a crash, as the sockets do not either.
     let new_path = home.join(NEW_RECORD);
-    let mut file =
-        private::file().create(true).truncate(true).open(&new_path)?;
+    let mut file = private::file().create(true).truncate(true).open(&new_path)?;
     file.write_all(&text)?;
     std::fs::rename(new_path, path)
 }

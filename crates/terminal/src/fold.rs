@@ -1,6 +1,5 @@
 //! Folds lines that are wider than the terminal, between words.
 
-
 use unicode_width::UnicodeWidthStr;
 
 /// Width of the terminal behind a stream, in columns. `None` if the stream is not a terminal, or the terminal does not tell.

@@ -33,5 +33,6 @@ pub fn stop_signal() -> Result<Signals> {
 }
 
 fn listen(signals: &[Signal]) -> Result<Signals> {
-    Signals::listen(signals).map_err(|e| Failure::new(Code::Internal, format!("cannot listen for signals: {e}"), ""))
+    Signals::listen(signals)
+        .map_err(|e| Failure::new(Code::Internal, format!("cannot listen for signals: {e}"), ""))
 }

@@ -7,12 +7,12 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use platform::dirs::UserFolders;
 use super::checks::{check_device_name, check_dht_nodes, parse_centrals};
 use super::file::{ConfigFile, OneOrSeveral};
 use super::{Origin, Settings, WithOrigin};
 use crate::api::Result;
 use crate::{NodeFlags, ProcessFlags};
+use platform::dirs::UserFolders;
 
 /// Four nodes, run by different people, through which other programs also enter the public DHT.
 const DHT_ENTRY_NODES: [&str; 4] = [
@@ -30,7 +30,10 @@ impl Settings {
         var: &dyn Fn(&str) -> Option<OsString>,
     ) -> Result<Self> {
         let env = Environment { cwd, read_var: var };
-        let config_path = UserFolders(env.read_var).config().unwrap_or_else(|| "/.config".into()).join("calotype/config.toml");
+        let config_path = UserFolders(env.read_var)
+            .config()
+            .unwrap_or_else(|| "/.config".into())
+            .join("calotype/config.toml");
         let file = ConfigFile::read(&config_path)?;
         let flag = Origin::Flag;
         let in_file = Origin::File(config_path.clone());
@@ -129,7 +132,8 @@ impl Environment<'_> {
         chosen: Option<WithOrigin<PathBuf>>,
         default_name: &str,
     ) -> WithOrigin<PathBuf> {
-        let data_folder = UserFolders(self.read_var).data().unwrap_or_else(|| "/.local/share".into()).join("calotype");
+        let data_folder =
+            UserFolders(self.read_var).data().unwrap_or_else(|| "/.local/share".into()).join("calotype");
         let WithOrigin { value, origin } = chosen.unwrap_or_else(|| data_folder.join(default_name).into());
         WithOrigin { value: self.absolute(value), origin }
     }

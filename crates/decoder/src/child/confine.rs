@@ -2,7 +2,6 @@
 
 use std::io;
 
-
 pub(super) use platform::process::limit_memory;
 
 use crate::limits::Limits;

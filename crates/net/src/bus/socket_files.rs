@@ -40,9 +40,7 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), String> {
 
 /// Creates the folder if it is missing. Fails if others may use it.
 fn ensure_private_folder(folder: &Path) -> Result<(), String> {
-    private::folder().recursive(true)
-        .create(folder)
-        .map_err(|error| error.to_string())?;
+    private::folder().recursive(true).create(folder).map_err(|error| error.to_string())?;
     let found = std::fs::symlink_metadata(folder).map_err(|error| error.to_string())?;
     if !found.is_dir() {
         return Err("not a folder".to_owned());
@@ -58,8 +56,7 @@ fn ensure_private_folder(folder: &Path) -> Result<(), String> {
 
 /// Creates a socket's file, and listens there.
 pub(super) fn listen(path: &Path) -> Result<local::Listener, StartError> {
-    local::listen(path)
-        .map_err(|error| StartError::Folder { path: path.to_owned(), why: error.to_string() })
+    local::listen(path).map_err(|error| StartError::Folder { path: path.to_owned(), why: error.to_string() })
 }
 
 /// Connects to one of the two sockets, and replaces the socket if its file was removed.

@@ -2,7 +2,6 @@
 //! The links to peers have checked the messages already ([`crate::gossip`]); here each becomes an [`Event::Gossip`] for the
 //! caller of this crate.
 
-
 use bytes::Bytes;
 use crdt::id::{AlbumId, PublicKey};
 use platform::local;

@@ -1,7 +1,7 @@
 //! A code that works across the internet, on the side of the person who types it, the *guest* (docs/internals/protocol.md §16). The
 //! inviter's node is the *host*, and runs `hosting.rs`. The command `join` takes two steps:
 //!
-//! 1. [`find_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored
+//! 1. [`find_code_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored
 //!    under a key that follows from the code's number (a *meeting point*). If they are not there yet, [`wait_for_host`] goes on
 //!    looking.
 //! 2. [`join_host`] stores the guest's addresses there too, and *knocks*: it tries to connect until both home routers let a
@@ -20,17 +20,17 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
-use super::MessageError;
 use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
 use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
 use super::nearby::{self, CodeHost};
+use super::{MessageError, locate};
 use crate::blobs;
 use crate::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
 use crate::internet::{addresses_for_others, dht_silence};
 use crate::run::{Handle, Node, clock_ms};
 use messages::{Code, Failure};
 
-/// How long [`find_host`] searches for the inviter's addresses in the DHT. By then it is clear whether the DHT answers.
+/// How long [`find_code_host`] searches for the inviter's addresses in the DHT. By then it is clear whether the DHT answers.
 const SEARCH_WAIT: Duration = Duration::from_secs(8);
 /// How long to wait for the first answer on a new connection.
 const ANSWER_WAIT: Duration = Duration::from_secs(5);
@@ -59,14 +59,39 @@ pub enum JoinError {
 
 /// Finds where a code is open: at a central, in the local network, or across the internet. Returns `None` for a
 /// central. `central_wait` is how long to wait for the connection to a central.
-pub async fn find_host(
+pub async fn find_code_host(
     handle: &Handle,
     number: u32,
     central: Option<String>,
     central_wait: Duration,
 ) -> Result<Option<CodeHost>, Failure> {
     let is_named = central.is_some();
-    let central_search = nearby::find_central_or_host(handle, number, central, central_wait);
+    let near_search = nearby::find_central_or_host(handle, number, central, central_wait);
+    with_internet_search(handle, number, is_named, near_search, |host| CodeHost::Internet(Box::new(host)))
+        .await
+}
+
+/// As [`find_code_host`], but without the local network, so that what it finds can go to [`join_host`].
+pub async fn find_host(
+    handle: &Handle,
+    number: u32,
+    central: Option<String>,
+    central_wait: Duration,
+) -> Result<Option<InviterHost>, Failure> {
+    let is_named = central.is_some();
+    let central_search = locate::find_central(handle, number, central, MailboxKind::Album, central_wait);
+    with_internet_search(handle, number, is_named, async { central_search.await.map(|()| None) }, |host| host)
+        .await
+}
+
+/// Runs `central_search`, and falls back on the internet unless the user has named a central.
+async fn with_internet_search<Host>(
+    handle: &Handle,
+    number: u32,
+    is_named: bool,
+    central_search: impl Future<Output = Result<Option<Host>, Failure>>,
+    as_host: fn(InviterHost) -> Host,
+) -> Result<Option<Host>, Failure> {
     if is_named || !INTERNET_NUMBERS.contains(&number) {
         return central_search.await;
     }
@@ -84,7 +109,7 @@ pub async fn find_host(
         Err(failure) if matches!(failure.code, Code::NotFound | Code::Unreachable) => {
             let is_on = handle.with(|node| node.internet.is_on()).await?;
             match internet_search.await {
-                Ok(Some(host)) => Ok(Some(CodeHost::Internet(Box::new(host)))),
+                Ok(Some(host)) => Ok(Some(as_host(host))),
                 _ if is_on => Err(code_not_found_failure(handle, number, began).await),
                 _ => Err(failure),
             }
@@ -93,7 +118,7 @@ pub async fn find_host(
     }
 }
 
-/// Whether a code that [`find_host`] did not find may still appear in the DHT, so that [`wait_for_host`] is worth calling.
+/// Whether a code that [`find_code_host`] did not find may still appear in the DHT, so that [`wait_for_host`] is worth calling.
 pub async fn may_appear(handle: &Handle, number: u32) -> bool {
     INTERNET_NUMBERS.contains(&number) && matches!(handle.with(|node| node.internet.is_on()).await, Ok(true))
 }

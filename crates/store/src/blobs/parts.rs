@@ -17,7 +17,6 @@ use crate::blobs::paths::BlobPaths;
 use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, Blobs, ListError, PartError};
 use crate::files::{self, unhex};
 
-
 /// A download, as [`crate::Blobs::parts`] lists it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartInfo {

@@ -5,7 +5,6 @@
 use std::fs::File;
 use std::io::{Read as _, Write as _};
 
-
 use platform::tty::{self, CTRL_C, Question};
 
 use super::{BYTES_MAX, NoPassword};

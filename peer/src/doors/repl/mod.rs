@@ -130,7 +130,9 @@ impl<'a> Prompt<'a> {
 
     /// Runs the prompt until its end. Returns the exit code.
     async fn run(mut self) -> Result<u8> {
-        let Ok(mut end_signals) = Signals::listen(&[Signal::Terminate, Signal::TerminalClosed]) else { return Ok(1) };
+        let Ok(mut end_signals) = Signals::listen(&[Signal::Terminate, Signal::TerminalClosed]) else {
+            return Ok(1);
+        };
         let mut interrupt = Interrupt::listen()?;
         let exit_code = self.read_and_run_lines(&mut end_signals, &mut interrupt).await;
         self.news.use_terminal(TerminalUse::Command);

@@ -27,8 +27,8 @@ impl ArchiveWriter {
             return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
         }
         let folder = path.parent().unwrap_or(Path::new("/"));
-        let file = platform::private::ordinary_temp_file(folder)
-            .map_err(|error| archive_failure(&path, &error))?;
+        let file =
+            platform::private::ordinary_temp_file(folder).map_err(|error| archive_failure(&path, &error))?;
         Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
     }
 

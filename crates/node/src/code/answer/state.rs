@@ -5,6 +5,7 @@
 //! `device.rs`, and its commands `join` and `link` are joiners.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 
 use central::proto::{End, ExchangeId};
 use crdt::id::{Digest, InviteId};
@@ -16,6 +17,7 @@ use crate::code::device::{ApprovalOutcome, DeviceApproval};
 use crate::code::exchange::Responder;
 use crate::code::invite::Invite;
 use crate::code::nearby::CodeHost;
+use crate::code::visiting::InviterHost;
 
 /// Largest number of exchanges that one node answers at the same time; a new one replaces the oldest.
 const EXCHANGES_MAX: usize = 64;
@@ -36,8 +38,10 @@ pub struct Codes {
     pub reported_doubles: BTreeSet<InviteId>,
     /// The number of a code that was just found open at the central in use.
     pub located_number: Option<u32>,
-    /// Where a code was just found without a central.
-    pub located_host: Option<CodeHost>,
+    /// Where that code was found across the internet.
+    pub located_host: Option<InviterHost>,
+    /// Where it was found in the local network.
+    located_nearby: Option<SocketAddr>,
     /// The code by which another machine becomes a device of this account.
     pub device_approval: Option<DeviceApproval>,
     /// Brings the outcome of `device_approval` to the command that waits for it.
@@ -54,6 +58,7 @@ impl Default for Codes {
             reported_doubles: BTreeSet::new(),
             located_number: None,
             located_host: None,
+            located_nearby: None,
             device_approval: None,
             approval_outcome: None,
         }
@@ -61,6 +66,22 @@ impl Default for Codes {
 }
 
 impl Codes {
+    /// Notes where a code was found, for the join that follows. `None` means at the central in use.
+    pub fn note_located(&mut self, number: u32, host: Option<CodeHost>) {
+        self.located_number = Some(number);
+        (self.located_host, self.located_nearby) = match host {
+            Some(CodeHost::Internet(host)) => (Some(*host), None),
+            Some(CodeHost::Nearby(address)) => (None, Some(address)),
+            None => (None, None),
+        };
+    }
+
+    /// Takes what [`Codes::note_located`] was given last.
+    pub fn take_located(&mut self) -> (Option<u32>, Option<CodeHost>) {
+        let across_internet = self.located_host.take().map(|host| CodeHost::Internet(Box::new(host)));
+        (self.located_number.take(), self.located_nearby.take().map(CodeHost::Nearby).or(across_internet))
+    }
+
     pub(super) fn add_exchange(&mut self, id: ExchangeId, exchange: AnsweredExchange) {
         self.exchange_order.retain(|other| *other != id);
         if self.exchange_order.len() >= EXCHANGES_MAX {

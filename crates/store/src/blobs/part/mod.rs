@@ -146,10 +146,12 @@ impl Part {
         inner.verify(&list, index, bytes)?;
         let path = inner.paths.part(&inner.hash);
         let has_room = inner.paths.require_room(bytes.len() as u64);
-        has_room.and_then(|()| platform::disk::write_all_at(&inner.file, bytes, chunk_begin(index))).map_err(|e| {
-            let progress = self.progress();
-            write_error(&path, progress.size - progress.have_bytes)(e)
-        })?;
+        has_room
+            .and_then(|()| platform::disk::write_all_at(&inner.file, bytes, chunk_begin(index)))
+            .map_err(|e| {
+                let progress = self.progress();
+                write_error(&path, progress.size - progress.have_bytes)(e)
+            })?;
         let mut state = inner.lock_open()?;
         state.is_here[index as usize] = true;
         Ok(inner.progress(&state))
