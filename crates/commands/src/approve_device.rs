@@ -100,9 +100,8 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
     let store_code = move |node: &mut Node| {
         let key = node.central.key.map(Digest);
         let key = key.ok_or_else(|| Failure::new(Code::Unreachable, "the central went away", "try again"))?;
-        node.codes.device_approval =
-            Some(device::DeviceApproval::new(own_code, (root, sealed_root), key, outcome_sender));
-        node.codes.approval_outcome = Some(outcome);
+        let approval = device::DeviceApproval::new(own_code, (root, sealed_root), key, outcome_sender);
+        node.codes.begin_approval(approval, outcome);
         Ok::<_, Failure>(())
     };
     node.with(store_code).await??;
@@ -133,10 +132,8 @@ impl Drop for EndCodeOnDrop {
         let Some(number) = self.number else { return };
         let handle = self.handle.clone();
         tokio::spawn(async move {
-            let take_code = move |node: &mut Node| {
-                let approval = node.codes.device_approval.take_if(|approval| approval.number() == number);
-                (approval.is_some(), node.central.client.clone())
-            };
+            let take_code =
+                move |node: &mut Node| (node.codes.end_approval(number), node.central.client.clone());
             if let Ok((true, Some(client))) = handle.with(take_code).await {
                 let _ = client.mailbox_close(number).await;
             }
@@ -149,7 +146,7 @@ impl Command for Approval {
         let handle = node.clone();
         // In one step, so that a wait that is cancelled in between still ends the code.
         let take_approval = node.with(move |node| {
-            let outcome = node.codes.approval_outcome.take()?;
+            let outcome = node.codes.take_approval_outcome()?;
             let number = node.codes.device_approval.as_ref().map(device::DeviceApproval::number);
             Some((outcome, EndCodeOnDrop { handle, number }))
         });

@@ -2,6 +2,7 @@
 //! has one that keeps its account, and may use more.
 
 use ::central::Client;
+use node::{SignedOut, sign_out};
 use tokio::task::JoinSet;
 
 use crate::prelude::*;
@@ -17,20 +18,7 @@ pub struct Logout {}
 
 impl Command for Logout {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let log_out = node.with(|node| {
-            let account = node.account.as_ref().filter(|_| node.signed_in);
-            let name = account.map(|account| account.name.clone());
-            let nobody = None;
-            node.signed_in = false;
-            node.engine.sign_in(nobody);
-            // The next start of the node reads this, and then does not log in either.
-            node.put("node", b"logged-out", vec![1]);
-            let more_sessions = std::mem::take(&mut node.central.more_sessions).into_values();
-            let own_session = node.central.client.clone().into_iter();
-            let sessions: Vec<Client> = own_session.chain(more_sessions).collect();
-            (node.disconnect_bus(), sessions, name)
-        });
-        let (net, sessions, name) = log_out.await?;
+        let SignedOut { net, sessions, name } = node.with(sign_out).await?;
         if let Some(net) = net {
             net.shutdown().await;
         }

@@ -84,8 +84,7 @@ impl Command for Net {
         let read_traffic = move |node: &mut Node| {
             let now = read_counters(node);
             if self.reset {
-                node.counter_baseline.since_ms = clock_ms();
-                node.counter_baseline.counters = now.clone();
+                node.counter_baseline.reset(now.clone());
             }
             Reply::Net(traffic_since_reset(node, &now))
         };

@@ -75,12 +75,7 @@ impl Register {
         }
         // Stored here first: if the central had the account and this home forgot its keys, the name would be lost.
         let stored_account = account.clone();
-        let store_account = move |node: &mut Node| {
-            stored_account.save(&node.home)?;
-            node.account = Some(stored_account);
-            Ok::<_, Failure>(())
-        };
-        node.with(store_account).await??;
+        node.with(move |node| node::begin_account(node, stored_account)).await??;
         let registered = client.register(&user, &password.0, &account.certificate, &account.device()).await;
         match registered {
             Ok(()) => keep_confirmed_account(node, account, password).await,
@@ -119,11 +114,7 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
         // The central may have made the account before it failed, so the next try needs these keys.
         Some(proto::Code::Busy | proto::Code::Internal) => Ok(central::client_failure(error)),
         Some(_) => {
-            let forget_account = |node: &mut Node| {
-                node.account = None;
-                Account::remove(&node.home)
-            };
-            node.with(forget_account).await??;
+            node.with(node::forget_account).await??;
             let mut failure = central::client_failure(error);
             if failure.code == Code::Exists {
                 failure.hint =

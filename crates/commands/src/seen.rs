@@ -36,10 +36,7 @@ impl Command for Seen {
             // At the first visit everything is new, so there is nothing that the person has missed.
             let seen_op_count = node.seen_op_counts.get(&id).copied();
             let changes = changes_since(node, album, seen_op_count.unwrap_or(op_count));
-            if seen_op_count != Some(op_count) {
-                node.seen_op_counts.insert(id, op_count);
-                node.put("seen", &id.0, op_count.to_be_bytes().to_vec());
-            }
+            node::note_seen(node, id, op_count);
             Ok(Reply::Away(changes))
         };
         node.with(mark_seen).await?

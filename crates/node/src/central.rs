@@ -97,6 +97,11 @@ impl CentralState {
         self.update_request.notify_one();
     }
 
+    /// Takes the answer of [`fetch_listed_albums`].
+    pub fn note_listed_albums(&mut self, albums: Vec<ListedAlbum>) {
+        self.listed_albums = albums;
+    }
+
     /// Makes the task connect at once, because the reason why it could not may be gone.
     pub fn request_connection(&self) {
         self.connection_request.notify_one();

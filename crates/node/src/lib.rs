@@ -82,11 +82,12 @@ pub use config::{CentralChoice, Config, StartChoices, strategy_name};
 pub use control::{ProgressSender, Requests, Sockets};
 pub use fsck::check;
 pub use platform::machine::firewall;
-pub use signing_in::sign_in;
+pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, sign_in, sign_out};
 pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
 pub use startup::{RunningNode, start, start_with};
+pub use stored_state::{keep_album, note_seen, set_device_blocked};
 
 /// The port by which a program lets the system choose a free one.
 const ANY_PORT: u16 = 0;

@@ -56,6 +56,47 @@ pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
     Err(Failure::new(Code::Busy, message, "choose another address with --listen ADDR:PORT"))
 }
 
+/// What is left to end after [`sign_out`].
+pub struct SignedOut {
+    pub net: Option<Net>,
+    /// The sessions at centrals.
+    pub sessions: Vec<::central::Client>,
+    /// Who was logged in, if anybody.
+    pub name: Option<String>,
+}
+
+/// Logs the account out, also for the next start.
+pub fn sign_out(node: &mut Node) -> SignedOut {
+    let account = node.account.as_ref().filter(|_| node.signed_in);
+    let name = account.map(|account| account.name.clone());
+    let nobody = None;
+    node.signed_in = false;
+    node.engine.sign_in(nobody);
+    node.put("node", b"logged-out", vec![1]);
+    let more_sessions = std::mem::take(&mut node.central.more_sessions).into_values();
+    let sessions = node.central.client.clone().into_iter().chain(more_sessions).collect();
+    SignedOut { net: node.disconnect_bus(), sessions, name }
+}
+
+/// Stores an account that no central has confirmed yet.
+pub fn begin_account(node: &mut Node, account: Account) -> Result<(), Failure> {
+    account.save(&node.home)?;
+    node.account = Some(account);
+    Ok(())
+}
+
+/// As [`Node::keep_account`], but the node goes on with the confirmed account even if it cannot be stored.
+pub fn confirm_account(node: &mut Node, account: Account) -> Result<(), Failure> {
+    let account = node.confirmed_here(account);
+    node.account.insert(account).save(&node.home)
+}
+
+/// Deletes the account of [`begin_account`].
+pub fn forget_account(node: &mut Node) -> Result<(), Failure> {
+    node.account = None;
+    Account::remove(&node.home)
+}
+
 impl Node {
     /// The addresses to try to listen on, the best first: the configured one; else the one of the last start; else any
     /// port.

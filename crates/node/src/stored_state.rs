@@ -120,3 +120,27 @@ impl Node {
         }
     }
 }
+
+/// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].
+pub fn keep_album(node: &mut Node, album: AlbumId) {
+    node.entered_albums.insert(album);
+    node.put("entered", &album.0, Vec::new());
+    let now = node.now();
+    node.engine.open(now, album);
+}
+
+/// Notes how many ops of an album had arrived when a person looked at it.
+pub fn note_seen(node: &mut Node, album: AlbumId, op_count: u64) {
+    if node.seen_op_counts.insert(album, op_count) != Some(op_count) {
+        node.put("seen", &album.0, op_count.to_be_bytes().to_vec());
+    }
+}
+
+/// Changes the list in memory. The caller stores it, together with its other changes.
+pub fn set_device_blocked(node: &mut Node, device: PublicKey, is_blocked: bool) {
+    if is_blocked {
+        node.blocked_devices.insert(device);
+    } else {
+        node.blocked_devices.remove(&device);
+    }
+}

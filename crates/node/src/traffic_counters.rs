@@ -58,6 +58,11 @@ impl Default for CounterBaseline {
 }
 
 impl CounterBaseline {
+    /// Begins to count anew from these values.
+    pub fn reset(&mut self, counters: CounterValues) {
+        (self.since_ms, self.counters) = (clock_ms(), counters);
+    }
+
     /// The value for [`CounterValues::connection_bytes`], given the count of the present login.
     ///
     /// The network layer (`net::Net`, also called the *guard*) counts these bytes. A logout ends it, and the next login starts

@@ -47,7 +47,7 @@ pub(super) async fn learn_names(handle: &Handle, own_node: &OwnNode) -> Result<(
         return Ok(());
     };
     match timeout_at(Instant::now() + NAMES_WAIT, central::fetch_listed_albums(&client, &me)).await {
-        Ok(Ok((listed, _))) => handle.with(move |node| node.central.listed_albums = listed).await,
+        Ok(Ok((listed, _))) => handle.with(move |node| node.central.note_listed_albums(listed)).await,
         _ => Ok(()),
     }
 }

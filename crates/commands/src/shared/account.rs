@@ -116,13 +116,7 @@ pub async fn keep_confirmed_account(node: &Handle, account: Account, password: S
     let words = recovery::words_of(&root.seed()).to_string();
     let signed_in = sign_in(node).await;
     // Noted last: until then another /register of this name ends here again, and shows the words.
-    let store_account = move |node: &mut Node| {
-        let account = node.confirmed_here(account);
-        let stored = account.save(&node.home);
-        node.account = Some(account);
-        stored
-    };
-    let stored = node.with(store_account).await?;
+    let stored = node.with(move |node| node::confirm_account(node, account)).await?;
     let session = Session::read(node, Some(words)).await?;
     match signed_in.and(stored) {
         Ok(()) => Ok(session),

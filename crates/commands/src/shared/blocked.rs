@@ -128,10 +128,7 @@ fn set_user_blocked(node: &mut Node, user: UserId, is_blocked: bool) -> Write {
 
 /// Returns the write that keeps this over a restart.
 fn set_device_blocked(node: &mut Node, device: PublicKey, is_blocked: bool) -> Write {
-    match is_blocked {
-        true => node.blocked_devices.insert(device),
-        false => node.blocked_devices.remove(&device),
-    };
+    node::set_device_blocked(node, device, is_blocked);
     entry_write("blocked", device.0.to_vec(), is_blocked)
 }
 

@@ -34,7 +34,7 @@ pub async fn refresh_album_list(node: &Handle) -> Result<()> {
             // The central refuses as long as the session is still being opened.
             && let Ok(Ok((listed_albums, _))) = timeout_at(deadline, central::fetch_listed_albums(&client, &me)).await
         {
-            return node.with(move |node| node.central.listed_albums = listed_albums).await;
+            return node.with(move |node| node.central.note_listed_albums(listed_albums)).await;
         }
         if is_hopeless || Instant::now() >= deadline {
             return Ok(());
@@ -84,10 +84,7 @@ pub fn knows_own_role(node: &Node, album: &Album) -> bool {
 pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instant) -> Result<EnteredAlbum> {
     let start_sync = move |node: &mut Node| {
         // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
-        node.entered_albums.insert(id);
-        node.put("entered", &id.0, Vec::new());
-        let now = node.now();
-        node.engine.open(now, id);
+        node::keep_album(node, id);
         // The engine, which keeps the albums in sync, only queues its questions to the members. This sends them.
         node.carry_out();
         // The engine does not report a new album as a change of access, but the node has to subscribe to it.

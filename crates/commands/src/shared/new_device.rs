@@ -61,11 +61,8 @@ pub async fn adopt_account(node: &Handle, account: Account) -> Result<Reply> {
     let album_names = listed_albums.iter().map(|album| album.name.clone()).collect();
     let ids_to_enter = album_ids.clone();
     let enter_albums = move |node: &mut Node| {
-        let now = node.now();
         for id in &ids_to_enter {
-            node.entered_albums.insert(*id);
-            node.put("entered", &id.0, Vec::new());
-            node.engine.open(now, *id);
+            node::keep_album(node, *id);
         }
         // A single album is the one on which commands act from now on.
         if let [only_id] = ids_to_enter[..] {

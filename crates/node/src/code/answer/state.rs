@@ -82,6 +82,21 @@ impl Codes {
         (self.located_number.take(), self.located_nearby.take().map(CodeHost::Nearby).or(across_internet))
     }
 
+    /// Opens the code for another machine. Its outcome waits for [`Codes::take_approval_outcome`].
+    pub fn begin_approval(&mut self, approval: DeviceApproval, outcome: oneshot::Receiver<ApprovalOutcome>) {
+        (self.device_approval, self.approval_outcome) = (Some(approval), Some(outcome));
+    }
+
+    /// Only one command can wait for the outcome.
+    pub fn take_approval_outcome(&mut self) -> Option<oneshot::Receiver<ApprovalOutcome>> {
+        self.approval_outcome.take()
+    }
+
+    /// Ends the code for another machine if it has this number. Returns whether it had.
+    pub fn end_approval(&mut self, number: u32) -> bool {
+        self.device_approval.take_if(|approval| approval.number() == number).is_some()
+    }
+
     pub(super) fn add_exchange(&mut self, id: ExchangeId, exchange: AnsweredExchange) {
         self.exchange_order.retain(|other| *other != id);
         if self.exchange_order.len() >= EXCHANGES_MAX {
