@@ -84,7 +84,7 @@ pub struct AddImage {
 
 impl Command for AddImage {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.add_files(FoundBy::User, node, progress_sender).await
+        self.add_files(FoundBy::User, node, progress_sender).await?.0.into_result()
     }
 }
 
@@ -94,7 +94,7 @@ impl AddImage {
         found_by: FoundBy,
         node: &Handle,
         progress_sender: &ProgressSender,
-    ) -> Result<Reply> {
+    ) -> Result<(AddedImages, Option<CommandId>)> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let id = require_right_to_add(node, self.album).await?;
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
@@ -187,23 +187,23 @@ impl AddedImages {
         NewImage { path, image: file.image, micros: file.micros }
     }
 
-    /// Adds the images to the album, and returns the command's result. Each image comes with the path of its file.
+    /// Adds the images to the album, and returns the report and the id of the command. Each image comes with the path of its file.
     async fn add(
         mut self,
         node: &Handle,
         id: AlbumId,
         images: Vec<(String, Image)>,
         if_known: IfKnown,
-    ) -> Result<Reply> {
+    ) -> Result<(AddedImages, Option<CommandId>)> {
         let outcome = add_images(node, id, images, if_known).await?;
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));
         let read_entries = move |node: &mut Node| {
             let album = album_here(node, id)?;
             self.album = album.name().to_owned();
             self.added = entries_of(node, album, &outcome.added);
-            Ok::<_, Failure>(self)
+            Ok::<_, Failure>((self, outcome.command))
         };
-        node.with(read_entries).await??.into_result()
+        node.with(read_entries).await?
     }
 }
 

@@ -1,25 +1,58 @@
 //! How commands change an album. An album is a set of facts: images, ratings, chat lines, roles. An edit adds some and
 //! removes others.
 //!
-//! It takes two steps. [`edit`] changes the album in memory, and returns a `Durable`: a future that ends when the edit is on
-//! disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
+//! It takes two steps. [`write_edit`] changes the album in memory, and returns the id of the command and a `Durable`: a future
+//! that ends when the edit is on disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
 
 use crate::prelude::*;
 
-/// Writes facts and removes others, as one command of this user; does nothing if there are none. Wait for the returned
-/// value with [`wait_until_stored`] before you tell anybody of the edit.
+/// An edit that is in the album, and on its way to the disk.
+pub struct Edit {
+    /// The id of its command, as `/log` shows it and `/undo` takes it.
+    pub command: CommandId,
+    /// Wait for it with [`wait_until_stored`] before you tell anybody of the edit.
+    pub durable: Durable,
+}
+
+pub type CommandId = crdt::id::HeaderHash;
+
+/// Writes facts and removes others, as one command of this user; does nothing if there are none.
+pub fn write_edit(
+    node: &mut Node,
+    album: AlbumId,
+    facts: Vec<Fact>,
+    removes: Vec<crdt::FactId>,
+) -> Result<Option<Edit>> {
+    if facts.is_empty() && removes.is_empty() {
+        return Ok(None);
+    }
+    let now = node.now();
+    let written = node.engine.write(now, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
+    Ok(Some(Edit { command: written.command, durable: node.durable(written.token) }))
+}
+
+/// Takes a command back, or brings images back from the trash, as one command of this user.
+pub fn write_revision(node: &mut Node, album: AlbumId, revision: &crdt::Revision) -> Result<Edit> {
+    let now = node.now();
+    let written = node.engine.write_revision(now, album, revision).map_err(edit_failure)?;
+    Ok(Edit { command: written.command, durable: node.durable(written.token) })
+}
+
+/// As [`write_edit`], for callers who do not need the id.
 pub fn edit(
     node: &mut Node,
     album: AlbumId,
     facts: Vec<Fact>,
     removes: Vec<crdt::FactId>,
 ) -> Result<Option<Durable>> {
-    if facts.is_empty() && removes.is_empty() {
-        return Ok(None);
-    }
-    let now = node.now();
-    let token = node.engine.edit(now, album, facts, removes).map_err(edit_failure)?;
-    Ok(Some(node.durable(token)))
+    Ok(write_edit(node, album, facts, removes)?.map(|edit| edit.durable))
+}
+
+/// Waits until an edit is on disk, if there was one, and returns the id of its command.
+pub async fn stored_command(edit: impl Into<Option<Edit>>) -> Result<Option<CommandId>> {
+    let Some(Edit { command, durable }) = edit.into() else { return Ok(None) };
+    wait_until_stored(durable).await?;
+    Ok(Some(command))
 }
 
 /// Waits until an edit is on disk, if there was one.

@@ -196,6 +196,16 @@ pub(crate) async fn add_version(
 
 impl Command for FilterMany {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.add_versions(node, progress_sender).await?.0.into_result()
+    }
+}
+
+impl FilterMany {
+    pub(crate) async fn add_versions(
+        self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<(FilteredImages, Option<CommandId>)> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
         let recipe_text = recipe.to_string();
@@ -227,8 +237,8 @@ impl Command for FilterMany {
         }));
         let read_entries = move |node: &mut Node| {
             report.made = entries_of(node, album_here(node, id)?, &outcome.added);
-            Ok::<_, Failure>(report)
+            Ok::<_, Failure>((report, outcome.command))
         };
-        node.with(read_entries).await??.into_result()
+        node.with(read_entries).await?
     }
 }

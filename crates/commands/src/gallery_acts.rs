@@ -3,9 +3,8 @@
 //!
 //! [`GalleryAct`] carries out a change in three steps:
 //! 1. It finds the album's entries for the images that the page names.
-//! 2. It runs the request that the typed command would send, such as `RateImages`.
-//! 3. It finds what that request wrote in the album's history, where it is called a command. With that command's id the page can
-//!    undo just this change.
+//! 2. It does what the typed command would do, such as `rate_images`.
+//! 3. It reports what was written: a command in the album's history, by whose id the page can undo just this change.
 //!
 //! Two more requests of the page are in `gallery_acts/`: the files for a download, and what the user may do.
 
@@ -13,7 +12,6 @@ mod originals;
 mod standing;
 
 use crdt::ImageView;
-use crdt::history::Deed;
 
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
@@ -21,13 +19,12 @@ use crate::add_image::{AddImage, FoundBy};
 use crate::filter::FilterMany;
 use crate::image_choice::{ImageChoice, view_of_removed};
 use crate::prelude::*;
-use crate::rate_image::{RateImages, Stars};
-use crate::remove_image::RemoveImages;
+use crate::rate_image::{Stars, rate_images};
+use crate::remove_image::remove_images;
 use crate::restore::RestoreImages;
 use crate::select::SelectFlags;
 use crate::shared::effects::{Effect, effects_text};
-use crate::shared::history_reader::HistoryReader;
-use crate::undo::Undo;
+use crate::undo::{Undo, effects_of};
 
 /// An image as the page shows it. The name is needed only to tell entries with the same bytes apart.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -99,49 +96,53 @@ pub struct FailedImage {
 impl Command for GalleryAct {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.album;
-        // The history is ordered by Lamport time, a counter. What this request writes will come after the newest time so far.
-        let read_album = move |node: &mut Node| {
-            let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>((album.id(), album.history().next().map_or(0, |newest| newest.lamport)))
-        };
-        let (id, lamport_before) = node.with(read_album).await??;
+        let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
         let album = Some(id.hex());
         let mut report = ChangeReport::default();
-        let result = match self.deed {
+        let (result, command) = match self.deed {
             GalleryChange::Undo { commands } => {
                 return report.undo(node, progress_sender, id, commands).await;
             }
             GalleryChange::Add { paths, strip_gps, from_folder } => {
                 let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
-                AddImage { album, paths, name: None, strip_gps }
-                    .add_files(found_by, node, progress_sender)
-                    .await
+                let add = AddImage { album, paths, name: None, strip_gps };
+                let (added, command) = add.add_files(found_by, node, progress_sender).await?;
+                (added.into_result(), command)
             }
             GalleryChange::Restore { images } => {
                 let which = report.find_images(node, id, images, Section::Trash).await?;
-                RestoreImages { album, which }.run(node, progress_sender).await
+                let (restored, edit) =
+                    node.with(|node| RestoreImages { album, which }.restore(node)).await??;
+                (Ok(Reply::Restored(restored)), stored_command(edit).await?)
             }
             GalleryChange::Remove { images } => {
                 let which = report.find_images(node, id, images, Section::Album).await?;
-                RemoveImages { album, which }.run(node, progress_sender).await
+                let (removed, command) = remove_images(node, album, which).await?;
+                (Ok(Reply::RemovedMany(removed)), command)
             }
             GalleryChange::Rate { images, stars } => {
                 let which = report.find_images(node, id, images, Section::Album).await?;
-                RateImages { album, which, stars: Stars(stars) }.run(node, progress_sender).await
+                let (rated, command) = rate_images(node, album, which, Stars(stars)).await?;
+                (Ok(Reply::RatedMany(rated)), command)
             }
             GalleryChange::Filter { images, recipe } => {
                 let select = report.find_images(node, id, images, Section::Album).await?.select;
                 let filter = FilterMany { album, recipe, select, lab: None, together: false };
-                filter.run(node, progress_sender).await
+                let (filtered, command) = filter.add_versions(node, progress_sender).await?;
+                (filtered.into_result(), command)
             }
         };
         // A failure may carry the reply about the part that was done.
         let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
-        let files = report.take_reply(reply)?;
+        report.take_reply(reply)?;
         let describe = move |node: &mut Node| {
             let album = album_here(node, id)?;
             report.album = album.name().to_owned();
-            report.find_command(node, album, lamport_before, &files);
+            // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
+            if let Some(command) = command {
+                report.did = effects_text(&effects_of(node, album, command));
+                report.commands = vec![command.hex()];
+            }
             Ok::<_, Failure>(Reply::Acted(report))
         };
         node.with(describe).await?
@@ -196,12 +197,12 @@ impl ChangeReport {
         })
     }
 
-    /// Takes over what a command has reported. Returns the hashes of the images that it changed.
-    fn take_reply(&mut self, reply: Reply) -> Result<BTreeSet<String>> {
-        let hashes: Vec<String> = match reply {
-            Reply::RatedMany(reply) => reply.rated.into_iter().map(|image| image.hash).collect(),
-            Reply::RemovedMany(reply) => reply.removed.into_iter().map(|image| image.hash).collect(),
-            Reply::Restored(reply) => reply.restored.into_iter().map(|image| image.hash).collect(),
+    /// Takes over what a command has reported.
+    fn take_reply(&mut self, reply: Reply) -> Result<()> {
+        let changed_count = match reply {
+            Reply::RatedMany(reply) => reply.rated.len(),
+            Reply::RemovedMany(reply) => reply.removed.len(),
+            Reply::Restored(reply) => reply.restored.len(),
             Reply::FilteredMany(reply) => {
                 self.already = reply.already.into_iter().map(|image| image.name).collect();
                 let failed = reply.failed.into_iter();
@@ -210,7 +211,7 @@ impl ChangeReport {
                     message: version.message,
                     hint: version.hint,
                 }));
-                reply.made.into_iter().map(|image| image.hash).collect()
+                reply.made.len()
             }
             Reply::Added(reply) => {
                 self.already = reply.already.into_iter().map(|image| image.name).collect();
@@ -225,38 +226,12 @@ impl ChangeReport {
                     message: format!("{} removed it from the album", file.removed_by),
                     hint: "it is in the trash; the file by itself is added anew".to_owned(),
                 }));
-                reply.added.into_iter().map(|image| image.hash).collect()
+                reply.added.len()
             }
             _ => return Err(crate::control::unexpected_reply()),
         };
-        self.done = hashes.len() as u64;
-        Ok(hashes.into_iter().collect())
-    }
-
-    /// Finds the command that was just written: by this device, after everything that was there at `lamport_before`,
-    /// and about these files. There may be none, as when a rating was taken back that nobody had given.
-    fn find_command(&mut self, node: &Node, album: &Album, lamport_before: u64, files: &BTreeSet<String>) {
-        let is_own = |command: &crdt::history::Command| {
-            Some(command.user) == node.user() && Some(command.device) == node.device()
-        };
-        let is_about = |command: &crdt::history::Command| {
-            album.deeds(command).iter().any(|deed| match deed {
-                Deed::Added { images, .. } | Deed::Removed { images, .. } | Deed::Restored { images, .. } => {
-                    images.iter().any(|image| files.contains(&image.hash.hex()))
-                }
-                Deed::Rated { image, .. } => files.contains(&image.hex()),
-                _ => false,
-            })
-        };
-        let mut new_commands = album.history().take_while(|command| command.lamport > lamport_before);
-        let Some(command) = new_commands.find(|command| is_own(command) && is_about(command)) else {
-            return;
-        };
-        let mut reader = HistoryReader::new(node, album);
-        let mut entries = [reader.entry(&command)];
-        reader.fill_rated_names(&mut entries);
-        self.did = effects_text(&entries[0].did);
-        self.commands = vec![command.id.hex()];
+        self.done = changed_count as u64;
+        Ok(())
     }
 
     /// Takes back these commands, the last one first. It stops at the first that cannot be undone.

@@ -22,7 +22,10 @@ pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 pub use crate::api::{Reply, Request, Result};
 pub(crate) use crate::check;
 pub use crate::command::{Command, Show};
-pub use crate::edits::{album_here, edit, edit_failure, wait_until_stored};
+pub use crate::edits::{
+    CommandId, Edit, album_here, edit, edit_failure, stored_command, wait_until_stored, write_edit,
+    write_revision,
+};
 pub use crate::shared::done::reply_done;
 pub use crate::shared::widths::*;
 pub use crate::ui::{Page, page_with_next};

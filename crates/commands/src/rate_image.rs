@@ -112,7 +112,7 @@ impl Command for RateImage {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
         let which = ImageChoice::from_names(vec![self.name]);
-        let mut ratings = rate_images(node, self.album, which, self.stars).await?;
+        let (mut ratings, _) = rate_images(node, self.album, which, self.stars).await?;
         Ok(match ratings.rated.pop() {
             Some(RatedEntry { name, rating, .. }) if is_single_name => {
                 Reply::Rated(RatedImage { album: ratings.album, name, rating })
@@ -128,16 +128,16 @@ impl Command for RateImage {
 
 impl Command for RateImages {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        rate_images(node, self.album, self.which, self.stars).await.map(Reply::RatedMany)
+        Ok(Reply::RatedMany(rate_images(node, self.album, self.which, self.stars).await?.0))
     }
 }
 
-async fn rate_images(
+pub(crate) async fn rate_images(
     node: &Handle,
     album_label: Option<String>,
     which: ImageChoice,
     stars: Stars,
-) -> Result<RatedImages> {
+) -> Result<(RatedImages, Option<CommandId>)> {
     let stars = stars.0;
     // `parse_stars` has checked this, but anything can be written to the socket.
     if let Some(stars) = stars.filter(|stars| *stars > STARS_MAX) {
@@ -163,17 +163,16 @@ async fn rate_images(
         };
         let album = album.name().to_owned();
         // Writes nothing if there was no rating to take back.
-        let durable = edit(node, id, new_ratings, former_ratings)?;
+        let edit = write_edit(node, id, new_ratings, former_ratings)?;
         let album_now = album_here(node, id)?;
         let rated = images.into_iter().map(|(name, hash)| {
             let rating = node.rating(album_now, &hash);
             RatedEntry { name, hash: hash.hex(), rating }
         });
-        Ok::<_, Failure>((RatedImages { album, stars, rated: rated.collect() }, durable))
+        Ok::<_, Failure>((RatedImages { album, stars, rated: rated.collect() }, edit))
     };
-    let (rated_images, durable) = node.with(write_ratings).await??;
-    wait_until_stored(durable).await?;
-    Ok(rated_images)
+    let (rated_images, edit) = node.with(write_ratings).await??;
+    Ok((rated_images, stored_command(edit).await?))
 }
 
 impl Show for RatedImage {

@@ -73,7 +73,7 @@ impl Command for RemoveImage {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
         let which = ImageChoice::from_names(vec![self.name]);
-        let mut removal = remove_images(node, self.album, which).await?;
+        let (mut removal, _) = remove_images(node, self.album, which).await?;
         Ok(match removal.removed.pop() {
             Some(RemovedEntry { name, hash }) if is_single_name => {
                 Reply::Removed(RemovedImage { album: removal.album, name, hash })
@@ -89,15 +89,15 @@ impl Command for RemoveImage {
 
 impl Command for RemoveImages {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        remove_images(node, self.album, self.which).await.map(Reply::RemovedMany)
+        Ok(Reply::RemovedMany(remove_images(node, self.album, self.which).await?.0))
     }
 }
 
-async fn remove_images(
+pub(crate) async fn remove_images(
     node: &Handle,
     album_label: Option<String>,
     which: ImageChoice,
-) -> Result<RemovedImages> {
+) -> Result<(RemovedImages, Option<CommandId>)> {
     let write_removal = move |node: &mut Node| {
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
@@ -108,12 +108,11 @@ async fn remove_images(
         let removed_entries =
             views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
         let removal = RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect() };
-        let durable = edit(node, album.id(), Vec::new(), ids)?;
-        Ok::<_, Failure>((removal, durable))
+        let edit = write_edit(node, album.id(), Vec::new(), ids)?;
+        Ok::<_, Failure>((removal, edit))
     };
-    let (removal, durable) = node.with(write_removal).await??;
-    wait_until_stored(durable).await?;
-    Ok(removal)
+    let (removal, edit) = node.with(write_removal).await??;
+    Ok((removal, stored_command(edit).await?))
 }
 
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.

@@ -67,14 +67,14 @@ impl Command for Restore {
 
 impl Command for RestoreImages {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (restored, durable) = node.with(move |node| self.restore(node)).await??;
-        wait_until_stored(durable).await?;
+        let (restored, edit) = node.with(move |node| self.restore(node)).await??;
+        wait_until_stored(edit.durable).await?;
         Ok(Reply::Restored(restored))
     }
 }
 
 impl RestoreImages {
-    fn restore(self, node: &mut Node) -> Result<(RestoredImages, Durable)> {
+    pub(crate) fn restore(self, node: &mut Node) -> Result<(RestoredImages, Edit)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
@@ -87,9 +87,8 @@ impl RestoreImages {
             let hint = "/trash lists what can be restored";
             return Err(Failure::new(Code::Usage, "no image is named", hint));
         };
-        let (id, now) = (album.id(), node.now());
-        let token = node.engine.revise(now, id, &revision).map_err(edit_failure)?;
-        let durable = node.durable(token);
+        let id = album.id();
+        let edit = write_revision(node, id, &revision)?;
         let album = album_here(node, id)?;
         let me = node.user();
         // A restored image is a new entry, of this user's.
@@ -98,7 +97,7 @@ impl RestoreImages {
             let own_view = views.rfind(|view| Some(view.user) == me)?;
             Some(node.image_entry(album, &own_view))
         });
-        Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, durable))
+        Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, edit))
     }
 }
 

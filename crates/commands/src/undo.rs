@@ -101,13 +101,10 @@ impl Undo {
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
         let mut undone_entry = describe_command(node, album, &undo.command);
-        let (album_id, now) = (album.id(), node.now());
-        let token = node.engine.revise(now, album_id, &undo.revision).map_err(edit_failure)?;
-        let durable = node.durable(token);
+        let album_id = album.id();
+        let Edit { command, durable } = write_revision(node, album_id, &undo.revision)?;
         let album = album_here(node, album_id)?;
-        // The undo that was just written is the newest command of all.
-        let undo_entry = album.history().next().map(|command| describe_command(node, album, &command));
-        let (id, effects) = undo_entry.map(|entry| (entry.id, entry.did)).unwrap_or_default();
+        let (id, effects) = (command.hex(), effects_of(node, album, command));
         undone_entry.undone_by = Some(id.clone());
         let report = UndoReport {
             album: album.name().to_owned(),
@@ -146,6 +143,12 @@ fn describe_command(node: &Node, album: &Album, command: &history::Command) -> L
     let mut entry = reader.entry(command);
     reader.fill_rated_names(std::slice::from_mut(&mut entry));
     entry
+}
+
+/// What a command did that was just written. It is among the newest, so the search is short.
+pub(crate) fn effects_of(node: &Node, album: &Album, id: CommandId) -> Vec<Effect> {
+    let command = album.history().find(|command| command.id == id);
+    command.map(|command| describe_command(node, album, &command).did).unwrap_or_default()
 }
 
 /// Finds the command that the first digits of an id mean.

@@ -81,6 +81,7 @@ impl Command for Appeared {
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
         let add = AddImage { album: Some(album_id.hex()), paths, name: None, strip_gps: self.strip_gps };
         let result = add.add_files(FoundBy::Watcher, node, progress_sender).await;
+        let result = result.and_then(|(report, _)| report.into_result());
         // A failure without a reply is about the whole command, not about these files: they are tried again. So are files
         // that were left out because the user stopped the command.
         let failed_files = match &result {

@@ -10,7 +10,7 @@
 use std::sync::Arc;
 
 use crdt::fact::Fact;
-use crdt::id::{AlbumId, AlbumSeed, PublicKey};
+use crdt::id::{AlbumId, AlbumSeed, HeaderHash, PublicKey};
 use crdt::op::Op;
 use crdt::{Album, Author, AuthorError, Draft, FactId, Revision};
 use rand::Rng as _;
@@ -32,6 +32,15 @@ pub enum EditError {
     /// The CRDT refused it.
     #[error(transparent)]
     Author(#[from] AuthorError),
+}
+
+/// A command of this device's user that is in the album, and on its way to the disk.
+#[derive(Debug, Clone, Copy)]
+pub struct Written {
+    /// Its id in the album's history, by which it can be undone.
+    pub command: HeaderHash,
+    /// Comes back when it is durable.
+    pub token: Token,
 }
 
 impl Engine {
@@ -61,7 +70,11 @@ impl Engine {
         facts: Vec<Fact>,
         removes: Vec<FactId>,
     ) -> Result<Token, EditError> {
-        let draft = Draft { facts, removes };
+        Ok(self.write(now, album, &Draft { facts, removes })?.token)
+    }
+
+    /// As [`Engine::edit`], and tells the id of the command.
+    pub fn write(&mut self, now: u64, album: AlbumId, draft: &Draft) -> Result<Written, EditError> {
         self.write_ops(now, album, |album, author| album.author(author, draft.clone()))
     }
 
@@ -78,6 +91,16 @@ impl Engine {
 
     /// Takes a command back, or brings images back from the trash, as one command.
     pub fn revise(&mut self, now: u64, album: AlbumId, revision: &Revision) -> Result<Token, EditError> {
+        Ok(self.write_revision(now, album, revision)?.token)
+    }
+
+    /// As [`Engine::revise`], and tells the id of the command.
+    pub fn write_revision(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        revision: &Revision,
+    ) -> Result<Written, EditError> {
         self.write_ops(now, album, |album, author| album.author_revision(author, revision))
     }
 
@@ -106,7 +129,7 @@ impl Engine {
         now: u64,
         album: AlbumId,
         write: impl Fn(&mut Album, &Author) -> Result<Vec<Arc<Op>>, AuthorError>,
-    ) -> Result<Token, EditError> {
+    ) -> Result<Written, EditError> {
         let me = self.me.as_ref().ok_or(EditError::NoUser)?;
         let replica = self.albums.get_mut(&album).filter(|replica| replica.album.has_genesis());
         let replica = replica.ok_or(EditError::NoAlbum)?;
@@ -120,7 +143,9 @@ impl Engine {
             }
             written => written?,
         };
-        Ok(self.store_and_publish(now, album, ops))
+        // A command is known by its first op. Even an empty draft makes one.
+        let command = ops[0].hash;
+        Ok(Written { command, token: self.store_and_publish(now, album, ops) })
     }
 
     /// Stores and publishes ops that this replica wrote. They are in the album already.

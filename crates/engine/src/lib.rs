@@ -56,7 +56,7 @@ use crdt::id::{AlbumId, PublicKey};
 use rand::{Rng as _, SeedableRng as _};
 
 pub use cost::{Cost, Sizes};
-pub use edit::EditError;
+pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Me, Outcome, Token};
 use links::Links;
 use outbox::Outbox;

@@ -73,7 +73,7 @@ impl From<KnownFile> for KnownImage {
 
 impl AddedImages {
     /// The command's result. If some files could not be added, it is a failure that also carries what was added.
-    pub(super) fn into_result(self) -> Result<Reply> {
+    pub(crate) fn into_result(self) -> Result<Reply> {
         let (failed_count, done_count) = (self.failed.len(), self.added.len() + self.already.len());
         let mut failure = match self.failed.first() {
             None if self.left_out.is_empty() => return Ok(Reply::Added(self)),

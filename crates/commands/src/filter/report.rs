@@ -53,7 +53,7 @@ pub struct FailedVersion {
 impl FilteredImages {
     /// The command's result. If some images could not be filtered, it is a failure that also carries what was made. If the
     /// user stopped the work, it is no failure.
-    pub(super) fn into_result(self) -> Result<Reply> {
+    pub(crate) fn into_result(self) -> Result<Reply> {
         let Some(first) = self.failed.first().filter(|_| self.left == 0) else {
             return Ok(Reply::FilteredMany(self));
         };

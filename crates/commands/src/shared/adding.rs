@@ -38,6 +38,8 @@ pub struct AddOutcome {
     /// Hashes of the images that were added.
     pub added: Vec<BlobHash>,
     pub known: Vec<KnownEntry>,
+    /// `None` if all were known.
+    pub command: Option<CommandId>,
 }
 
 /// An image that was left out because the album has it already.
@@ -71,7 +73,7 @@ pub fn start_adding_images(
     if_known: IfKnown,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let album = album_here(node, album_id)?;
-    let mut outcome = AddOutcome { added: Vec::new(), known: Vec::new() };
+    let mut outcome = AddOutcome { added: Vec::new(), known: Vec::new(), command: None };
     let mut facts = Vec::new();
     // The names of the images that are new. The same image may be among them twice.
     let mut new_names: BTreeMap<BlobHash, String> = BTreeMap::new();
@@ -100,7 +102,9 @@ pub fn start_adding_images(
     // Tells the node that these files are here, so that it need not download them.
     node.feed(engine::Event::BlobsHere { blobs: stored_blobs });
     let no_removes = Vec::new();
-    Ok((outcome, edit(node, album_id, facts, no_removes)?))
+    let edit = write_edit(node, album_id, facts, no_removes)?;
+    outcome.command = edit.as_ref().map(|edit| edit.command);
+    Ok((outcome, edit.map(|edit| edit.durable)))
 }
 
 /// The entries of images that this user has just added.
