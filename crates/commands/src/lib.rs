@@ -55,6 +55,7 @@ mod get_images;
 mod get_metadata;
 mod get_or_set;
 mod held;
+pub mod host;
 mod image_choice;
 mod invite;
 mod invites;

@@ -20,6 +20,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use commands::api::{Code, Failure, Result};
+use commands::host::run_blocking;
 use commands::names::Spelling;
 use commands::settings::Settings;
 use commands::ui::{Paint, Ui};
@@ -33,7 +34,6 @@ mod encoding;
 mod folder;
 mod fsck;
 mod gallery;
-mod host;
 mod image_file;
 mod interrupt;
 mod join;
@@ -212,13 +212,6 @@ fn block_on(work: impl Future<Output = Result<u8>>) -> Result<u8> {
     let code = runtime.block_on(work);
     runtime.shutdown_background();
     code
-}
-
-/// Runs slow work on a thread of its own, so that it does not hold up the async runtime.
-async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
-    // This happens only if the work has panicked.
-    let failure = |_| Failure::new(Code::Internal, "the work failed", "please report this");
-    tokio::task::spawn_blocking(work).await.map_err(failure)
 }
 
 /// Shows a failure and returns its exit code.

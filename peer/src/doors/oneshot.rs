@@ -10,7 +10,6 @@
 
 use std::time::Instant;
 
-use super::host::{Host, LOCK_WAIT};
 use super::interrupt::Interrupt;
 use super::password::{self, NoPassword};
 use super::perform::{CommandError, run_until_interrupt};
@@ -18,6 +17,7 @@ use super::{CANCELLED, Invocation, block_on, report_failure};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Request, Result, Sync};
 use commands::control::MAYBE_DONE_HINT;
+use commands::host::{Host, LOCK_WAIT};
 use commands::ui::Ui;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
@@ -66,7 +66,8 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     // With the code `partial`, too, a part of the change was made.
     let has_changed = code == 0 || code == Code::Partial.exit_code();
     if let Some(sync) = sync_request(&task) {
-        host.pass_on_change((!invocation.no_sync && has_changed).then_some(sync), ui, &mut interrupt).await;
+        host.pass_on_change((!invocation.no_sync && has_changed).then_some(sync), ui, interrupt.pressed())
+            .await;
     }
     host.close().await;
     Ok(code)

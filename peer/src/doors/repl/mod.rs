@@ -19,10 +19,10 @@ use self::completion_source::CompletionSource;
 use self::news::{NewsDisplay, TerminalUse};
 use self::prompt_text::format_prompt;
 use self::reader::{ReadResult, Reader};
-use super::host::Host;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
 use commands::api::{PromptFacts, Reply, Request, Result, Seen};
+use commands::host::Host;
 use commands::names::Spelling;
 use commands::ui::{Ui, render_reply, screen_columns};
 

@@ -6,10 +6,10 @@
 
 use super::Script;
 use super::line::{LineMeaning, read_line};
-use crate::doors::host::Host;
 use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, report_failure};
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request, Result};
+use commands::host::Host;
 use commands::ui::Ui;
 use commands::{DoorTask, command_line};
 

@@ -15,12 +15,12 @@ use std::time::Instant;
 use tokio::sync::mpsc;
 
 use self::line::{LineMeaning, read_line};
-use super::host::{Host, LOCK_WAIT};
 use super::interrupt::Interrupt;
 use super::oneshot::{exit_code_of_command, exit_code_of_ended_task, sync_request};
 use super::perform::run_until_interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
 use commands::api::{Request, Result};
+use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
 use commands::ui::Ui;
 use commands::{DoorTask, command_line};
@@ -154,7 +154,7 @@ impl<'a> Script<'a> {
         if let Some(host) = self.host {
             if let Some(sync) = self.sync {
                 let sync = (!self.invocation.no_sync && exit_code != CANCELLED).then_some(sync);
-                host.pass_on_change(sync, ui, &mut self.interrupt).await;
+                host.pass_on_change(sync, ui, self.interrupt.pressed()).await;
             }
             host.close().await;
         }

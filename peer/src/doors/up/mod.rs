@@ -13,12 +13,12 @@ use std::time::Duration;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use super::host::warn_other_central;
 use super::interrupt::stop_signal;
 use super::perform::CommandError;
 use super::{Invocation, block_on, folder};
 use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, WatchedFolder};
 use commands::control::Control;
+use commands::host::warn_other_central;
 use commands::ui::Ui;
 use commands::up::Up;
 use node::{self, RunningNode};

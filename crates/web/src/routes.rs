@@ -30,11 +30,11 @@ macro_rules! page_files {
         &[$(PageFile {
             name: $name,
             content_type: $content_type,
-            text: include_str!(concat!("page/", $name)),
+            text: include_str!(concat!("../assets/", $name)),
         }),*]
     };
 }
-const INDEX_HTML: &str = include_str!("page/index.html");
+const INDEX_HTML: &str = include_str!("../assets/index.html");
 const PAGE_FILES: &[PageFile] = page_files! {
     "page.css" "text/css; charset=utf-8"
     "changes.css" "text/css; charset=utf-8"

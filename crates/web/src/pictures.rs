@@ -18,8 +18,8 @@ use tokio_util::sync::CancellationToken;
 use super::limits::{DECODES_MAX, PICTURE_SIDE_MAX, PICTURES_BYTES_MAX};
 use super::node_connection::NodeConnection;
 use super::picture_cache::Cache;
-use crate::doors::run_blocking;
 use commands::api::{Code, Failure, PictureOf, Result, ShownImage};
+use commands::host::run_blocking;
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
 

@@ -23,8 +23,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
 use super::node_connection::NodeConnection;
-use crate::doors::run_blocking;
 use commands::api::{PictureOf, ShownImage};
+use commands::host::run_blocking;
 use decoder::{Decoder, explain};
 use versions::VersionError;
 use versions::clip::{Frames, OpenedClip, filter_clip};

@@ -8,9 +8,9 @@ use std::sync::PoisonError;
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use super::super::host::Host;
 use commands::api::{Code, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
+use commands::host::Host;
 use commands::settings::Settings;
 use commands::ui::Ui;
 

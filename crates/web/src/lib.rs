@@ -4,8 +4,10 @@
 //! It serves the page until Ctrl-C. With `--phone` it listens in the local network instead of on this machine only, uses TLS, and
 //! ends after a set time. Whatever the page does becomes a request to the node, with the rights of the user who is logged in.
 //!
-//! [`guard`] decides which requests are answered, [`routes`] what they can ask for, and [`limits`] how much. The page's own files
-//! are in `page/`.
+//! `guard` decides which requests are answered, `routes` what they can ask for, and `limits` how much. The page's own files
+//! are in `assets/`.
+
+#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -15,16 +17,16 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::interrupt::stop_signal;
-use super::{Invocation, block_on, exit_code_of_output, oneshot};
 use clips::Clips;
 use commands::api::{self, Code, Failure, GetMetadata, Metadata, PhonePage, Reply, Result, SelectFlags};
+use commands::settings::Settings;
 use commands::ui::Ui;
 use decoder::Decoder;
 use downloads::Downloads;
 use guard::Guard;
 use node_connection::NodeConnection;
 use pictures::Pictures;
+use platform::signals::Signals;
 use uploads::Uploads;
 
 mod changes;
@@ -72,21 +74,33 @@ impl Gallery {
     }
 }
 
-/// Serves the page until the user ends it or its time is over. Returns the exit code.
-pub fn run(invocation: &Invocation, flags: &commands::gallery::Gallery) -> Result<u8> {
-    block_on(run_server(invocation, flags, &invocation.ui()))
+/// Why the page is no longer served.
+pub enum Ending {
+    /// The user has ended it, or its time is over.
+    Regular,
+    /// Its link could not be printed, and without that nobody can open it.
+    NotPrinted(std::io::Error),
+    /// The node in this process has ended.
+    NodeEnded(Result<()>),
 }
 
-async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery, ui: &Ui) -> Result<u8> {
-    let mut stop_signal = stop_signal()?;
+/// Serves the page of an album, or of the current one, until `stop_signal` comes or its time is over.
+pub async fn run_server(
+    settings: &Settings,
+    album: Option<String>,
+    flags: &commands::gallery::Gallery,
+    ui: &Ui,
+    mut stop_signal: Signals,
+) -> Result<Ending> {
     let node = tokio::select! {
-        node = NodeConnection::open(invocation.settings.clone()) => node?,
-        () = stop_signal.received() => return Ok(0),
+        node = NodeConnection::open(settings.clone()) => node?,
+        () = stop_signal.received() => return Ok(Ending::Regular),
     };
-    let Server { listener, address, certificate, album } = match prepare(invocation, flags, &node).await {
+    let Server { listener, address, certificate, album } = match prepare(settings, album, flags, &node).await
+    {
         Ok(server) => server,
         Err(failure) => {
-            node.close(&invocation.ui()).await;
+            node.close(ui).await;
             return Err(failure);
         }
     };
@@ -98,9 +112,9 @@ async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery,
         clips: Clips::new(),
         news_permits: Arc::new(Semaphore::new(limits::NEWS_STREAMS_MAX)),
         change_permits: Arc::new(Semaphore::new(limits::CHANGES_MAX)),
-        uploads: Uploads::new(&invocation.settings.home.value, Decoder::own().limits().codec.file_bytes_max),
+        uploads: Uploads::new(&settings.home.value, Decoder::own().limits().codec.file_bytes_max),
         downloads: Downloads::default(),
-        strip_gps: invocation.settings.strip_gps.value,
+        strip_gps: settings.strip_gps.value,
     });
     let tls = certificate.as_ref().map(|certificate| certificate.acceptor.clone());
     // For a phone, the printed text also has the certificate's fingerprint and the time when the page ends.
@@ -110,18 +124,17 @@ async fn run_server(invocation: &Invocation, flags: &commands::gallery::Gallery,
     });
     let url = gallery.guard.url();
     let printed = ui.print_reply(&Reply::Gallery(api::GalleryPage { album: album.name, url, phone }));
-    let code = match printed {
-        // Without the printed link nobody can open the page.
-        Err(_) => exit_code_of_output(printed),
+    let ending = match printed {
+        Err(error) => Ending::NotPrinted(error),
         Ok(()) => tokio::select! {
-            () = serve::serve(listener, tls, routes::router(&gallery)) => 0,
-            () = wait_for_phone_end(&gallery.guard, flags.lasts, ui), if flags.phone => 0,
-            result = gallery.node.ended() => oneshot::exit_code_of_early_end(result, ui),
-            () = stop_signal.received() => 0,
+            () = serve::serve(listener, tls, routes::router(&gallery)) => Ending::Regular,
+            () = wait_for_phone_end(&gallery.guard, flags.lasts, ui), if flags.phone => Ending::Regular,
+            result = gallery.node.ended() => Ending::NodeEnded(result),
+            () = stop_signal.received() => Ending::Regular,
         },
     };
-    gallery.node.close(&invocation.ui()).await;
-    Ok(code)
+    gallery.node.close(ui).await;
+    Ok(ending)
 }
 
 /// What the server needs to start.
@@ -140,16 +153,17 @@ struct AlbumName {
 
 /// Opens the port and finds the album.
 async fn prepare(
-    invocation: &Invocation,
+    settings: &Settings,
+    album: Option<String>,
     flags: &commands::gallery::Gallery,
     node: &NodeConnection,
 ) -> Result<Server> {
     // Only a phone needs a connection from outside this machine.
-    let lan = invocation.settings.start_choices().lan_address;
+    let lan = settings.start_choices().lan_address;
     let ip = if flags.phone { phone::address(lan)? } else { Ipv4Addr::LOCALHOST.into() };
     let certificate = flags.phone.then(|| phone::make_certificate(ip, flags.lasts)).transpose()?;
     let (listener, address) = listen((ip, flags.port).into()).await?;
-    let album = find_album(node, invocation.flags.album.clone()).await?;
+    let album = find_album(node, album).await?;
     Ok(Server { listener, address, certificate, album })
 }
 

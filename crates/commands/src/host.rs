@@ -6,12 +6,11 @@
 
 use std::time::{Duration, Instant};
 
-use super::interrupt::Interrupt;
-use commands::api::{Code, Request, Result, Unsent};
-use commands::control::Control;
-use commands::names::Spelling;
-use commands::settings::Settings;
-use commands::ui::{Ui, render_reply};
+use crate::api::{Code, Failure, Request, Result, Unsent};
+use crate::control::Control;
+use crate::names::Spelling;
+use crate::settings::Settings;
+use crate::ui::{Ui, render_reply};
 use node::{self, RunningNode};
 
 /// How long to wait for another process that has locked the home.
@@ -40,7 +39,7 @@ impl Host {
                 return Ok(Host { control, own_node: None });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
-            match commands::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
+            match crate::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
                 Ok(running) => {
                     warn_other_central(&running, settings);
                     return Ok(Host {
@@ -72,14 +71,14 @@ impl Host {
     /// gets `sync`: the request that waits until other members have the change. The wait ends early at Ctrl-C, if nobody is
     /// online, or at the timeout in the request (`SYNC_MS`). Then the user is told of new files that nobody has. A node of another
     /// process goes on running, and needs no such wait.
-    pub async fn pass_on_change(&self, sync: Option<Request>, ui: &Ui, interrupt: &mut Interrupt) {
+    pub async fn pass_on_change(&self, sync: Option<Request>, ui: &Ui, ctrl_c: impl Future<Output = ()>) {
         let mut timeout_ms = 0;
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             tokio::select! {
                 // The change is stored here whatever comes of this, and others get it the next time that they meet.
                 // `ask_at_once` waits for the answer too; it only shows no progress.
                 _ = self.control.ask_at_once(sync) => timeout_ms = CONFIRM_MS,
-                () = interrupt.pressed() => {}
+                () = ctrl_c => {}
             }
         }
         self.warn_of_unsent(Unsent { only_new: true, timeout_ms }, ui).await;
@@ -120,4 +119,11 @@ pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
     // It goes to standard error, for people; `--json` is about standard output.
     let as_json = false;
     Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(&line);
+}
+
+/// Runs slow work on a thread of its own, so that it does not hold up the async runtime.
+pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+    // This happens only if the work has panicked.
+    let failure = |_| Failure::new(Code::Internal, "the work failed", "please report this");
+    tokio::task::spawn_blocking(work).await.map_err(failure)
 }
