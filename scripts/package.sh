@@ -84,7 +84,9 @@ install -m 644 scripts/package/calotype.service "$tree/lib/systemd/user"
 "$programs/calotype" completions bash >"$tree/share/bash-completion/completions/calotype"
 "$programs/calotype" completions fish >"$tree/share/fish/vendor_completions.d/calotype.fish"
 "$programs/calotype" completions zsh >"$stage/_calotype"
-install -m 644 docs/{install,user-guide,images,errors,security}.md "$doc"
+install -m 644 docs/*.md "$doc"
+install -D -m 644 -t "$doc/how-to" docs/how-to/*.md
+install -D -m 644 -t "$doc/internals" docs/internals/glossary.md
 install -m 644 crates/painting/weights/README.md "$doc/networks.md"
 libraries >"$doc/libraries"
 gzip -9n "$tree"/share/man/man1/* "$doc/libraries"

@@ -12,7 +12,7 @@ own_home="$HOME"
 source "$(dirname "$0")/lib/peers.sh"
 cd "$(dirname "$0")/.."
 
-# main_job FOLDER NAME: what the guide's tour begins with, done by the programs in FOLDER, in a home of that name.
+# main_job FOLDER NAME: what docs/first-album.md begins with, done by the programs in FOLDER, in a home of that name.
 main_job() {
   local programs="$1" name="$2"
   CALOTYPE="$programs/calotype-central" started central --listen 127.0.0.1:0 --data "$WORLD/$name-central"
@@ -60,6 +60,9 @@ for page in calotype calotype-central calotype-add-image; do
 done
 bash --norc -c 'source "$0" && complete -p calotype' "$share/bash-completion/completions/calotype" >/dev/null || fail "bash completes nothing"
 [ -s "$share/zsh/vendor-completions/_calotype" ] && [ -s "$share/fish/vendor_completions.d/calotype.fish" ] || fail "completions are missing"
+for page in README first-album reference how-to/invite internals/glossary; do
+  [ -s "$share/doc/calotype/$page.md" ] || fail "the manual lacks $page.md"
+done
 unit="$root/usr/lib/systemd/user/calotype.service"
 if command -v systemd-analyze >/dev/null; then
   # It wants to find the program as well, and does not look into ExecSearchPath.

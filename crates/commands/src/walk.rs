@@ -1,5 +1,5 @@
-//! Tests that go through all commands: each has help and an example, can be parsed in both spellings, and is in the
-//! guide.
+//! Tests that go through all commands: each has help and an example, and can be parsed in both spellings.
+//! `peer/tests/contract/docs.rs` compares them with docs/reference.md.
 
 use super::names::{prompt_command_names, to_camel_case};
 use super::{parse_line, parse_shell, prompt_parser, shell_parser};
@@ -152,26 +152,6 @@ fn the_prompts_help_is_a_page() {
     assert_eq!(crate::ui::help::command_help("/add-image"), crate::ui::help::command_help("addImage"));
     assert_eq!(crate::ui::help::command_help("exit"), crate::ui::help::command_help("quit"));
     assert_eq!(crate::ui::help::command_help("nonsense"), None);
-}
-
-#[test]
-fn the_guide_has_every_command_and_flag() {
-    let guide = include_str!("../../../docs/user-guide.md");
-    let shell_names: Vec<String> =
-        shell_parser().get_subcommands().map(|command| command.get_name().to_owned()).collect();
-    for name in prompt_command_names() {
-        let prompt_name = format!("/{}", to_camel_case(name));
-        assert!(guide.contains(&prompt_name), "the guide lacks {prompt_name}");
-    }
-    for name in shell_names {
-        assert!(
-            guide.contains(&format!("`{name}`")) || guide.contains(&format!("calotype {name}")),
-            "the guide lacks {name}"
-        );
-    }
-    for long in shell_parser().get_arguments().filter_map(|arg| arg.get_long().map(str::to_owned)) {
-        assert!(guide.contains(&format!("--{long}")), "the guide lacks --{long}");
-    }
 }
 
 #[test]

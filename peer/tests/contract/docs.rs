@@ -1,13 +1,38 @@
-//! The documents and the program say the same: every command, flag, key and code is in both.
+//! The documents and the program say the same: every command, flag, key and code is in both, and every link leads somewhere.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use crate::world::World;
 
-const GUIDE: &str = include_str!("../../../docs/user-guide.md");
+const REFERENCE: &str = include_str!("../../../docs/reference.md");
 const ERRORS: &str = include_str!("../../../docs/errors.md");
-const INSTALL: &str = include_str!("../../../docs/install.md");
-const README: &str = include_str!("../../../README.md");
+
+/// Pages about `calotype-lab`. Its flags are its own, and a word behind a slash is a route there.
+const LAB_PAGES: [&str; 2] = ["docs/lab.md", "docs/sound.md"];
+
+/// In an entry of the reference, this link stands for all flags of the table that it leads to.
+const WHICH_IMAGES: &str = "(#which-images)";
+
+fn repository() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
+}
+
+fn read(page: &str) -> String {
+    std::fs::read_to_string(repository().join(page)).unwrap_or_else(|error| panic!("{page}: {error}"))
+}
+
+/// The Markdown files directly in a folder, as paths from the top of the repository.
+fn pages_in(folder: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(repository().join(folder)).unwrap();
+    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let pages = names.filter(|name| Path::new(name).extension().is_some_and(|ending| ending == "md"));
+    pages.map(|name| format!("{folder}/{name}")).collect()
+}
+
+fn user_pages() -> Vec<String> {
+    [vec!["README.md".to_owned()], pages_in("docs"), pages_in("docs/how-to")].concat()
+}
 
 /// What is written as code: the spans of a text, and the lines of its blocks.
 fn code(text: &str) -> Vec<String> {
@@ -17,10 +42,10 @@ fn code(text: &str) -> Vec<String> {
         if line.trim_start().starts_with("```") {
             block = !block;
         } else if block {
-            // What is typed stands behind a prompt.
-            all.extend(
-                line.split_once("$ ").or(line.split_once(" > ")).map(|(_, typed)| typed.trim().to_owned()),
-            );
+            // What is typed stands behind a prompt, or begins with a slash.
+            let behind_prompt = line.split_once("$ ").or(line.split_once(" > ")).map(|(_, typed)| typed);
+            let typed = behind_prompt.or(line.starts_with('/').then_some(line));
+            all.extend(typed.map(|typed| typed.trim().to_owned()));
         } else {
             // A bar inside a span is written \| in a table.
             all.extend(line.split('`').skip(1).step_by(2).map(|span| span.replace("\\|", "|")));
@@ -54,6 +79,31 @@ fn flags() -> BTreeSet<String> {
     all
 }
 
+/// The long flags of one command: those that it hands on to all commands in it, or else its own.
+fn flags_of(command: &clap::Command, global: bool) -> BTreeSet<String> {
+    let arguments =
+        command.get_arguments().filter(|arg| (arg.is_global_set() || arg.get_id() == "help") == global);
+    arguments.filter_map(|arg| Some(format!("--{}", arg.get_long()?))).collect()
+}
+
+/// The command that words name, such as `stage` and `open`.
+fn find<'a>(parser: &'a clap::Command, words: &[impl AsRef<str>]) -> Option<&'a clap::Command> {
+    words.iter().try_fold(parser, |command, word| command.find_subcommand(word.as_ref()))
+}
+
+/// Each command that can be run, such as `stage` and `stage open`, with its own flags.
+fn commands_of(parser: &clap::Command) -> BTreeMap<String, BTreeSet<String>> {
+    let mut all = BTreeMap::new();
+    for command in parser.get_subcommands() {
+        let name = command.get_name();
+        if !command.is_subcommand_required_set() {
+            all.insert(name.to_owned(), flags_of(command, false));
+        }
+        all.extend(commands_of(command).into_iter().map(|(inner, flags)| (format!("{name} {inner}"), flags)));
+    }
+    all
+}
+
 /// Words of a text that are flags.
 fn flags_in(text: &str) -> BTreeSet<String> {
     let is_part = |c: char| c.is_ascii_lowercase() || c == '-';
@@ -70,78 +120,225 @@ fn table(text: &'static str, begins: &str) -> Vec<Vec<&'static str>> {
     rows.map(cells).collect()
 }
 
-#[test]
-fn what_the_documents_show_can_be_typed() {
-    let mut seen = 0;
-    let all = [("user-guide", GUIDE), ("errors", ERRORS), ("install", INSTALL), ("README", README)];
-    for (name, text) in all {
-        for code in code(text) {
-            let Some(typed) = command(&code) else { continue };
-            seen += 1;
-            if let Some(line) = typed.strip_prefix('/') {
-                let words = commands::command_line::split(line).unwrap();
-                commands::prompt_parser()
-                    .find_subcommand(commands::names::to_kebab_case(&words[0]))
-                    .unwrap_or_else(|| panic!("{name}: {typed}: no such command"));
-                if let Err(wrong) = commands::parse_line(&words) {
-                    // A command's bare name speaks of it.
-                    assert!(
-                        words.len() == 1 || commands::usage::is_answer(&wrong),
-                        "{name}: {typed}: {wrong}"
-                    );
-                }
-            } else {
-                let words = commands::command_line::split(typed).unwrap();
-                let parsed = commands::parse_shell(&words);
-                assert!(
-                    words.len() == 2 || parsed.as_ref().map_or_else(commands::usage::is_answer, |_| true),
-                    "{name}: {typed}: {}",
-                    parsed.unwrap_err()
-                );
+/// The flags that the table with this first line names.
+fn flags_of_table(begins: &str) -> BTreeSet<String> {
+    table(REFERENCE, begins).iter().flat_map(|row| flags_in(row[0])).collect()
+}
+
+/// A row in one of the reference's tables of commands.
+struct Entry {
+    /// The heading above it, in small letters.
+    group: String,
+    /// Its name in the shell, such as `stage open`; empty for a command of the prompt alone.
+    shell: String,
+    /// Its name at the prompt, such as `/addImage`; empty for a command of the shell alone.
+    prompt: String,
+    flags: BTreeSet<String>,
+}
+
+fn entries() -> Vec<Entry> {
+    let (_, text) = REFERENCE.split_once("\n## Commands\n").unwrap();
+    let (text, _) = text.split_once("\n## ").unwrap();
+    let shell = commands::shell_parser();
+    let mut all = Vec::new();
+    for section in text.split("\n### ").skip(1) {
+        let group = section.lines().next().unwrap().to_lowercase();
+        for row in table(section, "| shell | prompt |") {
+            assert_eq!(row.len(), 3, "{row:?}");
+            let words: Vec<&str> = row[0].split('`').nth(1).unwrap_or_default().split(' ').collect();
+            // The second word belongs to the name if the first has commands in it, as `stage` has.
+            let has_commands = shell.find_subcommand(words[0]).is_some_and(clap::Command::has_subcommands);
+            let name = if has_commands { &words[..words.len().min(2)] } else { &words[..1] };
+            let mut flags = flags_in(&row.join(" "));
+            if row[2].contains(WHICH_IMAGES) {
+                flags.extend(flags_of_table("| flag | which images |"));
             }
+            let prompt = row[1].trim_matches('`').to_owned();
+            all.push(Entry { group: group.clone(), shell: name.join(" "), prompt, flags });
         }
     }
-    assert!(seen > 80, "{seen} commands were seen");
+    all
 }
 
 #[test]
-fn the_flags_of_the_guide_are_those_of_the_program() {
-    let (mine, shown) = (flags(), flags_in(GUIDE));
-    let missing: Vec<_> = mine.difference(&shown).collect();
-    assert!(missing.is_empty(), "docs/user-guide.md lacks {missing:?}");
-    for (name, text) in [("user-guide", GUIDE), ("errors", ERRORS), ("README", README)] {
-        let foreign = ["--release", "--workspace", "--data", "--locked", "--path", "--git"];
-        let unknown: Vec<_> = flags_in(text)
+fn the_reference_has_the_commands_and_flags_of_the_help() {
+    let shell = commands::shell_parser();
+    let mut shown: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for entry in entries().into_iter().filter(|entry| !entry.shell.is_empty()) {
+        shown.entry(entry.shell).or_default().extend(entry.flags);
+    }
+    let mine = commands_of(&shell);
+    assert_eq!(Vec::from_iter(shown.keys()), Vec::from_iter(mine.keys()), "the reference and the program");
+    let global = flags_of(&shell, true);
+    for (name, own) in &mine {
+        let missing: Vec<_> = own.difference(&shown[name]).filter(|flag| !global.contains(*flag)).collect();
+        assert!(missing.is_empty(), "the entry of {name} in docs/reference.md lacks {missing:?}");
+        let unknown: Vec<_> = shown[name].difference(own).filter(|flag| !global.contains(*flag)).collect();
+        assert!(unknown.is_empty(), "docs/reference.md gives {name} flags that it has not: {unknown:?}");
+    }
+    assert_eq!(flags_of_table("| flag of every command |"), global);
+    assert_eq!(flags_of_table("| flag before the command |"), flags_of(&shell, false));
+}
+
+#[test]
+fn the_reference_has_the_commands_of_the_prompt() {
+    let spelled = |name: &str| format!("/{}", commands::names::to_camel_case(name));
+    let mut shown = BTreeSet::new();
+    for entry in entries().into_iter().filter(|entry| !entry.prompt.is_empty()) {
+        assert!(entry.shell.is_empty() || entry.prompt == spelled(&entry.shell), "{}", entry.prompt);
+        shown.insert(entry.prompt);
+    }
+    let mine = commands_of(&commands::prompt_parser());
+    assert_eq!(shown, mine.keys().map(|name| spelled(name)).collect::<BTreeSet<_>>());
+    let missing: Vec<_> = flags().difference(&flags_in(REFERENCE)).cloned().collect();
+    assert!(missing.is_empty(), "docs/reference.md lacks {missing:?}");
+}
+
+#[test]
+fn the_reference_has_the_groups_of_the_help() {
+    let help = commands::shell_parser().render_help().to_string();
+    let (_, overview) = help.split_once("\nCommands:\n").unwrap();
+    let (overview, _) = overview.split_once("\nOptions:").unwrap();
+    // The overview is the name of a group, then its commands, then the next group.
+    let (mut groups, mut names) = (Vec::new(), Vec::new());
+    let mut shown = Vec::new();
+    for entry in entries().into_iter().filter(|entry| !entry.shell.is_empty()) {
+        let name = entry.shell.split(' ').next().unwrap().to_owned();
+        if groups.last() != Some(&entry.group) {
+            shown.push(entry.group.clone());
+            groups.push(entry.group);
+        }
+        if names.last() != Some(&name) {
+            shown.push(name.clone());
+            names.push(name);
+        }
+    }
+    assert_eq!(shown, overview.split_whitespace().collect::<Vec<_>>());
+}
+
+#[test]
+fn what_the_documents_show_can_be_typed() {
+    let (shell, prompt) = (commands::shell_parser(), commands::prompt_parser());
+    let mut seen = 0;
+    for page in user_pages() {
+        for code in code(&read(&page)) {
+            let Some(typed) = command(&code) else { continue };
+            seen += 1;
+            // A command's bare name only speaks of it, and needs no arguments.
+            let (is_name, wrong) = match typed.strip_prefix('/') {
+                Some(_) if LAB_PAGES.contains(&page.as_str()) => continue,
+                Some(line) => {
+                    let words = commands::command_line::split(line).unwrap();
+                    (find(&prompt, &words).is_some(), commands::parse_line(&words).err())
+                }
+                None => {
+                    let words = commands::command_line::split(typed).unwrap();
+                    (find(&shell, &words[1..]).is_some(), commands::parse_shell(&words).err())
+                }
+            };
+            if let Some(wrong) = wrong {
+                assert!(is_name || commands::usage::is_answer(&wrong), "{page}: {typed}: {wrong}");
+            }
+        }
+    }
+    assert!(seen > 300, "{seen} commands were seen");
+}
+
+#[test]
+fn the_flags_of_the_documents_are_those_of_the_program() {
+    let mine = flags();
+    // Those of cargo, tar and systemctl.
+    let foreign = ["--release", "--workspace", "--locked", "--path", "--git", "--strip-components", "--now"];
+    for page in user_pages().iter().filter(|page| !LAB_PAGES.contains(&page.as_str())) {
+        let unknown: Vec<_> = flags_in(&read(page))
             .into_iter()
             .filter(|flag| !mine.contains(flag) && !foreign.contains(&flag.as_str()))
             .collect();
-        assert!(unknown.is_empty(), "{name} has flags that the program has not: {unknown:?}");
+        assert!(unknown.is_empty(), "{page} has flags that the program has not: {unknown:?}");
+    }
+}
+
+/// The lines of a page outside its blocks of code.
+fn prose(text: &str) -> impl Iterator<Item = &str> {
+    text.split("```").step_by(2).flat_map(str::lines)
+}
+
+/// Where the links and pictures of a page lead.
+fn links(text: &str) -> Vec<String> {
+    let without_code = prose(text).map(|line| line.split('`').step_by(2).collect::<String>());
+    let mut all = Vec::new();
+    for line in without_code {
+        all.extend(line.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0.to_owned())));
+    }
+    all
+}
+
+/// The anchors of a page's headings, as GitHub makes them.
+fn anchors(text: &str) -> Vec<String> {
+    let anchor = |heading: &str| {
+        let mut words = heading.trim_start_matches('#').trim().to_lowercase();
+        words.retain(|c| c.is_alphanumeric() || " -_".contains(c));
+        words.replace(' ', "-")
+    };
+    prose(text).filter(|line| line.starts_with('#')).map(anchor).collect()
+}
+
+#[test]
+fn every_link_leads_to_a_file_and_a_heading() {
+    let mut broken = Vec::new();
+    for page in
+        [pages_in("."), pages_in("docs"), pages_in("docs/how-to"), pages_in("docs/internals")].concat()
+    {
+        let own = repository().join(&page);
+        for link in links(&read(&page)).iter().filter(|link| !link.contains("://")) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { own.clone() } else { own.parent().unwrap().join(file) };
+            let has_anchor = |text: String| anchors(&text).iter().any(|it| it == anchor);
+            let is_there = if anchor.is_empty() {
+                target.exists()
+            } else {
+                std::fs::read_to_string(&target).is_ok_and(has_anchor)
+            };
+            if !is_there {
+                broken.push(format!("{page}: {link}"));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{broken:#?}");
+}
+
+#[test]
+fn the_index_has_every_page() {
+    let linked = links(&read("docs/README.md"));
+    for page in [pages_in("docs"), pages_in("docs/how-to")].concat() {
+        let name = page.strip_prefix("docs/").unwrap();
+        assert!(name == "README.md" || linked.iter().any(|link| link == name), "docs/README.md lacks {name}");
     }
 }
 
 /// The table of settings is what `config show` lists, with the flags and variables that set them.
 #[test]
-fn the_settings_of_the_guide_are_those_of_the_program() {
+fn the_settings_of_the_reference_are_those_of_the_program() {
     let world = World::new();
     let shown = world.home("alice").json(&["config", "show"]);
     let keys: Vec<&str> =
         shown["settings"].as_array().unwrap().iter().map(|it| it["key"].as_str().unwrap()).collect();
-    let rows = table(GUIDE, "| key in config.toml |");
-    let in_guide: Vec<&str> = rows.iter().map(|row| row[0].trim_matches('`')).collect();
-    assert_eq!(in_guide, keys);
+    let rows = table(REFERENCE, "| key in config.toml |");
+    let in_reference: Vec<&str> = rows.iter().map(|row| row[0].trim_matches('`')).collect();
+    assert_eq!(in_reference, keys);
     let help = commands::shell_parser().render_long_help().to_string();
     for row in &rows {
         for variable in row[2].split(", ").filter(|cell| !cell.is_empty()).map(|cell| cell.trim_matches('`'))
         {
             let told = help.contains(variable);
-            assert!(told, "{variable} is in the guide, and no help has it");
+            assert!(told, "{variable} is in the reference, and no help has it");
         }
     }
 }
 
 /// Codes with their exit codes: the table and the program agree, in order.
 #[test]
-fn the_codes_of_the_guide_are_those_of_the_program() {
+fn the_codes_of_the_documents_are_those_of_the_program() {
     let wrong = serde_json::from_str::<commands::api::Code>("\"?\"").unwrap_err().to_string();
     let names = wrong.split_once("expected one of ").unwrap().1.split(" at line").next().unwrap();
     let codes = names.split(", ").map(|name| name.trim_matches('`'));

@@ -1,5 +1,5 @@
 //! What scripts rely on, sentence by sentence, against the real binaries: every command with its golden texts, bad input,
-//! the documents, and the tour of the guide.
+//! the documents, and the tour of docs/first-album.md.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 

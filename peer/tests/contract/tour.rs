@@ -1,4 +1,4 @@
-//! The tour of the user guide, replayed: each line behind a prompt is typed by the person whose prompt it is, on a terminal of
+//! The tour of docs/first-album.md, replayed: each line behind a prompt is typed by the person whose prompt it is, on a terminal of
 //! their own, and each line under it is expected there.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::world::terminal::Person;
 use crate::world::{World, bitmap};
 
-const GUIDE: &str = include_str!("../../../docs/user-guide.md");
+const FIRST_ALBUM: &str = include_str!("../../../docs/first-album.md");
 
 /// News of what comes in the background, in as many pieces as it likes: these words must be seen, with other names and
 /// numbers.
@@ -26,7 +26,7 @@ enum Step {
 
 /// The blocks of the tour.
 fn tour() -> Vec<Vec<Step>> {
-    let (_, text) = GUIDE.split_once("## A tour in three terminals").unwrap();
+    let (_, text) = FIRST_ALBUM.split_once("## A tour in three terminals").unwrap();
     let (text, _) = text.split_once("\n## ").unwrap();
     let blocks = text.split("```").skip(1).step_by(2);
     blocks.map(|block| block.trim().lines().map(step).collect()).collect()
@@ -155,7 +155,7 @@ impl Seat {
 }
 
 #[test]
-fn the_tour_goes_as_the_guide_says() {
+fn the_tour_goes_as_the_page_says() {
     let world = World::new();
     // Nobody's network hears of a test.
     let config = world.path(".config/calotype");
@@ -187,7 +187,7 @@ fn the_tour_goes_as_the_guide_says() {
                         seats.insert(name.to_owned(), seat);
                         who = Some(name.to_owned());
                     } else if line.starts_with("/join ") {
-                        // Whatever the guide's code is: the one that Alice was told.
+                        // Whatever the page's code is: the one that Alice was told.
                         let code = seats["alice"].code().unwrap();
                         let seat = seats.get_mut("calotype").unwrap();
                         seat.types("calotype", &format!("/join {code}"));

@@ -1,5 +1,5 @@
 //! Findings about connections across the internet. Scripts know them by their kinds, such as `ports`, which
-//! docs/user-guide.md lists.
+//! docs/how-to/doctor.md lists.
 
 use std::net::Ipv4Addr;
 
