@@ -30,17 +30,11 @@
 mod admit;
 mod album;
 mod author;
-mod base64url;
-mod canonical_reader;
 mod change;
 mod check;
 mod checkpoint;
-pub mod clock;
-mod deps;
 pub mod fact;
 mod graph;
-pub mod header;
-mod held;
 pub mod history;
 pub mod id;
 mod index;
@@ -52,7 +46,6 @@ pub mod name;
 pub mod op;
 mod packed;
 mod rights;
-mod since;
 pub mod story;
 mod sync;
 pub mod text;
@@ -60,6 +53,13 @@ pub mod tree;
 pub mod undo;
 mod view;
 mod waiting;
+
+// Modules in the folders above go by their own names too.
+pub use graph::clock;
+use graph::deps;
+use history::held;
+pub use op::header;
+use op::{base64url, canonical_reader};
 
 pub use album::{Album, FactId, Receipt, Trust};
 pub use author::{Author, AuthorError, Draft, Revision};

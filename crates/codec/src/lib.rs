@@ -19,8 +19,6 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod baseline_decoder;
-mod baseline_encoder;
 mod boxes;
 pub mod clip;
 mod compare;
@@ -34,19 +32,13 @@ mod heic;
 mod heif;
 mod instruction_sets;
 mod jpeg;
-mod jpeg_markers;
-mod jpeg_metadata;
-mod jpeg_tables;
 mod location;
 mod media;
 mod moment;
 mod orient;
-mod png_late_metadata;
-mod png_rows;
-mod png_text;
+mod png_file;
 mod preview;
 mod profile;
-mod quick_png;
 mod raw;
 mod row_encoder;
 mod scanned_tiff;
@@ -55,6 +47,10 @@ mod tiff;
 mod undecoded;
 mod version_metadata;
 mod xmp;
+
+// Modules in the folders above go by their own names too.
+use jpeg::{baseline_decoder, baseline_encoder, jpeg_markers, jpeg_metadata, jpeg_tables};
+use png_file::{png_late_metadata, png_rows, png_text, quick_png};
 
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};

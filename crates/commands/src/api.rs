@@ -17,17 +17,17 @@ pub use node::view::{ImageEntry, Rating};
 
 // The requests and replies of all commands (those of a new command too, once `registry.rs` lists it), and the parts
 // that several of them share.
+pub use crate::account::Session;
+pub use crate::account::new_device::RecoveredAccount;
+pub use crate::account::returning::AlbumSearch;
+pub use crate::albums::entering::EnteredAlbum;
+pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage};
 pub use crate::image_choice::ImageChoice;
+pub use crate::people::membership::{GivenRole, Membership};
 pub use crate::registry::types::*;
 pub use crate::registry::{Reply, Request};
 pub use crate::select::{FilterChoice, SelectFlags, Sort};
-pub use crate::shared::account::Session;
-pub use crate::shared::done::DoneMessage;
-pub use crate::shared::effects::{Effect, ImageNames, LogEntry, NamedImage};
-pub use crate::shared::entering::EnteredAlbum;
-pub use crate::shared::membership::{GivenRole, Membership};
-pub use crate::shared::new_device::RecoveredAccount;
-pub use crate::shared::returning::AlbumSearch;
+pub use crate::ui::done::DoneMessage;
 
 /// A result whose failure says what is wrong, why, and what to do next.
 pub type Result<T, E = Failure> = std::result::Result<T, E>;

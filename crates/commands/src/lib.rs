@@ -18,102 +18,49 @@
 use crate::api::Result;
 pub use terminal::Color;
 
-mod add_image;
-mod add_user;
+mod account;
+mod albums;
 pub mod api;
-pub mod apply;
-mod approve_device;
-pub mod bare;
-mod block;
-pub mod central;
-mod change_password;
-mod chat;
-mod check;
 mod cli;
 mod command;
-pub mod command_line;
-mod compare;
-mod complete;
-pub mod completions;
-mod config;
 pub mod control;
-mod create_album;
-pub mod demo;
-mod devices;
-mod doctor;
-mod door_task;
+mod editing;
 pub mod edits;
-mod enter_album;
-mod escrow;
-mod export;
-mod filter;
-mod filters;
-pub mod fsck;
-pub mod gallery;
-mod gallery_acts;
-mod get_images;
-mod get_metadata;
-mod get_or_set;
-mod held;
+mod history;
 pub mod host;
-mod image_choice;
-mod invite;
-mod invites;
-mod join;
-mod leave_album;
-mod link;
-mod list;
-mod log;
-mod login;
-mod logout;
-pub mod man;
-mod members;
-pub mod names;
-mod net;
-mod open;
-mod parse;
-pub mod paths;
-mod peers;
+mod images;
+mod people;
 mod prelude;
-mod preview;
-mod prompt;
-mod rate_image;
-mod recover;
-mod recovery_words;
-mod register;
+mod progress;
 mod registry;
-mod remove_image;
-mod remove_user;
-mod restore;
-mod revoke_device;
 pub mod rights;
-mod save;
-mod say;
-mod seen;
-mod select;
-mod set_role;
 pub mod settings;
-mod shared;
-mod show;
-mod shutdown;
-mod stage;
-mod stage_made;
-mod stage_video;
-mod status;
-mod sync;
-mod trash;
+mod system;
 pub mod ui;
-mod unblock;
-mod undo;
-mod unsent;
-pub mod up;
-pub mod usage;
-mod verify;
-mod verify_user;
-mod watch;
-mod watch_folder;
-mod when;
-mod why;
+mod web;
+
+// Modules in the folders above go by their own names too.
+use account::{
+    approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
+    revoke_device,
+};
+use albums::{create_album, enter_album, leave_album, list};
+pub use cli::{bare, command_line, names, paths, usage};
+use cli::{check, door_task, parse, when};
+pub use editing::apply;
+use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
+use history::{get_or_set, log, restore, seen, trash, undo, why};
+use images::{
+    add_image, export, get_images, get_metadata, image_choice, open, rate_image, remove_image, save, select,
+    show, watch_folder,
+};
+use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
+use system::{
+    block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, unblock, unsent, watch,
+};
+pub use system::{central, completions, demo, fsck, man, up};
+pub use web::gallery;
+use web::gallery_acts;
 
 pub use cli::{
     Cli, GlobalFlags, NodeFlags, ProcessFlags, PromptCommand, PromptLine, Replication, ShellCommand,
@@ -138,8 +85,3 @@ pub fn did_you_mean(typed: &str, known_names: &[String], otherwise: &str) -> Str
 pub fn new_user_name(text: &str) -> Result<String> {
     check::new_user_name(text)
 }
-
-#[cfg(test)]
-mod walk;
-#[cfg(test)]
-mod wire;

@@ -26,8 +26,8 @@ pub use crate::edits::{
     CommandId, Edit, album_here, edit, edit_failure, stored_command, wait_until_stored, write_edit,
     write_revision,
 };
-pub use crate::shared::done::reply_done;
-pub use crate::shared::widths::*;
+pub use crate::ui::done::reply_done;
+pub use crate::ui::widths::*;
 pub use crate::ui::{Page, page_with_next};
 pub use crate::{Context, DoorTask, PasswordCommand, did_you_mean, paths, rights};
 

@@ -44,84 +44,35 @@ macro_rules! for_several_instruction_sets {
     };
 }
 
-mod angle;
-mod autolevels;
-mod backdrop;
-mod bands;
-mod binary32;
-mod blur;
-mod blur_sample;
-mod box_mean;
-mod boxes;
-mod brightness;
-mod cartoon;
 mod catalog;
-mod chain;
-mod clahe;
-mod clahe_tiles;
 mod clip;
-mod contrast;
-mod convolve;
-mod crop;
-mod decimal;
-mod divide;
 mod draft;
-mod edges;
-mod equalize;
 mod error;
 mod filter;
-mod flip;
-mod gamma;
-mod gaussian;
 pub mod golden;
-mod grayscale;
-mod histogram;
-mod invert;
-mod kuwahara;
-mod lanczos;
-mod levels;
+mod kernels;
 pub mod limits;
-mod median;
-mod median_16_bits;
-mod median_8_bits;
-mod median_window;
-mod memory;
-mod oil;
-mod oklab;
-mod palette;
+mod math;
 mod parameters;
-mod pencil;
-mod pixelate;
-mod plan;
-mod planes;
-mod posterize;
-mod powers;
-mod premultiply;
+mod pipeline;
 mod raster;
 mod recipe;
-mod resample;
-mod resize;
-mod resize_sample;
-mod rotate;
-mod rows;
-mod running_sum;
 mod sample;
-mod sepia;
-mod sharpen;
-mod sine;
 mod step;
 mod step_macro;
-mod stream;
-mod stripes;
-mod style;
-mod survey;
-mod survey_pass;
-mod threshold;
-mod tone;
-mod transfer;
-mod view;
-mod vignette;
-mod ycrcb;
+
+// Modules in the folders above go by their own names too.
+use filter::{
+    autolevels, backdrop, blur, box_mean, brightness, cartoon, clahe, contrast, crop, edges, equalize, flip,
+    gamma, grayscale, invert, kuwahara, levels, median, oil, pencil, pixelate, posterize, resize, rotate,
+    sepia, sharpen, style, threshold, transfer, vignette,
+};
+use kernels::{
+    blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits, median_16_bits,
+    median_window, palette, planes, premultiply, resample, resize_sample, running_sum, tone,
+};
+use math::{angle, binary32, decimal, divide, oklab, powers, sine, ycrcb};
+use pipeline::{bands, chain, memory, plan, rows, stream, stripes, survey, survey_pass, view};
 
 pub use angle::Angle;
 pub use backdrop::Backdrop;

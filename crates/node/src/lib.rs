@@ -19,58 +19,37 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+mod access;
 pub mod account;
-pub mod activity;
-pub mod address_book;
-pub mod blobs;
-pub mod central;
-mod central_choice;
-pub mod checkpoint;
 pub mod code;
 mod config;
 pub mod control;
-mod copied_home;
-pub mod delivery;
-pub mod devices;
-pub mod diagnose;
-#[cfg(test)]
-mod disk_failure_tests;
-pub mod disk_room;
-pub mod display_names;
-pub mod fsck;
-pub mod gate;
-pub mod import;
-mod incarnation;
-pub mod internet;
-pub mod lan;
-pub mod more_centrals;
-pub mod name_keys;
-mod networks;
+mod discovery;
+mod health;
+mod images;
 pub mod news;
-pub mod pattern;
-pub mod poster;
-pub mod reach;
-pub mod recovery;
-pub mod refused;
-pub mod relays;
-pub mod returning;
 pub mod run;
-pub mod safety_words;
-mod sidecar_files;
-mod signing_in;
-mod slot;
-mod small_blobs;
-mod socket_folders;
 pub mod stage;
 mod startup;
-mod stored_state;
+mod storage;
 pub mod together;
-pub mod traffic_counters;
-pub mod verify_clip;
-pub mod verify_version;
-pub mod version_audit;
-pub mod view;
-pub mod watchdog;
+mod verify;
+
+// Modules in the folders above go by their own names too.
+pub use access::{gate, reach, refused};
+use account::signing_in;
+pub use account::{devices, display_names, name_keys, recovery, returning, safety_words};
+use control::socket_folders;
+pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
+use discovery::{central_choice, networks};
+pub use health::{diagnose, traffic_counters};
+use images::sidecar_files;
+pub use images::{import, pattern, poster, view};
+use run::slot;
+pub use run::{activity, watchdog};
+pub use storage::{blobs, checkpoint, delivery, disk_room, fsck};
+use storage::{copied_home, incarnation, small_blobs, stored_state};
+pub use verify::{verify_clip, verify_version, version_audit};
 
 use messages::{Code, Failure};
 use rand::RngCore as _;

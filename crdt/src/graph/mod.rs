@@ -17,8 +17,10 @@
 //! | `rebuild` | writes an op's text again |
 //! | `compare` | compares two graphs, for tests |
 
+pub mod clock;
 mod compare;
 mod data;
+pub(crate) mod deps;
 mod find;
 mod insert;
 mod node;

@@ -11,9 +11,11 @@
 
 mod deeds;
 mod first_op;
+pub(crate) mod held;
 mod held_reason;
 mod mark;
 mod newest_first;
+pub(crate) mod since;
 
 use std::collections::BTreeMap;
 

@@ -90,7 +90,7 @@ fn compare_decoded(
         return Ok((report, None));
     }
     let pictures = [for_display(&a)?, for_display(&b)?, for_display(&difference)?];
-    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands/src/compare.rs`).
+    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands/src/editing/compare.rs`).
     let lines_below = 22;
     Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))
 }

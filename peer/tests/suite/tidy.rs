@@ -85,7 +85,7 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
             }
         }
         // Its tests hold the database as another program does.
-        let holds = file.ends_with("node/src/disk_failure_tests.rs");
+        let holds = file.ends_with("disk_failure_tests.rs");
         let stores = ["crates/store", "crates/jobs", "central"];
         if !stores.into_iter().any(inside) && !file.ends_with("tidy.rs") && !holds {
             assert!(!text.contains("rusqlite::"), "{}: SQLite outside the stores", file.display());

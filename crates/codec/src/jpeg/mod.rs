@@ -7,8 +7,13 @@
 //!
 //! After 2 or 3, [`damage()`] decides whether the file counts as damaged. For previews, [`reduced()`] decodes at a smaller size.
 
+pub(crate) mod baseline_decoder;
+pub(crate) mod baseline_encoder;
 mod damage;
 mod huffman;
+pub(crate) mod jpeg_markers;
+pub(crate) mod jpeg_metadata;
+pub(crate) mod jpeg_tables;
 mod reduced;
 mod scan_check;
 mod scan_data;
@@ -20,7 +25,6 @@ use zune_jpeg::zune_core::bytestream::ZCursor;
 use zune_jpeg::zune_core::colorspace::ColorSpace;
 use zune_jpeg::zune_core::options::DecoderOptions;
 
-use crate::baseline_decoder;
 use crate::error::{CodecError, one_line};
 pub(crate) use damage::damage;
 use damage::without_stray_bytes;

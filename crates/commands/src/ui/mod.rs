@@ -8,15 +8,18 @@ use crate::LocalAnswer;
 use crate::api::{Failure, Notice, Reply};
 use crate::names::{self, Spelling};
 
+pub(crate) mod done;
 pub mod failure;
 pub mod help;
 pub mod json;
+pub(crate) mod layout;
 mod local;
 pub mod notice;
 mod page;
 pub mod picture;
 mod progress;
 mod screen;
+pub(crate) mod widths;
 
 pub use json::WrittenReply;
 pub use page::{Page, page_with_next, render_reply, unremoved_place_note};

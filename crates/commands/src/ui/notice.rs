@@ -6,7 +6,7 @@ use terminal::as_argument;
 
 use super::{clean, human, shorten};
 use crate::api::{News, Notice};
-use crate::shared::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
+use crate::ui::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
 /// Width to which names and recipes are cut, in columns.
 const NAME_COLUMNS: usize = 60;

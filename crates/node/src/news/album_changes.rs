@@ -151,7 +151,7 @@ mod tests {
     use crdt::fact::Role;
 
     use super::*;
-    use crate::disk_failure_tests::{say, start};
+    use crate::run::disk_failure_tests::{say, start};
     use crate::run::Input;
 
     #[tokio::test(flavor = "multi_thread")]

@@ -112,7 +112,7 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn after_a_logout_no_device_counts_as_linked() {
         let dir = tempfile::tempdir().unwrap();
-        let (handle, running) = crate::disk_failure_tests::start(dir.path());
+        let (handle, running) = crate::run::disk_failure_tests::start(dir.path());
         let left = handle.with(|node| {
             let (root, device) = (KeyPair::from_seed(&[1; 32]), KeyPair::from_seed(&[2; 32]).public());
             let certificate = Certificate::issue(&root, &device);

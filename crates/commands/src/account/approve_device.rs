@@ -1,0 +1,209 @@
+//! `approve-device`: makes a code that adds another machine to this account (docs/internals/protocol.md §11, §12).
+//!
+//! The code's number is that of a mailbox at the central, the server that keeps the accounts. The two machines exchange
+//! messages through it. While the code is open, this node holds the account's root key in memory, with which it certifies the
+//! new device.
+//!
+//! The shell or the prompt sends two requests: [`ApproveDevice`] makes the code, and [`Approval`] waits until it has ended.
+//! The node answers the other machine in between (`node::code::device`).
+
+use ::central::proto::{Bytes, MailboxKind, SealedBox};
+use crdt::id::Digest;
+use node::code::device::{self, ApprovalOutcome};
+use node::code::invite_words::{self, SpokenCode};
+use node::reach;
+use rand::RngCore as _;
+use tokio::sync::oneshot;
+
+use crate::account::{client_with_session, own_account, unseal_root_key, with_password};
+use crate::api::Network;
+use crate::people::codes;
+use crate::prelude::*;
+
+/// How long a code for a machine works: enough to walk to the other room.
+const CODE_TTL: Duration = Duration::from_secs(10 * 60);
+
+/// Make a code that adds another machine to your account
+///
+/// Type the code on the other machine: calotype link CODE. It works once, for ten minutes, and only while this command
+/// waits; a wrong guess uses it up. Asks for your password, which the other machine gets too. With --json one object
+/// tells the code, and a second one what became of it.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype approve-device
+  /approveDevice")]
+pub struct ApproveDevice {
+    #[arg(skip)]
+    pub password: Secret,
+}
+
+impl ApproveDevice {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let from = context.own_password_source("/approveDevice")?;
+        let command = PasswordCommand::ApproveDevice;
+        Ok(DoorTask::NeedsPassword { command, from })
+    }
+}
+
+/// Waits until the code has ended. If the wait is cancelled, the code ends as well.
+#[derive(Debug)]
+pub struct Approval {}
+
+/// The new code, which waits for the other machine.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DeviceCode {
+    pub user: String,
+    /// The code to type on the other machine: a number and three words.
+    pub code: String,
+    pub expires: String,
+    /// Address of the central, if it is not the one that the other machine finds by itself.
+    pub central: Option<String>,
+    /// Where the code works; `null` if the central is on another machine.
+    #[serde(default)]
+    pub network: Option<Network>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ApprovedDevice {
+    /// What the new device calls itself; may be empty.
+    pub label: String,
+    pub device: String,
+}
+
+impl Command for ApproveDevice {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password, |password| make_code(node, password)).await
+    }
+}
+
+/// Opens a mailbox at the central and answers for it from now on. [`Approval`] tells how it ended.
+async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
+    let account = own_account(node).await?;
+    if !node.with(|node| node.signed_in).await? {
+        return Err(edit_failure(EditError::NoUser));
+    }
+    let root = unseal_root_key(&account, &password).await?;
+    let client = client_with_session(node, &account).await?;
+    let access = reach::open_to_guests(node, CODE_TTL).await?;
+    let mut random = [0; invite_words::RANDOM_BYTES];
+    rand::rngs::OsRng.fill_bytes(&mut random);
+    // The mailbox has a box for each device that may answer. Only this one does, and it needs no invite for that, so its
+    // box is empty.
+    let boxes = vec![SealedBox { device: account.certificate.device, sealed: Bytes(Vec::new()) }];
+    let ttl_ms = u64::try_from(CODE_TTL.as_millis()).unwrap_or(u64::MAX);
+    let no_album = None;
+    let opened = client.mailbox_open(MailboxKind::Device, no_album, boxes, ttl_ms).await;
+    let number = opened.map_err(central::client_failure)?;
+    let code = SpokenCode::new(number, &invite_words::make_words(&random));
+    let (outcome_sender, outcome) = oneshot::channel();
+    let (own_code, sealed_root) = (code.clone(), account.sealed_root());
+    let store_code = move |node: &mut Node| {
+        let key = node.central.key.map(Digest);
+        let key = key.ok_or_else(|| Failure::new(Code::Unreachable, "the central went away", "try again"))?;
+        let approval = device::DeviceApproval::new(own_code, (root, sealed_root), key, outcome_sender);
+        node.codes.begin_approval(approval, outcome);
+        Ok::<_, Failure>(())
+    };
+    node.with(store_code).await??;
+    // Ends the code in time even if no [`Approval`] waits for it.
+    let end_code = EndCodeOnDrop { handle: node.clone(), number: Some(number) };
+    tokio::spawn(async move {
+        tokio::time::sleep(CODE_TTL).await;
+        drop(end_code);
+    });
+    Ok(Reply::Approving(DeviceCode {
+        user: account.name,
+        code: code.to_string(),
+        expires: rfc3339(clock_ms().saturating_add(ttl_ms)),
+        central: access.chosen_central,
+        network: access.network,
+    }))
+}
+
+/// Ends a code together with the command that waits for it, so that the root key does not stay in memory.
+struct EndCodeOnDrop {
+    handle: Handle,
+    /// The code's number; `None` if the code has ended already.
+    number: Option<u32>,
+}
+
+impl Drop for EndCodeOnDrop {
+    fn drop(&mut self) {
+        let Some(number) = self.number else { return };
+        let handle = self.handle.clone();
+        tokio::spawn(async move {
+            let take_code =
+                move |node: &mut Node| (node.codes.end_approval(number), node.central.client.clone());
+            if let Ok((true, Some(client))) = handle.with(take_code).await {
+                let _ = client.mailbox_close(number).await;
+            }
+        });
+    }
+}
+
+impl Command for Approval {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let handle = node.clone();
+        // In one step, so that a wait that is cancelled in between still ends the code.
+        let take_approval = node.with(move |node| {
+            let outcome = node.codes.take_approval_outcome()?;
+            let number = node.codes.device_approval.as_ref().map(device::DeviceApproval::number);
+            Some((outcome, EndCodeOnDrop { handle, number }))
+        });
+        let Some((outcome, _end_code)) = take_approval.await? else {
+            let message = "no code for another machine is waiting";
+            return Err(Failure::new(Code::NotFound, message, "/approveDevice makes one"));
+        };
+        match outcome.await {
+            Ok(ApprovalOutcome::Approved { device, label }) => {
+                Ok(Reply::Approved(ApprovedDevice { label, device: device.hex() }))
+            }
+            Ok(ApprovalOutcome::Burnt(why)) => Err(Failure::new(
+                Code::Auth,
+                format!("the code is used up, and no machine was added: {why}"),
+                "if that was you, make a new one: /approveDevice",
+            )),
+            Ok(ApprovalOutcome::Unsure) => Err(Failure::new(
+                Code::Unreachable,
+                "the central server did not confirm the last message: the new machine may be yours now, or not",
+                "type /status on the new machine: it names you if it was added; if not, make a new code: /approveDevice",
+            )),
+            // The code has expired, or another one took its place.
+            Err(_) => Err(Failure::new(
+                Code::Unreachable,
+                "nobody used the code in time, so it has ended",
+                "/approveDevice makes a new one",
+            )),
+        }
+    }
+}
+
+impl Show for DeviceCode {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let code = clean(&self.code);
+        let code_with_central = codes::with_central(&self.code, self.central.as_deref());
+        Page {
+            out: format!("{code}\n"),
+            notes: format!(
+                "on the other machine: calotype link {code_with_central}\n\
+                 it then belongs to {}, with the same password. The code works until {}, while this waits; a wrong guess uses it up\n{}",
+                clean(&self.user),
+                codes::expiry_text(&self.expires),
+                codes::network_text(self.network.as_ref(), &format!("calotype link {code}"))
+            ),
+            next: None,
+        }
+    }
+}
+
+impl Show for ApprovedDevice {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let name = shorten(&self.label, DEVICE_NAME_COLUMNS);
+        let out = format!(
+            "{} ({}) is your device now",
+            if name.is_empty() { "the machine".into() } else { name },
+            human::short_id(&self.device)
+        );
+        page_with_next(out, "/devices lists all; /revokeDevice shuts it out if that was not you")
+    }
+}

@@ -1,0 +1,130 @@
+//! `escrow`: chooses whether name and password alone bring the account to a new machine.
+//!
+//! A new machine needs the account's root key, which certifies its devices. With escrow on, the central server keeps a copy
+//! of that key: sealed (encrypted), so that only the password opens it.
+
+use ::central::Client;
+use clap::ValueEnum;
+use crdt::keys::KeyPair;
+use node::account::{Account, escrow};
+
+use crate::account::{CENTRAL_WAIT, client_with_session, own_account, unseal_root_key, with_password};
+use crate::prelude::*;
+
+/// Choose whether name and password are enough to log in on a new machine
+///
+/// Off unless you turn it on. Then the central server keeps the key of your account, locked with your password, and
+/// /login NAME works on any new machine. Whoever runs the server, or steals its database, can try out as many passwords
+/// as they like, and can act as you once they find yours: choose a long one. Without it you need the 24 recovery words
+/// or another of your machines.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype escrow status
+  calotype escrow on --password-file pw
+  /escrow off")]
+pub struct Arguments {
+    /// on, off or status
+    #[arg(value_name = "on|off|status")]
+    pub what: EscrowChoice,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum EscrowChoice {
+    /// Name and password are enough
+    On,
+    /// A new machine needs more
+    Off,
+    /// Tell which of the two it is
+    Status,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(match self.what {
+            EscrowChoice::On => DoorTask::NeedsPassword {
+                from: context.own_password_source("/escrow on")?,
+                command: PasswordCommand::EscrowOn,
+            },
+            EscrowChoice::Off => DoorTask::Ask(Escrow { off: true }.into()),
+            EscrowChoice::Status => DoorTask::Ask(Escrow { off: false }.into()),
+        })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EscrowOn {
+    pub password: Secret,
+}
+
+/// Turns escrow off, or with `off: false` only asks whether it is on. [`EscrowOn`] turns it on.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Escrow {
+    pub off: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EscrowState {
+    pub user: String,
+    /// Whether the central keeps the root key.
+    pub escrow: bool,
+}
+
+impl Command for EscrowOn {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password, |password| turn_on(node, password, progress_sender)).await
+    }
+}
+
+async fn turn_on(node: &Handle, password: Secret, progress_sender: &ProgressSender) -> Result<Reply> {
+    let account = own_account(node).await?;
+    let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+    let root = unseal_root_key(&account, &password).await?;
+    put_in_escrow(&client, &account, &root, &password).await?;
+    let ask_state = Escrow { off: false };
+    ask_state.run(node, progress_sender).await
+}
+
+/// Gives the central the root key, sealed with the password that the account has there.
+pub(crate) async fn put_in_escrow(
+    client: &Client,
+    account: &Account,
+    root: &KeyPair,
+    password: &Secret,
+) -> Result<()> {
+    let (certificate, device) = (&account.certificate, account.device());
+    let sealing_key = client.export_key(&account.name, &password.0, certificate, &device).await;
+    let sealed_root = escrow::seal(root, &sealing_key.map_err(central::client_failure)?)?;
+    client.escrow_put(Some(sealed_root)).await.map_err(central::client_failure)
+}
+
+impl Command for Escrow {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let account = own_account(node).await?;
+        let client = client_with_session(node, &account).await?;
+        if self.off {
+            let no_key = None;
+            client.escrow_put(no_key).await.map_err(central::client_failure)?;
+        }
+        let account_state = client.devices().await.map_err(central::client_failure)?;
+        Ok(Reply::Escrow(EscrowState { user: account.name, escrow: account_state.escrow }))
+    }
+}
+
+impl Show for EscrowState {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let user = clean(&self.user);
+        match self.escrow {
+            true => Page {
+                out: format!("name and password are enough to log in as {user} on a new machine\n"),
+                notes: "whoever runs the central server, or steals its database, can try out passwords as fast as they like: \
+                        choose a long one\n"
+                    .to_owned(),
+                next: Some("/escrow off".to_owned()),
+            },
+            false => {
+                let how = "another of your devices or the 24 recovery words";
+                page_with_next(format!("to log in as {user} on a new machine you need {how}"), "/recoveryWords, /escrow on")
+            }
+        }
+    }
+}

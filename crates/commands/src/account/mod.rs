@@ -1,0 +1,228 @@
+//! Parts that the commands about an account share: the reply after a login, the recovery words, and the use of the password.
+//!
+//! An account is a root key, which certifies the user's devices. The home (calotype's data folder) has it sealed: encrypted
+//! with the password. The 24 recovery words encode the same key. The central is the server that keeps the accounts, and a
+//! session is a login there.
+
+pub(crate) mod approve_device;
+pub(crate) mod change_password;
+pub(crate) mod devices;
+pub(crate) mod escrow;
+pub(crate) mod link;
+pub(crate) mod login;
+pub(crate) mod logout;
+pub(crate) mod new_device;
+pub(crate) mod recover;
+pub(crate) mod recovery_words;
+pub(crate) mod register;
+pub(crate) mod returning;
+pub(crate) mod revoke_device;
+
+use ::central::{Client, ClientError};
+use crdt::keys::KeyPair;
+use node::account::{Account, EMBEDDED};
+use node::reach::is_loopback;
+use node::{recovery, sign_in};
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::prelude::*;
+
+/// How long a command waits for any answer of the central.
+pub const CENTRAL_WAIT: Duration = Duration::from_secs(5);
+/// Recovery words on one line: few enough to copy by hand without losing the place.
+const WORDS_PER_LINE: usize = 6;
+
+/// The account that is logged in here, as `register`, `login` and `join` report it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Session {
+    pub user: String,
+    pub user_id: String,
+    pub device: String,
+    pub central: String,
+    /// Whether the account was made just now.
+    pub registered: bool,
+    /// The 24 words, with a space between two; only after the account was made.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recovery_words: Option<String>,
+    /// Whether this home has the root key sealed with another password than the one of this login: it was changed on another
+    /// machine, or a change was cut off.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_change_password: bool,
+}
+
+impl Session {
+    /// The session of the account that is logged in here.
+    pub async fn read(node: &Handle, recovery_words: Option<String>) -> Result<Self> {
+        node.with(move |node: &mut Node| {
+            let account =
+                node.account.as_ref().ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", ""))?;
+            Ok(Self {
+                user: account.name.clone(),
+                user_id: account.certificate.user().hex(),
+                device: account.certificate.device.hex(),
+                central: node.central.address.clone().unwrap_or_default(),
+                registered: recovery_words.is_some(),
+                recovery_words,
+                needs_change_password: false,
+            })
+        })
+        .await?
+    }
+}
+
+impl Show for Session {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (text, next) = match self.registered {
+            true => ("registered", "/createAlbum NAME, or /join CODE with a code from a friend"),
+            false => ("logged in as", "/list"),
+        };
+        let (user, central, device) =
+            (clean(&self.user), clean(&self.central), human::short_id(&self.device));
+        let mut out = format!("{text} {user} on {central} (this device: {device})");
+        if let Some(words) = &self.recovery_words {
+            out.push_str(&format!("\n{}", recovery_words_text(&self.user, words, Some(&self.central))));
+        }
+        let mut page = page_with_next(out, next);
+        if self.needs_change_password {
+            page.notes =
+                "another password still opens your account's key on this machine: type /changePassword, \
+                          and give that one as the old password\n"
+                    .to_owned();
+        }
+        page
+    }
+}
+
+/// The recovery words of `user` in numbered lines, and what they are for. `central` is the address of the central, if it
+/// is known.
+pub fn recovery_words_text(user: &str, words: &str, central: Option<&str>) -> String {
+    let words: Vec<&str> = words.split(' ').collect();
+    let mut out = String::from(
+        "\nThese 24 words bring your account back when all your devices are lost.\n\
+         Write them down on paper, and show them to nobody: whoever has them can act as you.\n\n",
+    );
+    let numbered_words: Vec<String> =
+        words.iter().zip(1..).map(|(word, number)| format!("{number:>2} {:<9}", clean(word))).collect();
+    for line in numbered_words.chunks(WORDS_PER_LINE) {
+        out.push_str(&format!("  {}\n", line.join(" ").trim_end()));
+    }
+    match central {
+        None | Some("") => {}
+        // It would be lost with this machine, so the account has to be made anew on another central.
+        Some(central) if central == EMBEDDED || is_loopback(central) => out.push_str(&format!(
+            "\nYour central server is on this machine. If the machine is lost, type on another one:\n  \
+             calotype recover {} --yes\n",
+            quote_if_needed(user)
+        )),
+        // /recover has to know which central to ask.
+        Some(central) => out.push_str(&format!(
+            "\nWrite the address of the central server beside them: {}\n",
+            clean(central)
+        )),
+    }
+    out
+}
+
+/// Keeps an account that the central has confirmed, and goes online. The reply has the recovery words whatever fails
+/// from here on.
+pub async fn keep_confirmed_account(node: &Handle, account: Account, password: Secret) -> Result<Session> {
+    let root = unseal_root_key(&account, &password).await?;
+    let words = recovery::words_of(&root.seed()).to_string();
+    let signed_in = sign_in(node).await;
+    // Noted last: until then another /register of this name ends here again, and shows the words.
+    let stored = node.with(move |node| node::confirm_account(node, account)).await?;
+    let session = Session::read(node, Some(words)).await?;
+    match signed_in.and(stored) {
+        Ok(()) => Ok(session),
+        Err(failure) => Err(Failure { reply: Reply::Session(session).for_failure(), ..failure }),
+    }
+}
+
+/// Does something that needs the password of an existing account. Tries each spelling in which the password may have been
+/// set.
+pub async fn with_password<F>(password: Secret, attempt: impl Fn(Secret) -> F) -> Result<Reply>
+where
+    F: Future<Output = Result<Reply>>,
+{
+    let has_zeros = password.0.contains('\0');
+    let mut first_failure = None;
+    for spelling in spellings(&password.0) {
+        match attempt(spelling).await {
+            // The password was wrong, and the central allows another attempt: otherwise it would say how long to wait.
+            Err(failure) if failure.code == Code::Auth && failure.retry_after_ms.is_none() => {
+                first_failure = first_failure.or(Some(failure));
+            }
+            result => return result,
+        }
+    }
+    let first_failure = first_failure.expect("each password has a spelling that was tried");
+    Err(match has_zeros {
+        true => {
+            Failure { hint: "is it from a file in UTF-16? Save that as UTF-8".to_owned(), ..first_failure }
+        }
+        false => first_failure,
+    })
+}
+
+/// The texts that may be the password, the likeliest first.
+///
+/// New passwords are in NFC, without the byte-order mark that editors put at the start of a file (RFC 8265, section
+/// 4.2). Earlier releases took the text as it came: from macOS that may be NFD, and from Windows the mark may belong to
+/// it.
+fn spellings(typed: &str) -> Vec<Secret> {
+    let text = typed.trim_start_matches('\u{feff}');
+    let mut secrets = Vec::new();
+    for spelling in [text.nfc().collect(), text.nfd().collect(), text.to_owned(), typed.to_owned()] {
+        let spelling = Secret(spelling);
+        if !secrets.contains(&spelling) {
+            secrets.push(spelling);
+        }
+    }
+    secrets
+}
+
+/// The failure for a login that the central refused. Too many wrong passwords count as `auth`, like one wrong password.
+pub fn login_failure(error: ClientError) -> Failure {
+    let failure = central::client_failure(error);
+    match failure.retry_after_ms {
+        Some(_) => Failure { code: Code::Auth, ..failure },
+        None => failure,
+    }
+}
+
+/// Unseals the account's root key with the password.
+pub async fn unseal_root_key(account: &Account, password: &Secret) -> Result<KeyPair> {
+    let (account, password) = (account.clone(), password.clone());
+    blocking(move || account.unseal_root(&password.0)).await
+}
+
+/// The connection with the central, after opening a session on it. The node opens one too, but may not be done yet.
+pub async fn client_with_session(node: &Handle, account: &Account) -> Result<Client> {
+    let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+    client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
+    Ok(client)
+}
+
+/// The account of this home.
+/// Errors: `auth` if it has none.
+pub async fn own_account(node: &Handle) -> Result<Account> {
+    node.with(|node| node.account.clone()).await?.ok_or_else(|| edit_failure(EditError::NoUser))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_password_has_few_spellings() {
+        let check = |typed: &str, expect: &[&str]| {
+            let found: Vec<String> = spellings(typed).iter().map(|secret| secret.0.clone()).collect();
+            assert_eq!(found, expect, "{}", typed.escape_unicode());
+        };
+        check("secret", &["secret"]);
+        check("\u{feff}secret", &["secret", "\u{feff}secret"]);
+        check("caf\u{e9}", &["caf\u{e9}", "cafe\u{301}"]);
+        check("cafe\u{301}", &["caf\u{e9}", "cafe\u{301}"]);
+        check("\u{e9}e\u{301}", &["\u{e9}\u{e9}", "e\u{301}e\u{301}", "\u{e9}e\u{301}"]);
+    }
+}

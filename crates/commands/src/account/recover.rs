@@ -1,0 +1,124 @@
+//! `recover`: brings an account onto a new machine by its 24 recovery words.
+//!
+//! The words encode the account's root key, which certifies its devices. With that key the command certifies this machine,
+//! and sets a new password at the central, the server that keeps the accounts. The home, calotype's data folder here, must
+//! have no account yet. Albums that the central does not list are looked for at their members (`shared/returning.rs`).
+
+use crdt::keys::KeyPair;
+use node::account::Account;
+use node::recovery;
+
+use crate::RecoveryWordsSource;
+use crate::account::CENTRAL_WAIT;
+use crate::account::new_device::adopt_account;
+use crate::account::returning::search_albums;
+use crate::prelude::*;
+
+/// Bring your account back on this machine by its 24 recovery words
+///
+/// For a lost or broken machine: you are the same member again, with the same albums. Asks for the words, then twice
+/// for a new password, which replaces the old one. /devices shows the lost machine, /revokeDevice shuts it out. With
+/// --yes the account is made anew if the central server has lost it, or was on the lost machine. The albums then come from their
+/// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype recover alice
+  calotype recover alice --words-file words --password-file pw
+  /recover alice")]
+pub struct Arguments {
+    /// Account name
+    pub user: String,
+    /// Read the recovery words from FILE (without a terminal: from standard input)
+    #[arg(long, value_name = "FILE")]
+    pub words_file: Option<PathBuf>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let user = check::user_name(&self.user)?;
+        let words = match self.words_file {
+            Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
+            None if context.can_ask() => RecoveryWordsSource::Terminal,
+            None if context.flags.password_stdin => {
+                let message = "standard input cannot be both the words and the password";
+                let hint = "give the words with --words-file FILE";
+                return Err(Failure::new(Code::Usage, message, hint));
+            }
+            None => RecoveryWordsSource::Stdin,
+        };
+        let from = context.password_source("/recover", &user)?;
+        Ok(DoorTask::NeedsPassword {
+            command: PasswordCommand::Recover { user, words, anew: context.flags.yes },
+            from,
+        })
+    }
+}
+
+/// Brings the account of these 24 words into this new home, as a new device with a new password.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Recover {
+    pub user: String,
+    pub words: Secret,
+    pub password: Secret,
+    /// Whether to make the account again if the central has lost it.
+    #[serde(default)]
+    pub anew: bool,
+}
+
+impl Command for Recover {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { user, words, password, anew } = self;
+        let seed = recovery::seed_of(&words.0)?;
+        let root = KeyPair::from_seed(&seed);
+        refuse_if_home_has_account(node, &root).await?;
+        let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+        let (task_user, task_root, task_password) = (user.clone(), root.clone(), password.clone());
+        let account =
+            blocking(move || Account::create_for_root(&task_user, &task_root, &task_password.0)).await?;
+        // The central checks the words when it takes the new password, and only then learns of a new device. So nothing
+        // is left behind there if they are the words of another account.
+        let error_of_central = match client.set_password(&user, &password.0, &root).await {
+            Ok(()) => None,
+            // The central does not know this account with these words.
+            Err(error) if anew && error.code() == Some(::central::proto::Code::Auth) => {
+                let (certificate, device) = (&account.certificate, account.device());
+                client
+                    .resume_or_reclaim(&user, certificate, &device)
+                    .await
+                    .map_err(central::client_failure)?;
+                client.set_password(&user, &password.0, &root).await.err()
+            }
+            Err(error) => Some(error),
+        };
+        if let Some(error) = error_of_central {
+            let mut failure = central::client_failure(error);
+            if failure.code == Code::Auth {
+                failure.message = format!("no account {user:?} with these words on the central server");
+                failure.hint = "check the name, the words and the server (--central HOST:PORT); \
+                                --yes makes the account anew on a server that has lost it"
+                    .to_owned();
+            }
+            return Err(failure);
+        }
+        client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
+        let mut reply = adopt_account(node, account).await?;
+        if let Reply::Recovered(account) = &mut reply {
+            search_albums(node, account, progress_sender).await?;
+        }
+        Ok(reply)
+    }
+}
+
+/// Checks that this home has no account yet. `root` is the key of the account to recover, for the hint.
+async fn refuse_if_home_has_account(node: &Handle, root: &KeyPair) -> Result<()> {
+    let account = node.with(|node| node.account.clone()).await?;
+    // An account that the central never confirmed does not count.
+    let Some(account) = account.filter(|account| account.confirmed) else { return Ok(()) };
+    let hint = match account.certificate.root == root.public() {
+        true => {
+            format!("/login {}; if you have forgotten the password: /changePassword --forgot", account.name)
+        }
+        false => "use another home: calotype --home DIR".to_owned(),
+    };
+    Err(Failure::new(Code::Exists, format!("this home belongs to {} already", account.name), hint))
+}

@@ -1,0 +1,61 @@
+//! `recovery-words`: shows the 24 words that bring the account back. They encode its root key, which is stored on this machine
+//! encrypted with the password.
+
+use node::recovery;
+
+use crate::account::{own_account, recovery_words_text, unseal_root_key, with_password};
+use crate::prelude::*;
+
+/// Show the 24 words that bring this account back when all its devices are lost
+///
+/// Whoever has these words can act as you. Write them down on paper and keep them where nobody else looks. Asks for the
+/// password.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype recovery-words
+  /recoveryWords")]
+pub struct RecoveryWords {
+    #[arg(skip)]
+    pub password: Secret,
+}
+
+impl RecoveryWords {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let from = context.own_password_source("/recoveryWords")?;
+        let command = PasswordCommand::RecoveryWords;
+        Ok(DoorTask::NeedsPassword { command, from })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AccountWords {
+    pub user: String,
+    /// The 24 words, with a space between two.
+    pub recovery_words: String,
+    /// Where the account is: `HOST:PORT`, or `embedded`.
+    #[serde(default)]
+    pub central: Option<String>,
+}
+
+impl Command for RecoveryWords {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password, |password| read_words(node, password)).await
+    }
+}
+
+async fn read_words(node: &Handle, password: Secret) -> Result<Reply> {
+    let account = own_account(node).await?;
+    let root = unseal_root_key(&account, &password).await?;
+    Ok(Reply::RecoveryWords(AccountWords {
+        user: account.name,
+        central: account.central,
+        recovery_words: recovery::words_of(&root.seed()).to_string(),
+    }))
+}
+
+impl Show for AccountWords {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let text = recovery_words_text(&self.user, &self.recovery_words, self.central.as_deref());
+        format!("{text}\n").into()
+    }
+}

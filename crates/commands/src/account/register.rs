@@ -1,0 +1,138 @@
+//! `register`: makes a new account at the central, the server that keeps the accounts.
+//!
+//! The keys are made on this machine and stored in the home (calotype's data folder) before the central hears of them. They
+//! count as unconfirmed until it has answered. So if the command is cut off in between, the next `register` finds the keys,
+//! asks the central whether it knows them, and finishes that account instead of losing its name.
+
+use ::central::{Client, ClientError, names, proto};
+use node::account::Account;
+
+use crate::account::{CENTRAL_WAIT, Session, keep_confirmed_account};
+use crate::prelude::*;
+
+/// Shortest password that may be set, in characters.
+const PASSWORD_CHARS_MIN: usize = 1;
+
+/// Make an account and log in
+///
+/// Asks twice for a new password, which does not show while you type it; scripts give --password-file or
+/// --password-stdin. Then it prints 24 recovery words. They bring the account back when all your machines are lost:
+/// write them down.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype register alice
+  /register alice")]
+pub struct Register {
+    /// Account name
+    pub user: String,
+    #[arg(skip)]
+    pub password: Secret,
+}
+
+impl Register {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let user = check::new_user_name(&self.user)?;
+        let from = context.password_source("/register", &user)?;
+        Ok(DoorTask::NeedsPassword { command: PasswordCommand::Register(user), from })
+    }
+
+    /// Makes the account. If the user stops the command (`progress_sender` is closed) before the central can know of the
+    /// account, the work stops. After that it goes on to the end, since the answer carries the recovery words.
+    pub(crate) async fn make_account(
+        self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Session> {
+        let user = names::new_name(&self.user).map_err(|error| {
+            let hint = "for example: /register alice";
+            Failure::new(Code::Usage, format!("{:?} cannot be a user name: {error}", self.user), hint)
+        })?;
+        let password = self.password;
+        if password.0.chars().count() < PASSWORD_CHARS_MIN {
+            return Err(Failure::new(Code::Usage, "the password is empty", "type at least one character"));
+        }
+        // An account that the central has not confirmed comes from an earlier try.
+        let home_account = node.with(|node| node.account.clone()).await?;
+        if let Some(account) = home_account.as_ref().filter(|account| account.confirmed) {
+            let message = format!("this home belongs to {} already", account.name);
+            let hint = format!("/login {}, or use another home: calotype --home DIR", account.name);
+            return Err(Failure::new(Code::Exists, message, hint));
+        }
+        let client = tokio::select! {
+            client = central::wait_for_client(node, CENTRAL_WAIT) => client?,
+            () = progress_sender.closed() => return Err(stopped_before_account()),
+        };
+        if let Some(account) = home_account
+            && was_registered_earlier(&client, &account, &user).await?
+        {
+            // This works only with the password of the earlier try, since that opens the account's root key.
+            return keep_confirmed_account(node, account, password).await;
+        }
+        let (task_user, task_password) = (user.clone(), password.clone());
+        let account = blocking(move || Account::create(&task_user, &task_password.0)).await?;
+        if progress_sender.is_closed() {
+            return Err(stopped_before_account());
+        }
+        // Stored here first: if the central had the account and this home forgot its keys, the name would be lost.
+        let stored_account = account.clone();
+        node.with(move |node| node::begin_account(node, stored_account)).await??;
+        let registered = client.register(&user, &password.0, &account.certificate, &account.device()).await;
+        match registered {
+            Ok(()) => keep_confirmed_account(node, account, password).await,
+            Err(error) => Err(handle_failed_registration(node, &user, error).await?),
+        }
+    }
+}
+
+/// Whether the central knows the keys of an earlier try, whose answer was lost. Such keys must not be replaced.
+/// Errors: `exists` if that try was for another name than `user`; the central's failure if it cannot tell.
+async fn was_registered_earlier(client: &Client, account: &Account, user: &str) -> Result<bool> {
+    match client.resume(&account.certificate, &account.device()).await {
+        Ok(_) if account.name == user => Ok(true),
+        Ok(_) => {
+            let message = format!("this home began the account {} already", account.name);
+            let hint = format!("/register {} with the same password finishes it", account.name);
+            Err(Failure::new(Code::Exists, message, hint))
+        }
+        // The account may exist: the connection failed, or the central has no room for another session.
+        Err(error) if error.code() != Some(proto::Code::Auth) => Err(central::client_failure(error)),
+        // The central does not know these keys, so the earlier try made no account.
+        Err(_) => Ok(false),
+    }
+}
+
+/// Deletes the stored keys if the central has certainly made no account. Returns the failure to show.
+async fn handle_failed_registration(node: &Handle, user: &str, error: ClientError) -> Result<Failure> {
+    match error.code() {
+        // The central's answer is missing, so it may have made the account.
+        None => Ok(Failure {
+            hint: format!(
+                "the account may exist already: /register {user} with the same password finishes it"
+            ),
+            ..central::client_failure(error)
+        }),
+        // The central may have made the account before it failed, so the next try needs these keys.
+        Some(proto::Code::Busy | proto::Code::Internal) => Ok(central::client_failure(error)),
+        Some(_) => {
+            node.with(node::forget_account).await??;
+            let mut failure = central::client_failure(error);
+            if failure.code == Code::Exists {
+                failure.hint =
+                    "choose another name; if the account is yours, /login works on the machine that has it"
+                        .to_owned();
+            }
+            Ok(failure)
+        }
+    }
+}
+
+impl Command for Register {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.make_account(node, progress_sender).await.map(Reply::Session)
+    }
+}
+
+/// The failure if the user stopped the command before there was an account.
+pub fn stopped_before_account() -> Failure {
+    Failure::new(Code::Unreachable, "stopped before an account was made", "")
+}

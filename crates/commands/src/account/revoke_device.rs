@@ -1,0 +1,162 @@
+//! `revoke-device`: shuts a lost machine out of the account.
+//!
+//! The password unlocks the account's root key, which certifies its devices and so can also revoke them. The command then
+//! tells this node, each album that does not know yet, and last the central, the server that keeps the accounts.
+
+use crdt::id::Incarnation;
+use crdt::keys::Revocation;
+use rand::RngCore as _;
+
+use crate::account::{CENTRAL_WAIT, own_account, unseal_root_key, with_password};
+use crate::devices::LIST_WAIT;
+use crate::prelude::*;
+
+/// Shut a lost or stolen machine out of your account for good
+///
+/// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
+/// is on its disk cannot be taken back. Asks whether you are sure, and for the password. Type it again for the same
+/// device to tell albums that you joined since.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype revoke-device laptop --yes
+  /revokeDevice laptop")]
+pub struct RevokeDevice {
+    /// Name of the device, or the first digits of its key; /devices shows both
+    pub device: String,
+    #[arg(skip)]
+    pub password: Secret,
+}
+
+impl RevokeDevice {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let is_confirmed = context.flags.yes;
+        if !is_confirmed && !context.can_ask() {
+            let why =
+                "a device cannot come back from this, and nobody can be asked here whether you are sure";
+            return Err(Failure::new(Code::Usage, why, "say so with --yes"));
+        }
+        let from = context.own_password_source("/revokeDevice DEVICE")?;
+        // Whoever runs this task asks whether the user is sure, unless that is confirmed, and then for the password.
+        let command = PasswordCommand::RevokeDevice { device: self.device, is_confirmed };
+        Ok(DoorTask::NeedsPassword { command, from })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RevokedDevice {
+    pub label: Option<String>,
+    pub device: String,
+    pub albums: Vec<String>,
+    /// Whether the central knows of it. If not, it is told as soon as it can be reached.
+    pub announced: bool,
+}
+
+impl Command for RevokeDevice {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password, |password| revoke(node, &self.device, password)).await
+    }
+}
+
+async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Reply> {
+    let account = own_account(node).await?;
+    if let Ok(client) = central::wait_for_client(node, LIST_WAIT).await {
+        // The central may know devices that this one never met.
+        let _ = central::compare_devices(node, &client).await;
+    }
+    let device_name = device_name.to_owned();
+    let device = node.with(move |node| find_device(node, &device_name)).await??;
+    let root = unseal_root_key(&account, &password).await?;
+    let revocation = Revocation::issue(&root, &device);
+    let revocation_for_albums = revocation.clone();
+    let tell_albums = move |node: &mut Node| {
+        // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
+        // signs in there next.
+        node.learn_revocation(&revocation_for_albums);
+        let user = account.certificate.user();
+        let mut written_ops = Vec::new();
+        for album in node.unaware_albums(&user, &device) {
+            // The root key signs this edit, not a device. The random incarnation makes it a new writer each time.
+            let mut incarnation = [0; 16];
+            rand::rngs::OsRng.fill_bytes(&mut incarnation);
+            let author = crdt::Author::root(root.clone(), Incarnation(incarnation));
+            let now = node.now();
+            let token = node.engine.revoke_device(now, album, &author, device, clock_ms());
+            written_ops.push(node.durable(token.map_err(edit_failure)?));
+        }
+        Ok::<_, Failure>(written_ops)
+    };
+    for durable in node.with(tell_albums).await?? {
+        wait_until_stored(durable).await?;
+    }
+    let announced = match central::wait_for_client(node, CENTRAL_WAIT).await {
+        Ok(client) => client.revoke_device(&revocation).await.is_ok(),
+        Err(_) => false,
+    };
+    let build_reply = move |node: &mut Node| {
+        let user = node.user();
+        let is_aware = |album: &&Album| user.is_some_and(|user| album.device_revoked(&user, &device));
+        let aware_albums = node.engine.albums().filter(is_aware);
+        Reply::Revoked(RevokedDevice {
+            label: node.known_devices.get(&device).and_then(|known| known.label.clone()),
+            device: device.hex(),
+            albums: aware_albums.map(|album| album.name().to_owned()).collect(),
+            announced,
+        })
+    };
+    node.with(build_reply).await
+}
+
+/// Finds the other device of this account that a label, or the first digits of a key, mean. It may be revoked already.
+fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKey> {
+    let digits = label_or_digits.to_ascii_lowercase();
+    let is_match = |device: &PublicKey, label: Option<&str>| {
+        label == Some(label_or_digits) || (digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits))
+    };
+    let devices: Vec<PublicKey> = node
+        .my_devices()
+        .filter(|(device, known_device)| is_match(device, known_device.label.as_deref()))
+        .map(|(device, _)| *device)
+        .collect();
+    let own_device = node.device();
+    match devices[..] {
+        [device] => Ok(device),
+        [] if own_device.is_some_and(|own_device| is_match(&own_device, Some(&node.config.device_name))) => {
+            Err(Failure::new(
+                Code::Usage,
+                format!("{label_or_digits} is the device that you are using"),
+                "revoke it on another of your devices; delete the home here if you give the machine away",
+            ))
+        }
+        [] => Err(Failure::new(
+            Code::NotFound,
+            format!("you have no other device {label_or_digits:?}"),
+            "/devices lists them",
+        )),
+        _ => {
+            let keys: Vec<String> = devices.iter().map(|device| device.hex()[..8].to_owned()).collect();
+            Err(Failure::new(
+                Code::Ambiguous,
+                format!(
+                    "{} of your devices are called {label_or_digits:?}: {}",
+                    devices.len(),
+                    keys.join(", ")
+                ),
+                "name one by the first digits of its key",
+            ))
+        }
+    }
+}
+
+impl Show for RevokedDevice {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let name = shorten(self.label.as_deref().unwrap_or("the machine"), DEVICE_NAME_COLUMNS);
+        let mut out = format!("{name} ({}) is no longer your device", human::short_id(&self.device));
+        if !self.albums.is_empty() {
+            out.push_str(&format!("; members of {} are told", human::list_names(&self.albums, 5)));
+        }
+        if !self.announced {
+            out.push_str("; the central server is told when it can be reached");
+        }
+        page_with_next(out, "/devices")
+    }
+}

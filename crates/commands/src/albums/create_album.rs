@@ -1,0 +1,53 @@
+//! `create-album`: makes a new album, owned by this user.
+
+use crate::albums::entering::EnteredAlbum;
+use crate::prelude::*;
+
+/// Create an album and enter it
+///
+/// You are its owner. /invite makes a code that lets others in.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype create-album trip
+  /createAlbum trip")]
+pub struct CreateAlbum {
+    /// Its name
+    pub name: String,
+}
+
+impl CreateAlbum {
+    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+        let name = check::album_name(&self.name)?;
+        Ok(DoorTask::Ask(Self { name }.into()))
+    }
+}
+
+impl Command for CreateAlbum {
+    fn changes(&self) -> bool {
+        true
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let name = crdt::name::album_name(&self.name).map_err(|error| {
+            let message = format!("{:?} cannot be an album's name: {error}", self.name);
+            Failure::new(Code::Usage, message, "for example: /createAlbum trip")
+        })?;
+        let create = move |node: &mut Node| {
+            let is_mine = |album: &crdt::Album| album.name() == name && node.my_role(album) == Role::Owner;
+            if node.engine.albums().any(is_mine) {
+                let message = format!("you have an album {name:?} already");
+                let hint = format!("/enterAlbum {}, or choose another name", as_argument(&name));
+                return Err(Failure::new(Code::Exists, message, hint));
+            }
+            let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;
+            node.enter_album(album);
+            Ok((album, node.durable(token)))
+        };
+        let (album, durable) = node.with(create).await??;
+        wait_until_stored(durable).await?;
+        // Tells the central server, which keeps a list of each album's members.
+        central::announce_members(node, album).await;
+        let entered = node.with(move |node| EnteredAlbum::read(node, album)).await??;
+        Ok(Reply::Entered(EnteredAlbum { created: true, ..entered }))
+    }
+}

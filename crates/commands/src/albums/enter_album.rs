@@ -1,0 +1,116 @@
+//! `enter-album`: makes an album the current one, on which commands act. It looks for the name among the albums on this
+//! machine, and among those that the central server lists for this user. An album that is not here yet is fetched from a
+//! member who is online.
+
+use node::view::{NamedAlbum, pick_album};
+use tokio::time::{Instant, sleep};
+
+use crate::albums::entering::{ENTER_WAIT, open_album, refresh_album_list};
+use crate::list::known_albums;
+use crate::prelude::*;
+
+/// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
+/// wait: the name may be misspelt.
+const GRANT_WAIT: Duration = Duration::from_millis(1500);
+/// Time between two questions to the central while waiting.
+const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Enter an album: it becomes the current one, and its images are downloaded
+///
+/// Commands act on the current album unless --album names another. A script that was let in a moment ago waits until
+/// the news arrives.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype enter-album trip
+  /enterAlbum trip")]
+pub struct EnterAlbum {
+    /// Album, by name or id
+    // `album` is the id of the flag `--album`.
+    #[arg(id = "name", value_name = "ALBUM")]
+    pub album: String,
+    /// Whether an unknown name fails at once, without waiting for the news that this user was let in.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub at_once: bool,
+}
+
+impl EnterAlbum {
+    pub fn new(album: impl Into<String>) -> Self {
+        Self { album: album.into(), at_once: false }
+    }
+
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.at_once = context.can_ask();
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+impl Command for EnterAlbum {
+    // It writes nothing, but a node that runs for this command alone has to stay until images have come.
+    fn changes(&self) -> bool {
+        true
+    }
+
+    fn album(&self) -> Option<&str> {
+        Some(&self.album)
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let grant_wait = if self.at_once { Duration::ZERO } else { GRANT_WAIT };
+        let album = find_album(node, &self.album, Instant::now() + grant_wait).await?;
+        match open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await {
+            Err(failure) if failure.code == Code::Unreachable => {
+                Err(node.with(move |node| find_removal(node, album)).await?.unwrap_or(failure))
+            }
+            opened => opened.map(Reply::Entered),
+        }
+    }
+}
+
+/// The failure to show if an album does not open because this user was removed from it. Members who are online do not answer
+/// then.
+fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
+    // If the central lists the album, the user was let in again, and a member has yet to bring the news.
+    let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == id);
+    // The genesis is the first edit of an album. Without it nothing is known about the album.
+    let album = node.engine.album(&id).filter(|album| album.has_genesis() && !is_listed)?;
+    rights::removal_in_album(node, album)
+}
+
+/// Finds an album by its name or id, among those here and those that the central lists. Until the deadline it waits for
+/// the news that this user was let in.
+async fn find_album(node: &Handle, label: &str, deadline: Instant) -> Result<AlbumId> {
+    let mut was_refreshed = false;
+    loop {
+        let album_label = label.to_owned();
+        let find_in_lists = move |node: &mut Node| {
+            if !node.signed_in {
+                return Err(edit_failure(EditError::NoUser));
+            }
+            let albums = known_albums(node).into_iter();
+            let albums = albums.filter_map(|entry| {
+                let id = AlbumId::from_hex(&entry.album_id)?;
+                Some(NamedAlbum { id, name: entry.name, owner: entry.owner })
+            });
+            pick_album(&album_label, albums.collect())
+        };
+        let failure = match node.with(find_in_lists).await? {
+            Err(failure) if failure.code == Code::NotFound => failure,
+            found_or_failed => return found_or_failed,
+        };
+        // The list is refreshed at least once, also if there is no time to wait.
+        if was_refreshed {
+            if Instant::now() >= deadline {
+                return Err(failure);
+            }
+            sleep(REFRESH_INTERVAL).await;
+        }
+        refresh_album_list(node).await?;
+        was_refreshed = true;
+        let is_central_away =
+            node.with(|node| node.central.client.is_none() && node.central.connect_error.is_some());
+        if is_central_away.await? {
+            return Err(failure);
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Paths as people type them: with `~`, patterns, or as `file://` links of dropped files. They are made absolute where the
+//! command is typed, because the node that gets the request may run in another folder.
+
+use std::ffi::{OsStr, OsString};
+use std::path::{Component, Path, PathBuf};
+
+use crate::Context;
+use crate::api::{Code, Failure, Result};
+
+/// Makes a path absolute; the file need not exist.
+/// Errors: `usage` for a path that is not text.
+pub fn resolve_path(word: &OsStr, context: &Context<'_>) -> Result<PathBuf> {
+    let path = make_absolute(Path::new(&without_file_scheme(word)), context);
+    if path.to_str().is_none() {
+        let hint = "rename it first";
+        return Err(Failure::new(Code::Usage, format!("the path {} is not UTF-8", path.display()), hint));
+    }
+    Ok(path)
+}
+
+/// Returns all files and folders that the typed words mean: absolute, with patterns expanded, in order, each once.
+///
+/// A word that matches nothing is kept as it is, so that the report can name it, unless nothing else is left.
+/// Errors: `not_found` if no word matches anything; `usage` for a path that is not text.
+pub fn resolve_paths(words: &[OsString], context: &Context<'_>) -> Result<Vec<PathBuf>> {
+    let mut paths: Vec<PathBuf> = Vec::new();
+    let mut missing = Vec::new();
+    for word in words {
+        let path = resolve_path(word, context)?;
+        let files = if path.symlink_metadata().is_ok() { vec![path.clone()] } else { files_matching(&path) };
+        if files.is_empty() {
+            missing.push((word, path.clone()));
+            paths.push(path);
+        } else {
+            paths.extend(files);
+        }
+    }
+    if missing.len() == words.len()
+        && let Some((word, path)) = missing.first()
+    {
+        return Err(no_match(word, path));
+    }
+    let mut known_paths = std::collections::BTreeSet::new();
+    paths.retain(|path| known_paths.insert(path.clone()));
+    Ok(paths)
+}
+
+/// Makes a path absolute without touching the disk: `~` becomes the user's home folder, and a relative path starts at
+/// the folder where the command was typed.
+pub fn make_absolute(path: &Path, context: &Context<'_>) -> PathBuf {
+    let mut after_first = path.components();
+    let path = match (after_first.next(), context.user_home) {
+        (Some(Component::Normal(first)), Some(home)) if first == "~" => home.join(after_first.as_path()),
+        _ => context.cwd.join(path),
+    };
+    path.components().filter(|component| *component != Component::CurDir).collect()
+}
+
+fn is_pattern(path: &Path) -> bool {
+    path.to_str().is_some_and(|text| text.contains(['*', '?', '[']))
+}
+
+/// The files that match a path with a pattern in it, sorted; none if it has no pattern.
+fn files_matching(path: &Path) -> Vec<PathBuf> {
+    let Some(text) = path.to_str().filter(|_| is_pattern(path)) else { return Vec::new() };
+    let options = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::default() };
+    glob::glob_with(text, options)
+        .map(|files| files.filter_map(Result::ok).filter(|file| file.to_str().is_some()).collect())
+        .unwrap_or_default()
+}
+
+fn no_match(word: &OsStr, path: &Path) -> Failure {
+    let word = word.display();
+    if is_pattern(path) {
+        let folder = path.parent().unwrap_or(path).display();
+        Failure::new(Code::NotFound, format!("no file matches {word}"), format!("check what is in {folder}"))
+    } else {
+        let hint = match path.ancestors().skip(1).find(|p| p.is_dir()) {
+            Some(folder) => format!("{} exists; check the rest of the path", folder.display()),
+            None => "check the path".to_owned(),
+        };
+        Failure::new(Code::NotFound, format!("there is no file or folder {word}"), hint)
+    }
+}
+
+/// The path of a `file://` link, as file managers drop it; any other word unchanged.
+fn without_file_scheme(word: &OsStr) -> OsString {
+    let Some(address) = word.to_str().and_then(|w| w.strip_prefix("file://")) else {
+        return word.to_owned();
+    };
+    let encoded_path = address.strip_prefix("localhost").unwrap_or(address);
+    let mut path = Vec::with_capacity(encoded_path.len());
+    let mut bytes = encoded_path.bytes();
+    while let Some(byte) = bytes.next() {
+        // `%20` stands for the byte 0x20, a space.
+        match parse_hex_pair(bytes.clone()).filter(|_| byte == b'%') {
+            Some(decoded_byte) => {
+                path.push(decoded_byte);
+                // Skips the two digits.
+                bytes.nth(1);
+            }
+            None => path.push(byte),
+        }
+    }
+    String::from_utf8(path).map(OsString::from).unwrap_or_else(|_| word.to_owned())
+}
+
+/// The value of the next two hexadecimal digits; `None` if there are none.
+fn parse_hex_pair(mut bytes: std::str::Bytes<'_>) -> Option<u8> {
+    let mut digit = || char::from(bytes.next()?).to_digit(16);
+    let (high, low) = (digit()?, digit()?);
+    u8::try_from(high * 16 + low).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{GlobalFlags, settings::Settings};
+
+    fn with_context(cwd: &Path, check: impl FnOnce(&Context<'_>)) {
+        let (flags, settings) = (GlobalFlags::default(), Settings::default());
+        let user_home = Some(Path::new("/home/alice"));
+        check(&Context {
+            flags: &flags,
+            cwd,
+            user_home,
+            has_terminal: false,
+            settings: &settings,
+            lines: None,
+        });
+    }
+
+    #[test]
+    fn single_paths_become_absolute() {
+        with_context(Path::new("/here"), |at| {
+            let check = |word: &str, expect: &str| {
+                assert_eq!(resolve_path(OsStr::new(word), at).unwrap(), Path::new(expect), "{word}");
+            };
+            check("a.jpg", "/here/a.jpg");
+            check("./a.jpg", "/here/a.jpg");
+            check("../a.jpg", "/here/../a.jpg");
+            check("/a.jpg", "/a.jpg");
+            check("~", "/home/alice");
+            check("~/a.jpg", "/home/alice/a.jpg");
+            check("~a.jpg", "/here/~a.jpg");
+            check("file:///home/a%20b.jpg", "/home/a b.jpg");
+            check("file://localhost/a.jpg", "/a.jpg");
+            check("file:///100%", "/100%");
+            check("file:///100%zz", "/100%zz");
+        });
+    }
+
+    #[test]
+    fn patterns_and_missing_files() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["b.jpg", "a.jpg", ".hidden.jpg", "x[1].jpg", "c.png"] {
+            std::fs::write(dir.path().join(name), b"x").unwrap();
+        }
+        with_context(dir.path(), |at| {
+            let names = |words: &[&str]| {
+                let words: Vec<OsString> = words.iter().map(OsString::from).collect();
+                resolve_paths(&words, at).map(|found| {
+                    found
+                        .iter()
+                        .map(|p| p.file_name().unwrap().to_str().unwrap().to_owned())
+                        .collect::<Vec<_>>()
+                })
+            };
+            assert_eq!(names(&["*.jpg"]).unwrap(), ["a.jpg", "b.jpg", "x[1].jpg"]);
+            assert_eq!(names(&["b.jpg", "*.jpg"]).unwrap(), ["b.jpg", "a.jpg", "x[1].jpg"]);
+            assert_eq!(names(&["x[1].jpg"]).unwrap(), ["x[1].jpg"]);
+            assert_eq!(names(&["?.png"]).unwrap(), ["c.png"]);
+            assert_eq!(names(&["a.jpg", "no.jpg"]).unwrap(), ["a.jpg", "no.jpg"]);
+            let failure = names(&["*.gif"]).unwrap_err();
+            assert_eq!((failure.code, failure.message.as_str()), (Code::NotFound, "no file matches *.gif"));
+            let failure = names(&["no.jpg", "*.gif"]).unwrap_err();
+            assert_eq!(failure.message, "there is no file or folder no.jpg");
+            assert!(failure.hint.contains("exists; check the rest of the path"), "{}", failure.hint);
+        });
+    }
+}

@@ -1,0 +1,168 @@
+//! Turns clap's errors about wrong command lines into failures that say what to do.
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+use crate::api::{Code, Failure};
+use crate::names::{self, Spelling};
+
+/// The failure for a command line that cannot be parsed. Whoever asks for help or the version gets a clap error too, but
+/// no failure: see [`is_answer`].
+pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
+    if error.kind() == ErrorKind::InvalidSubcommand {
+        let typed = match error.get(ContextKind::InvalidSubcommand) {
+            Some(ContextValue::String(text)) => text.clone(),
+            _ => String::new(),
+        };
+        return match command_with_wrong_subcommand(error) {
+            Some(command) => unknown_subcommand(command, &typed, spelling),
+            None => unknown_command(&typed, spelling),
+        };
+    }
+    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
+        return Failure::new(Code::Usage, "this command needs more words", "add --help to see which");
+    }
+    // clap's text has the message in its first paragraph, which may have several lines, then lines that begin with
+    // `tip:` or `Usage:`.
+    let text = error.render().to_string();
+    let first_paragraph = text.split("\n\n").next().unwrap_or_default();
+    let message = first_paragraph.strip_prefix("error: ").unwrap_or(first_paragraph);
+    let message: Vec<&str> = message.lines().map(str::trim).collect();
+    let mut hints: Vec<String> = Vec::new();
+    for line in text.lines().map(str::trim) {
+        if let Some(tip) = line.strip_prefix("tip: ") {
+            hints.push(tip.to_owned());
+        } else if let Some(usage) = line.strip_prefix("Usage: ") {
+            hints.push(format!("usage: {}", respell_usage(usage, spelling)));
+        }
+    }
+    if hints.is_empty() {
+        hints.push("the same command with --help explains it, with an example".to_owned());
+    }
+    Failure::new(Code::Usage, message.join(" ").trim_end_matches('.'), hints.join("; "))
+}
+
+/// Whether clap's error is an answer: the help or the version was asked for.
+pub fn is_answer(error: &clap::Error) -> bool {
+    matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
+}
+
+/// The failure for an unknown command, with the one that was probably meant, or a note that only the shell has it.
+pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
+    let name = names::to_kebab_case(typed);
+    let shell_parser = crate::shell_parser();
+    let (known_names, as_typed): (Vec<String>, _) = match spelling {
+        Spelling::Slash => (names::prompt_command_names().to_vec(), format!("/{typed}")),
+        Spelling::Shell => {
+            (shell_parser.get_subcommands().map(|c| c.get_name().to_owned()).collect(), typed.to_owned())
+        }
+    };
+    let is_shell_command = shell_parser.find_subcommand(&name).is_some();
+    let hint = match terminal::nearest(&name, &known_names) {
+        _ if spelling == Spelling::Slash && is_shell_command => {
+            format!("it is a command of the shell: calotype {name} --help explains it")
+        }
+        Some(similar_name) => {
+            format!("did you mean {}? /help lists the commands", spell_command(similar_name, spelling))
+        }
+        None => "/help lists the commands".to_owned(),
+    };
+    Failure::new(Code::Usage, format!("unknown command {}", as_typed.escape_debug()), hint)
+}
+
+/// The command in which a word was wrong, as in `stage opne`. In clap's error only the usage line names it.
+fn command_with_wrong_subcommand(error: &clap::Error) -> Option<&'static clap::Command> {
+    let text = error.render().to_string();
+    let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: "))?;
+    let name = usage.strip_prefix("calotype ").unwrap_or(usage).split(' ').next()?;
+    crate::prompt_command(name).filter(|command| command.has_subcommands())
+}
+
+fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) -> Failure {
+    let names = command.get_subcommands().map(|subcommand| subcommand.get_name().to_owned());
+    let names: Vec<String> = names.filter(|name| name != "help").collect();
+    let command_name = spell_command(command.get_name(), spelling);
+    let hint = match terminal::nearest(typed, &names) {
+        Some(similar_name) => format!("did you mean {command_name} {similar_name}?"),
+        None => format!("it takes {}", names.join(", ")),
+    };
+    Failure::new(Code::Usage, format!("{command_name} does not know \"{}\"", typed.escape_debug()), hint)
+}
+
+/// The command as it is typed at the prompt or in the shell: `/addImage`, or `calotype add-image`.
+fn spell_command(name: &str, spelling: Spelling) -> String {
+    match spelling {
+        Spelling::Slash => format!("/{}", names::to_camel_case(name)),
+        Spelling::Shell => format!("calotype {name}"),
+    }
+}
+
+/// The arguments of a command, as in `NAME STARS`.
+pub fn arguments(command: &clap::Command) -> String {
+    let argument_texts = command.get_positionals().map(|arg| {
+        let names: Vec<&str> =
+            arg.get_value_names().unwrap_or_default().iter().map(|name| name.as_str()).collect();
+        let takes_several = arg.get_num_args().is_some_and(|n| n.max_values() > 1);
+        let ellipsis = if takes_several { "…" } else { "" };
+        match &names[..] {
+            // One argument takes several words, of which the last one means something else.
+            [first, last] => format!("{first}{ellipsis} {last}"),
+            names if arg.is_required_set() => format!("{}{ellipsis}", names.concat()),
+            names => format!("[{}{ellipsis}]", names.concat()),
+        }
+    });
+    argument_texts.collect::<Vec<_>>().join(" ")
+}
+
+/// Puts clap's usage line into the spelling of the prompt or of the shell.
+fn respell_usage(usage: &str, spelling: Spelling) -> String {
+    let usage = usage.trim_start();
+    // Some commands define their own usage line.
+    let at_prompt = usage.strip_prefix("calotype ").unwrap_or(usage);
+    match (spelling, at_prompt.split_once(' ')) {
+        (Spelling::Slash, Some((name, rest))) => format!("/{} {rest}", names::to_camel_case(name)),
+        (Spelling::Slash, None) => format!("/{}", names::to_camel_case(at_prompt)),
+        (Spelling::Shell, _) => usage.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shell(words: &[&str]) -> Failure {
+        let words = std::iter::once("calotype").chain(words.iter().copied());
+        failure(&crate::parse_shell(words).unwrap_err(), Spelling::Shell)
+    }
+
+    fn prompt(words: &[&str]) -> Failure {
+        failure(&crate::parse_line(words).unwrap_err(), Spelling::Slash)
+    }
+
+    #[test]
+    fn wrong_words_name_their_remedy() {
+        let show = |failure: Failure| {
+            assert_eq!(failure.code, Code::Usage);
+            format!("{}\n  {}\n", failure.message, failure.hint)
+        };
+        let all = [
+            show(shell(&["ad-image"])),
+            show(shell(&["xyzzy"])),
+            show(shell(&["set-role", "bob"])),
+            show(shell(&["get-images", "--min-rating", "6"])),
+            show(shell(&["get-images", "--min-rating", "-1"])),
+            show(shell(&["list", "xxx"])),
+            show(shell(&["list", "--jsn"])),
+            show(shell(&["--color", "pink", "list"])),
+            show(shell(&["sync", "--timeout", "soon"])),
+            show(shell(&["config"])),
+            show(prompt(&["getImages", "--min-rating", "6"])),
+            show(prompt(&["rateImage", "--bogus"])),
+            show(prompt(&["addUser"])),
+            show(prompt(&["adUser", "bob"])),
+            show(prompt(&["up"])),
+            show(prompt(&["stage", "opne", "a.jpg"])),
+            show(shell(&["stage", "xyzzy"])),
+        ];
+        insta::assert_snapshot!(all.join(""));
+    }
+}

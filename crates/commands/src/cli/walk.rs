@@ -1,0 +1,182 @@
+//! Tests that go through all commands: each has help and an example, and can be parsed in both spellings.
+//! `peer/tests/contract/docs.rs` compares them with docs/reference.md.
+
+use crate::names::{prompt_command_names, to_camel_case};
+use crate::{parse_line, parse_shell, prompt_parser, shell_parser};
+
+/// Words with which each command can be parsed, without the command's own name.
+fn example_arguments(name: &str) -> &'static [&'static str] {
+    match name {
+        "register" | "login" | "recover" | "add-user" | "remove-user" | "verify-user" | "block"
+        | "unblock" => &["bob"],
+        "set-role" => &["bob", "viewer"],
+        "create-album" | "enter-album" => &["trip"],
+        "remove-image" | "show" | "open" | "why" | "restore" | "verify" | "compare" => &["a.jpg"],
+        "add-image" => &["a.jpg", "b.jpg"],
+        "rate-image" => &["a.jpg", "5"],
+        "filter" | "preview" => &["a.jpg", "sepia"],
+        "save" => &["a.jpg", "out.jpg"],
+        "export" | "watch-folder" => &["out"],
+        "say" => &["hello", "there"],
+        "join" | "link" => &["7-carpet-monkey-lamp"],
+        "config" => &["show"],
+        "central" => &["trust", "zoo", "zoo", "zoo", "zoo", "zoo", "zoo"],
+        "revoke-device" => &["laptop"],
+        "escrow" => &["status"],
+        _ => &[],
+    }
+}
+
+#[test]
+fn both_spellings_parse_in_both_doors() {
+    for name in prompt_command_names() {
+        for spelling in [name.clone(), to_camel_case(name)] {
+            let line: Vec<&str> =
+                std::iter::once(spelling.as_str()).chain(example_arguments(name).iter().copied()).collect();
+            let parsed = parse_line(&line);
+            assert!(parsed.is_ok(), "{line:?}: {}", parsed.unwrap_err());
+            if !matches!(name.as_str(), "help" | "quit" | "more") {
+                let parsed = parse_shell(std::iter::once("calotype").chain(line.iter().copied()));
+                assert!(parsed.is_ok(), "{line:?}: {}", parsed.unwrap_err());
+            }
+        }
+    }
+}
+
+#[test]
+fn no_command_was_removed() {
+    let promised = "register login logout list create-album enter-album leave-album get-images get-metadata get-or-set \
+        add-image remove-image rate-image add-user set-role remove-user held verify-user filter filters verify preview compare members say chat peers status \
+        net sync export save open show watch block unblock config doctor up central demo apply fsck man completions log why undo trash restore recover \
+        recovery-words devices approve-device link revoke-device escrow";
+    let present: Vec<String> = shell_parser().get_subcommands().map(|c| c.get_name().to_owned()).collect();
+    for name in promised.split_whitespace() {
+        assert!(present.contains(&name.to_owned()), "{name} is missing");
+    }
+}
+
+#[test]
+fn every_command_has_help_and_an_example_that_parses() {
+    let all_commands = shell_parser()
+        .get_subcommands()
+        .chain(prompt_parser().get_subcommands())
+        .cloned()
+        .collect::<Vec<_>>();
+    for mut command in all_commands {
+        let name = command.get_name().to_owned();
+        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        assert!(about.len() > 8 && !about.ends_with('.'), "{name}: {about:?}");
+        for arg in command.get_arguments() {
+            assert!(arg.get_help().is_some(), "{name}: {} has no help", arg.get_id());
+        }
+        let help = command.render_long_help().to_string();
+        let examples = help.split("Example:\n").nth(1).unwrap_or_else(|| panic!("{name} has no example"));
+        let mut examples_parsed = 0;
+        for example in examples.lines().map(str::trim).filter(|line| !line.is_empty()) {
+            examples_parsed += 1;
+            // The rest of the line is for the shell.
+            let example = example.split([' ', '\t']).take_while(|word| !matches!(*word, "|" | ">"));
+            let example = &example.collect::<Vec<_>>().join(" ");
+            match example.strip_prefix('/') {
+                Some(_) => {
+                    let Ok(crate::command_line::TypedLine::Command(words)) =
+                        crate::command_line::read(example)
+                    else {
+                        panic!("{example}")
+                    };
+                    parse_line(&words).unwrap_or_else(|e| panic!("{example}: {e}"));
+                    assert_eq!(words[0], to_camel_case(&name));
+                }
+                None => {
+                    let words = crate::command_line::split(example).unwrap();
+                    parse_shell(&words).unwrap_or_else(|e| panic!("{example}: {e}"));
+                    assert!(words.contains(&name), "{example}");
+                }
+            }
+        }
+        assert!(examples_parsed >= 1, "{name}");
+    }
+}
+
+#[test]
+fn the_top_level_help_leads_with_commands() {
+    let help =
+        shell_parser().term_width(100).try_get_matches_from(["calotype", "--help"]).unwrap_err().to_string();
+    assert!(help.lines().count() <= 60, "{help}");
+    for command in shell_parser().get_subcommands() {
+        assert!(help.split_whitespace().any(|word| word == command.get_name()), "{}", command.get_name());
+    }
+    let position_of = |heading: &str| help.find(&format!("\n{heading}\n")).unwrap();
+    assert!(
+        position_of("Examples:") < position_of("Commands:")
+            && position_of("Commands:") < position_of("Options:")
+    );
+    let examples = help.split("Examples:\n").nth(1).unwrap().split("\n\n").next().unwrap();
+    for example in examples.lines() {
+        // An explanation follows after two spaces.
+        let typed = example.trim().split("  ").next().unwrap().split(" | ").next().unwrap();
+        parse_shell(crate::command_line::split(typed).unwrap())
+            .map(drop)
+            .or_else(|e| if crate::usage::is_answer(&e) { Ok(()) } else { Err(e) })
+            .unwrap();
+    }
+    insta::assert_snapshot!(help);
+}
+
+#[test]
+fn the_prompts_help_is_a_page() {
+    let overview = crate::ui::help::overview(crate::ui::Paint::Plain);
+    insta::assert_snapshot!(overview);
+    for name in prompt_command_names() {
+        let prompt_name = format!("/{}", to_camel_case(name));
+        assert!(overview.split_whitespace().any(|word| word == prompt_name), "{name}");
+    }
+    // It has to fit on the smallest usual terminal, 24 lines of 80 columns, together with the line that was typed and
+    // the next prompt.
+    let fits = |page: &str| terminal::fold::fold(page, 80).lines().count() <= 24 - 2;
+    assert!(overview.lines().all(|line| line.chars().count() <= 80));
+    assert!(fits(&overview));
+    // A group's first line begins with its name.
+    for line in overview.lines().take_while(|line| !line.is_empty()).filter(|line| !line.starts_with(' ')) {
+        let group = line.split(' ').next().unwrap();
+        let page = crate::ui::help::group_help(group, crate::ui::Paint::Plain).unwrap();
+        assert!(fits(&page), "{page}");
+    }
+    let add_image_help = crate::ui::help::command_help("addImage").unwrap();
+    assert!(
+        add_image_help.contains("Usage: /addImage [OPTIONS] <PATH>...")
+            && !add_image_help.contains("--password")
+            && add_image_help.contains("Example:\n  calotype add-image"),
+        "{add_image_help}"
+    );
+    assert_eq!(crate::ui::help::command_help("/add-image"), crate::ui::help::command_help("addImage"));
+    assert_eq!(crate::ui::help::command_help("exit"), crate::ui::help::command_help("quit"));
+    assert_eq!(crate::ui::help::command_help("nonsense"), None);
+}
+
+#[test]
+fn the_error_codes_are_documented() {
+    use crate::api::Code;
+    let doc = include_str!("../../../../docs/errors.md");
+    let codes = [
+        Code::Usage,
+        Code::Auth,
+        Code::NotFound,
+        Code::Denied,
+        Code::Unreachable,
+        Code::Partial,
+        Code::Ambiguous,
+        Code::NotAnImage,
+        Code::TooLarge,
+        Code::Damaged,
+        Code::DiskFull,
+        Code::Busy,
+        Code::Exists,
+        Code::Internal,
+    ];
+    for code in codes {
+        let name = serde_json::to_value(code).unwrap();
+        let row = format!("| `{}` | {} |", name.as_str().unwrap(), code.exit_code());
+        assert!(doc.contains(&row), "docs/errors.md lacks {row}");
+    }
+}

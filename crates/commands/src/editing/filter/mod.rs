@@ -1,0 +1,244 @@
+//! `filter`: makes filtered *versions* of one image or of many, and adds them to the album as one command. This machine makes them,
+//! or a job service (the *lab*), or members who share work.
+//!
+//! This file has the arguments, and the two requests that they become: [`Filter`] for one image and [`FilterMany`] for `--all`.
+//! The node (the running peer) carries a request out in these steps:
+//! 1. `plan.rs` finds the images that are still to be filtered (only for `--all`).
+//! 2. `making.rs` makes their versions, and `progress.rs` tells the user how far that is.
+//! 3. The versions are added to the album, and `report.rs` says what came of each image.
+
+mod making;
+mod plan;
+mod progress;
+mod report;
+
+use crdt::fact::Image;
+use decoder::explain::ExplainedError as _;
+use filters::{Draft, FilterError};
+use node::together::SharedWork;
+
+use self::making::{VersionMaker, filter_images, filter_one};
+use self::plan::plan;
+use crate::editing::lab::Lab;
+use crate::editing::together;
+use crate::editing::versions::{make_version, progress_reporter, read_recipe};
+use crate::images::adding::{
+    IfKnown, KnownEntry, add_images, check_image_name, entries_of, require_right_to_add,
+};
+use crate::prelude::*;
+use crate::select::{FilterChoice, SelectFlags};
+
+pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
+pub use crate::editing::together::Share;
+
+/// Make filtered versions of images; the originals stay as they are
+///
+/// A recipe is FILTER[:parameters], several joined by +. /filters lists the filters; /preview shows what comes out
+/// before anything is added.
+///
+/// With --all a version is made of every image that matches the flags: of originals, unless --filter says otherwise.
+/// Images that have this version already are skipped. If an image cannot be filtered, it is named, and the others are still
+/// made (exit code 7). Ctrl-C keeps the versions that are ready. One /undo takes everything back.
+///
+/// With --lab a job service does the work (docs/lab.md). One version is made here too; if it differs, nothing that the
+/// service made is added.
+///
+/// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
+/// parts of one large image. Some of their pixels are made here too and compared.
+#[derive(Debug, Args)]
+#[command(allow_missing_positional = true)]
+#[command(after_help = "Example:
+  calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
+  calotype filter --all sepia --min-rating 4
+  calotype filter --all oil:6 --lab http://studio:8480
+  calotype filter --all style:starry --together
+  /filter sunset.jpg sepia
+  /filter --all resize:1024 --by bob --name 'IMG*'")]
+pub struct Arguments {
+    /// Name of the image; none with --all
+    #[arg(value_name = "NAME")]
+    pub image: Option<String>,
+    /// What to do with it
+    pub recipe: String,
+    /// Name of the new version
+    #[arg(long = "as", value_name = "NAME2", conflicts_with = "all")]
+    pub new_name: Option<String>,
+    /// Make one of every image that matches the flags below
+    #[arg(long)]
+    pub all: bool,
+    /// Have the job service at this address make them
+    #[arg(long, value_name = "URL", requires = "all")]
+    pub lab: Option<String>,
+    /// Have members who share work help
+    #[arg(long, conflicts_with = "lab")]
+    pub together: bool,
+    /// Which of them.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let usage = |message: &str, hint: &str| Failure::new(Code::Usage, message, hint);
+        let (album, recipe, mut select) = (context.album(), self.recipe, self.select);
+        // Only the form of the recipe is checked here. The node reads it in full.
+        recipe.parse::<Draft>().map_err(|wrong| usage(&wrong.to_string(), &wrong.hint()))?;
+        match (self.image, self.all) {
+            (None, true) => {
+                // Without `--filter`, only originals are filtered.
+                select.filter = select.filter.or(Some(FilterChoice::None));
+                let request = FilterMany { album, recipe, select, lab: self.lab, together: self.together };
+                Ok(DoorTask::Ask(request.into()))
+            }
+            (Some(_), true) => Err(usage(
+                "--all takes a recipe and no name",
+                "for names that fit a pattern: --all --name 'IMG*'",
+            )),
+            (None, false) => Err(usage(
+                "which image is to be filtered?",
+                "/filter NAME RECIPE, or /filter --all RECIPE for every image",
+            )),
+            (Some(_), false) if select != SelectFlags::default() => Err(usage(
+                "these flags choose among all images, but one is named",
+                "/filter --all RECIPE with them, or /filter NAME RECIPE without",
+            )),
+            (Some(name), false) => {
+                let new_name = self.new_name.map(|name| check::image_name(&name)).transpose()?;
+                let request = Filter { album, name, recipe, new_name, together: self.together };
+                Ok(DoorTask::Ask(request.into()))
+            }
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Filter {
+    pub album: Option<String>,
+    pub name: String,
+    pub recipe: String,
+    pub new_name: Option<String>,
+    /// Whether members who share work help.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub together: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FilterMany {
+    pub album: Option<String>,
+    pub recipe: String,
+    pub select: SelectFlags,
+    /// Address of a job service that makes them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lab: Option<String>,
+    /// Whether members who share work help.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub together: bool,
+}
+
+impl Command for Filter {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let id = require_right_to_add(node, self.album.clone()).await?;
+        let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
+        let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
+        let find_source = move |node: &mut Node| {
+            let view = image_named(album_here(node, id)?, &self.name)?;
+            if node.engine.is_here(&view.image.hash) {
+                return Ok((view.name, view.image));
+            }
+            let message = format!("{} is not downloaded yet", view.name);
+            let hint = "/sync fetches what online members have";
+            Err(Failure::new(Code::NotFound, message, hint))
+        };
+        let (source_name, source) = node.with(find_source).await??;
+        let version = match self.together {
+            true => {
+                let image_count = 1;
+                let shared_work = SharedWork::begin(node, id, recipe.clone(), image_count).await;
+                let (image, maker) = ((source_name.clone(), source), VersionMaker::Together(shared_work));
+                filter_one(node, recipe, image, progress_sender, &maker).await?
+            }
+            false => {
+                make_version(node, &source, recipe, progress_sender, progress_reporter(progress_sender))
+                    .await?
+            }
+        };
+        let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
+        add_version(node, id, source_name, version, new_name).await
+    }
+}
+
+/// Adds a finished version of the image named `source` to the album.
+pub(crate) async fn add_version(
+    node: &Handle,
+    id: AlbumId,
+    source: String,
+    mut version: Image,
+    new_name: Option<String>,
+) -> Result<Reply> {
+    version.name = new_name.unwrap_or(version.name);
+    let hash = version.hash;
+    let outcome = add_images(node, id, vec![(source.clone(), version)], IfKnown::LeaveOut).await?;
+    let read_entry = move |node: &mut Node| {
+        let album = node.engine.album(&id)?;
+        let view = album.images_of_blob(&hash).into_iter().next()?;
+        Some(Reply::Filtered(FilteredImage {
+            album: album.name().to_owned(),
+            image: node.image_entry(album, &view),
+            source,
+            new: !outcome.added.is_empty(),
+        }))
+    };
+    node.with(read_entry).await?.ok_or_else(|| {
+        let message = "the version was removed as it was added";
+        Failure::new(Code::NotFound, message, "/getImages shows what is here")
+    })
+}
+
+impl Command for FilterMany {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.add_versions(node, progress_sender).await?.0.into_result()
+    }
+}
+
+impl FilterMany {
+    pub(crate) async fn add_versions(
+        self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<(FilteredImages, Option<CommandId>)> {
+        let id = require_right_to_add(node, self.album.clone()).await?;
+        let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
+        let recipe_text = recipe.to_string();
+        let select = self.select;
+        let find_images = move |node: &mut Node| plan(node, album_here(node, id)?, &select, recipe_text);
+        let (mut report, images) = node.with(find_images).await??;
+        let maker = match &self.lab {
+            Some(url) if !images.is_empty() => VersionMaker::Lab(Lab::open(url, recipe.clone()).await?),
+            None if self.together => {
+                let image_count = images.len() as u64;
+                VersionMaker::Together(SharedWork::begin(node, id, recipe.clone(), image_count).await)
+            }
+            _ => VersionMaker::ThisMachine,
+        };
+        let made = filter_images(node, recipe, images, progress_sender, &maker).await;
+        report.failed.extend(made.failed);
+        report.left = made.left;
+        match maker {
+            VersionMaker::Lab(lab) => lab.leave().await,
+            VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
+            VersionMaker::ThisMachine => {}
+        }
+        let outcome = add_images(node, id, made.versions, IfKnown::LeaveOut).await?;
+        let known_versions = outcome.known.into_iter();
+        report.already.extend(known_versions.map(|KnownEntry { source, name, hash }| KnownVersion {
+            source,
+            name,
+            hash,
+        }));
+        let read_entries = move |node: &mut Node| {
+            report.made = entries_of(node, album_here(node, id)?, &outcome.added);
+            Ok::<_, Failure>((report, outcome.command))
+        };
+        node.with(read_entries).await?
+    }
+}

@@ -1,0 +1,133 @@
+//! What the command `filter` answers, as data and as text: [`FilteredImage`] for one image, [`FilteredImages`] for `--all`.
+//! A *version* is the image that a recipe of filters makes of a *source* image.
+
+use crate::editing::together::{self, Share};
+use crate::images::entries::version_text;
+use crate::prelude::*;
+use crate::ui::failure;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FilteredImage {
+    pub album: String,
+    /// The new entry, or the known one where it was made before.
+    pub image: ImageEntry,
+    pub source: String,
+    /// `false`: this very version was here already.
+    pub new: bool,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct FilteredImages {
+    pub album: String,
+    pub recipe: String,
+    pub made: Vec<ImageEntry>,
+    /// Images that have this version already.
+    pub already: Vec<KnownVersion>,
+    pub failed: Vec<FailedVersion>,
+    /// Number of images that were to be filtered.
+    pub total: u64,
+    /// How many images were not filtered because the work was stopped.
+    pub left: u64,
+    /// Who made how much, where members helped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shares: Vec<Share>,
+}
+
+/// A version that was in the album before.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct KnownVersion {
+    /// Name of the image that it was made of.
+    pub source: String,
+    pub name: String,
+    pub hash: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FailedVersion {
+    pub source: String,
+    pub code: Code,
+    pub message: String,
+    pub hint: String,
+}
+
+impl FilteredImages {
+    /// The command's result. If some images could not be filtered, it is a failure that also carries what was made. If the
+    /// user stopped the work, it is no failure.
+    pub(crate) fn into_result(self) -> Result<Reply> {
+        let Some(first) = self.failed.first().filter(|_| self.left == 0) else {
+            return Ok(Reply::FilteredMany(self));
+        };
+        let (failed_count, done_count) = (self.failed.len(), self.made.len() + self.already.len());
+        let mut failure = if done_count == 0 {
+            let message = match failed_count {
+                1 => format!("{}: {}", first.source, first.message),
+                count => format!("none of {count} images could be filtered"),
+            };
+            Failure::new(first.code, message, first.hint.clone())
+        } else {
+            let message = format!("{failed_count} of {} could not be filtered", self.total);
+            Failure::new(Code::Partial, message, "the others are made; see each message")
+        };
+        failure.reply = Reply::FilteredMany(self).for_failure();
+        Err(failure)
+    }
+}
+
+impl Show for FilteredImage {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
+        let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
+        let recipe = shorten(self.image.recipe.as_deref().unwrap_or("?"), RECIPE_COLUMNS);
+        if !self.new {
+            let open = format!("/open {}", as_argument(&self.image.name));
+            return page_with_next(format!("{name} is {recipe} of {source} already"), open);
+        }
+        let out = format!("made {name}: {recipe} of {source} ({})", human::bytes(self.image.size));
+        let name = as_argument(&self.image.name);
+        page_with_next(out, format!("/open {name}, /save {name} PATH, /rateImage {name} 5"))
+    }
+}
+
+impl Show for FilteredImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let recipe = shorten(&self.recipe, RECIPE_COLUMNS);
+        if self.total == 0 {
+            return Page {
+                notes: format!("no image in {} matches, so none was filtered\n", clean(&self.album)),
+                next: Some(
+                    "/getImages shows all; versions are left out unless --filter names them".to_owned(),
+                ),
+                ..Page::default()
+            };
+        }
+        let made_count = self.made.len() as u64;
+        let mut parts = vec![match self.left {
+            0 => format!("made {} {recipe}", human::count(made_count, "version:", "versions:")),
+            _ => format!("{made_count} of {} made, cancelled: {recipe}", self.total),
+        }];
+        if !self.already.is_empty() {
+            parts.push(format!("{} there already", self.already.len()));
+        }
+        if !self.failed.is_empty() {
+            parts.push(format!("{} failed", self.failed.len()));
+        }
+        let row = |image: &ImageEntry| {
+            let name = shorten(&image.name, IMAGE_NAME_COLUMNS);
+            vec![left(name), right(human::bytes(image.size)), left(version_text(image).unwrap_or_default())]
+        };
+        let rows: Vec<_> = self.made.iter().map(row).collect();
+        let all_failed = self.failed.len() as u64 == self.total;
+        let out = match all_failed {
+            true => String::new(),
+            false => format!("{}\n{}", parts.join(", "), lay_out_rows("  ", &rows)),
+        };
+        let mut notes = together::shares_text(&self.shares);
+        notes.extend(
+            self.failed
+                .iter()
+                .map(|failed| failure::item_line(&failed.source, &failed.message, &failed.hint)),
+        );
+        let next = "/undo takes them all back, /getImages --filter any lists them";
+        Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
+    }
+}

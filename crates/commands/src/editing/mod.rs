@@ -1,0 +1,14 @@
+//! Commands that filter images, check and compare the results, and run the stage.
+
+pub mod apply;
+pub(crate) mod compare;
+pub(crate) mod filter;
+pub(crate) mod filters;
+pub(crate) mod lab;
+pub(crate) mod preview;
+pub(crate) mod stage;
+pub(crate) mod stage_made;
+pub(crate) mod stage_video;
+pub(crate) mod together;
+pub(crate) mod verify;
+pub(crate) mod versions;

@@ -1,0 +1,58 @@
+//! `stage keep`: adds the result of a vote to the album. On an album's stage, members have voted on a style for one image;
+//! the result is that image with the winning recipe applied, a filtered version like any other.
+//!
+//! If members who share their machines' work are making it already, this waits for them. Otherwise this machine makes it, as
+//! `/filter` does.
+
+use node::stage::{self, Refusal};
+
+use super::{act_on_stage, explain_refusal};
+use crate::api::{Filter, FilteredImage};
+use crate::filter::add_version;
+use crate::images::adding::{check_image_name, require_right_to_add};
+use crate::prelude::*;
+use crate::stage_made::store_shared_result;
+
+/// Adds the result to the album as an ordinary version, and tells the others on the stage.
+pub(super) async fn keep_result(
+    node: &Handle,
+    id: AlbumId,
+    album_label: Option<String>,
+    new_name: Option<String>,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let find_source = move |node: &mut Node| {
+        let show = node.stages.of(&id).and_then(|stage| stage.show());
+        let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+        let (image, style) = (show.image, show.style.clone());
+        let style = style.ok_or_else(|| explain_refusal(Refusal::NoResult))?;
+        let view = album_here(node, id)?.images_of_blob(&image).into_iter().next();
+        let view = view.ok_or_else(|| {
+            let message = "the image on the stage is not in the album any more";
+            Failure::new(Code::NotFound, message, "/restore brings it back")
+        })?;
+        Ok::<_, Failure>((view.name, style))
+    };
+    let (name, recipe) = node.with(find_source).await??;
+    require_right_to_add(node, album_label.clone()).await?;
+    let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+    let reply = match store_shared_result(node, id, &recipe, progress_sender).await? {
+        Some(version) => add_version(node, id, name, version, new_name).await?,
+        // Nobody shares work, so this machine makes the version.
+        None => {
+            let filter = Filter { album: album_label, name, recipe, new_name, together: false };
+            filter.run(node, progress_sender).await?
+        }
+    };
+    let Reply::Filtered(FilteredImage { image: entry, .. }) = reply else { return Ok(()) };
+    let image = BlobHash::from_hex(&entry.hash);
+    let image =
+        image.ok_or_else(|| Failure::new(Code::Internal, "the version has no hash", "please report this"))?;
+    // The name in the album itself. `entry.name` may have digits added that tell equal names apart on this device.
+    let read_name = move |node: &mut Node| {
+        let view = node.engine.album(&id)?.images_of_blob(&image).into_iter().next();
+        view.map(|view| view.image.name)
+    };
+    let name = node.with(read_name).await?.unwrap_or(entry.name);
+    act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await
+}

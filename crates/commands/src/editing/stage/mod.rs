@@ -1,0 +1,267 @@
+//! `stage`: members who are online look at one image together, and vote on a style for it. Each album has one such stage.
+//!
+//! A session goes: open an image, ask for the turn, propose recipes (filters such as `oil:4`), vote, keep the result, close.
+//! This file turns each subcommand into an act and hands it to `node::stage`, which keeps the stage; its `show()` is the
+//! running session, if there is one. One of the members' devices, the coordinator, accepts or refuses each act. Every
+//! subcommand replies with the state of the stage afterwards (`stage/state.rs`).
+
+mod keep;
+mod state;
+
+use clap::Subcommand;
+use node::stage::{self, Refusal};
+use tokio::time::{Instant, sleep};
+
+use self::keep::keep_result;
+use self::state::read_state;
+pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+use crate::editing::versions::read_recipe;
+use crate::prelude::*;
+use crate::stage_video::{add_clip, is_video};
+use crate::when::parse_duration;
+
+/// How long `propose` waits for the right to propose, after it has asked for it.
+const TURN_WAIT: Duration = Duration::from_secs(3);
+/// Time between two checks whether the right was given.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Choose a style for an image together, live
+///
+/// All members who are online see the same image and vote on a style for it. One member at a time proposes recipes, written
+/// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
+/// the one that was proposed first wins. The album changes only when somebody keeps the result, or opens a video.
+///
+/// Of a video (MP4, MOV), the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
+/// video needs ffmpeg and the right to add images; the others need neither.
+///
+/// /stage alone shows what is on the stage.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype stage open sunset.jpg
+  calotype stage propose sepia oil:4 --time 1m
+  /stage vote oil:4
+  /stage keep")]
+pub struct Arguments {
+    #[command(subcommand)]
+    pub subcommand: Option<StageSubcommand>,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum StageSubcommand {
+    /// Put an image on the stage, for all members
+    Open {
+        /// Name of the image
+        name: String,
+    },
+    /// Ask for the right to propose: one member at a time has it, for a minute
+    Ask,
+    /// Propose recipes, and let all members vote on them
+    Propose {
+        /// Recipes to vote on, written as for /filter; up to 8
+        #[arg(required = true, value_name = "RECIPE")]
+        recipes: Vec<String>,
+        /// How long the vote is open
+        #[arg(long, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
+        time: Duration,
+    },
+    /// Vote for a proposed recipe; vote again to change your vote
+    Vote {
+        /// The recipe, or its number in the list
+        recipe: String,
+    },
+    /// Add the result to the album, as /filter does
+    Keep {
+        /// Name of the new entry
+        #[arg(long = "as", value_name = "NAME")]
+        new_name: Option<String>,
+    },
+    /// Close the stage, for all members
+    Close,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let act = match self.subcommand {
+            None => StageAct::Look,
+            Some(StageSubcommand::Open { name }) => StageAct::Open { name },
+            Some(StageSubcommand::Ask) => StageAct::Ask,
+            Some(StageSubcommand::Propose { recipes, time }) => {
+                let vote_ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+                StageAct::Propose { recipes, vote_ms }
+            }
+            Some(StageSubcommand::Vote { recipe }) => StageAct::Vote { recipe },
+            Some(StageSubcommand::Keep { new_name }) => {
+                StageAct::Keep { new_name: new_name.map(|name| check::image_name(&name)).transpose()? }
+            }
+            Some(StageSubcommand::Close) => StageAct::Close,
+        };
+        Ok(DoorTask::Ask(Stage { album: context.album(), act }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Stage {
+    pub album: Option<String>,
+    pub act: StageAct,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StageAct {
+    Look,
+    Open { name: String },
+    Ask,
+    Propose { recipes: Vec<String>, vote_ms: u64 },
+    Vote { recipe: String },
+    Keep { new_name: Option<String> },
+    Close,
+}
+
+impl Command for Stage {
+    fn only_looks(&self) -> bool {
+        self.act == StageAct::Look
+    }
+
+    fn changes(&self) -> bool {
+        matches!(self.act, StageAct::Keep { .. })
+    }
+
+    fn album(&self) -> Option<&str> {
+        self.album.as_deref()
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album: album_label, act } = self;
+        let label = album_label.clone();
+        let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
+        match act {
+            StageAct::Look => {}
+            StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
+            StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
+            StageAct::Propose { recipes: typed_recipes, vote_ms } => {
+                let mut recipes = Vec::new();
+                for text in typed_recipes {
+                    recipes.push(read_recipe(node, album_label.as_deref(), &text).await?.to_string());
+                }
+                take_turn(node, id).await?;
+                act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
+            }
+            StageAct::Vote { recipe } => {
+                let vote = node.with(move |node| parse_vote(node, id, &recipe)).await??;
+                act_on_stage(node, id, vote).await?;
+            }
+            StageAct::Keep { new_name } => {
+                keep_result(node, id, album_label, new_name, progress_sender).await?;
+            }
+            StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
+        }
+        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)))).await?
+    }
+}
+
+/// Puts an image on the stage. Of a video, a clip is added to the album first, and that comes onto the stage.
+async fn open_image(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let find_image = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        rights::require_role(node, album, Role::Viewer)?;
+        let image = image_named(album, &name)?.image;
+        let is_occupied = node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
+        // No clip is made for a stage that will refuse it.
+        match is_video(&image) && is_occupied {
+            true => Err(explain_refusal(Refusal::Occupied)),
+            false => Ok(image),
+        }
+    };
+    let image = node.with(find_image).await??;
+    let (image, name) = match is_video(&image) {
+        true => add_clip(node, id, image, progress_sender).await?,
+        false => (image.hash, image.name),
+    };
+    act_on_stage(node, id, stage::MemberAct::Open { image, name }).await
+}
+
+/// Acts on the stage, and returns once the coordinator has accepted the act.
+async fn act_on_stage(node: &Handle, id: AlbumId, act: stage::MemberAct) -> Result<()> {
+    let outcome = node.with(move |node| node.act_on_stage(id, act)).await?.map_err(explain_refusal)?;
+    outcome.await.unwrap_or(Err(Refusal::NoCoordinator)).map_err(explain_refusal)
+}
+
+fn explain_refusal(why: Refusal) -> Failure {
+    let (code, hint) = match why {
+        Refusal::NoStage => (Code::NotFound, "/stage open NAME puts an image on it"),
+        Refusal::Occupied => (Code::Exists, "/stage shows it; /stage close ends it"),
+        Refusal::Asked => (Code::Exists, "/stage shows whose turn it is"),
+        Refusal::Turn => (Code::Denied, "/stage ask asks for it; /stage shows who has it"),
+        Refusal::Late => (Code::NotFound, "your vote was not counted; /stage shows what won"),
+        Refusal::NotProposed => (Code::NotFound, "/stage lists what was proposed"),
+        Refusal::Proposed => (Code::Exists, "/stage lists what was proposed"),
+        Refusal::NoResult => (Code::NotFound, "/stage propose RECIPE begins a vote"),
+        Refusal::TooMany => (Code::TooLarge, "wait for the next round, or open the stage anew"),
+        Refusal::Form => (
+            Code::Usage,
+            "a vote lasts 1 second to 10 minutes and has up to 8 recipes, each of 400 bytes at most",
+        ),
+        Refusal::NoCoordinator => (Code::Unreachable, "try again; /peers shows who is there"),
+        Refusal::Repeated | Refusal::Other => (Code::Denied, "/stage shows what is on the stage"),
+    };
+    Failure::new(code, why.to_string(), hint)
+}
+
+/// Asks for the right to propose and waits until it is given, but only if nobody has it and nobody else waits for it.
+/// The member who has it is the `performer`.
+async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
+    let is_free = move |node: &mut Node| {
+        let show = node.stages.of(&id).and_then(|stage| stage.show());
+        show.is_some_and(|show| show.performer.is_none() && show.queue.is_empty())
+    };
+    if !node.with(is_free).await? {
+        return Ok(());
+    }
+    act_on_stage(node, id, stage::MemberAct::Ask {}).await?;
+    let deadline = Instant::now() + TURN_WAIT;
+    let is_own_turn = move |node: &mut Node| {
+        let show = node.stages.of(&id).and_then(|stage| stage.show());
+        show.is_some_and(|show| show.performer.is_some() && show.performer == node.user())
+    };
+    while !node.with(is_own_turn).await? && Instant::now() < deadline {
+        sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}
+
+/// Reads what somebody votes for: a recipe, or its number in the list.
+fn parse_vote(node: &mut Node, id: AlbumId, typed: &str) -> Result<stage::MemberAct> {
+    let show = node
+        .stages
+        .of(&id)
+        .and_then(|stage| stage.show())
+        .ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+    let round = show.round.as_ref().ok_or_else(|| {
+        Failure::new(Code::NotFound, "nothing was proposed yet", "/stage propose RECIPE begins a vote")
+    })?;
+    // The list counts from 1.
+    let index = typed.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+    let recipe = match index.and_then(|index| round.proposed.get(index)) {
+        Some(numbered_recipe) => numbered_recipe.clone(),
+        // In its normal form: `Blur:2` and `blur:2` are the same recipe.
+        None => match typed.parse::<filters::Recipe>() {
+            Ok(recipe) => recipe.to_string(),
+            Err(_) => typed.to_owned(),
+        },
+    };
+    // If the vote is over, that is what the user learns instead.
+    if round.is_open && !round.proposed.contains(&recipe) {
+        let message = format!("nobody proposed {typed:?}");
+        return Err(Failure::new(
+            Code::NotFound,
+            message,
+            crate::did_you_mean(typed, &round.proposed, "/stage lists what was proposed"),
+        ));
+    }
+    Ok(stage::MemberAct::Vote { round: round.number, recipe })
+}

@@ -1,0 +1,168 @@
+//! `verify`: checks that a version is what it says. A version is an image that a recipe of filters made of another one, its
+//! source. Filters give the same pixels on every machine, so this machine can make it again, and compare that with what the
+//! author stated and sent.
+
+use crdt::fact::Version;
+use decoder::explain::ExplainedError as _;
+use messages::{Difference, Step};
+use node::verify_clip::check_clip;
+use node::verify_version::{CheckResult, check_version, checkable_recipe};
+
+use crate::editing::versions::{blocking_decoder, open_clip, progress_reporter, read_image_bytes};
+use crate::prelude::*;
+
+/// Check that a filtered version is what it says
+///
+/// A version says which recipe made it of which image. This makes it again and compares both, so that nobody has to
+/// believe its author. Ends with 0 if they are the same, with 1 if they differ, and with 7 if this version of calotype
+/// cannot tell.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype verify dusk.jpg --json
+  /verify dusk.jpg")]
+pub struct Verify {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of the version
+    pub name: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct VersionVerdict {
+    pub album: String,
+    pub name: String,
+    pub hash: String,
+    pub source: Option<String>,
+    pub version_of: String,
+    pub recipe: String,
+    /// The decoder and the release of the filters that computed the pixels, according to the author.
+    pub pixel_engine: String,
+    /// Whether the version is as stated; `null` if that cannot be told here.
+    pub verified: Option<bool>,
+    pub differs: Option<Difference>,
+    /// The first step of the recipe that was not done as stated, if that can be told.
+    pub step: Option<Step>,
+    pub why: Option<String>,
+}
+
+impl Command for Verify {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let find_version = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let view = image_named(album, &self.name)?;
+            let Some(version) = view.image.version.clone() else {
+                let message = format!("{} is an original, not a filtered version", view.name);
+                let hint = "/getImages --filter any lists the versions";
+                return Err(Failure::new(Code::Usage, message, hint));
+            };
+            let source_view = album.images_of_blob(&version.source).into_iter().next();
+            let source_name = source_view.map(|source| source.name);
+            if !node.engine.is_here(&version.source) {
+                let (source, name) = (source_name.as_deref().unwrap_or("its source"), view.name);
+                let message = format!("{source} is not downloaded yet, and {name} is made of it");
+                let hint = "/sync fetches what online members have";
+                return Err(Failure::new(Code::NotFound, message, hint));
+            }
+            Ok((album.name().to_owned(), view, version, source_name))
+        };
+        let (album, view, version, source_name) = node.with(find_version).await??;
+        let hash = view.image.hash;
+        let mut verdict = VersionVerdict {
+            album,
+            name: view.name,
+            hash: hash.hex(),
+            source: source_name,
+            version_of: version.source.hex(),
+            recipe: version.recipe.clone(),
+            pixel_engine: version.pixel_engine.clone(),
+            ..VersionVerdict::default()
+        };
+        if let Err(why) = checkable_recipe(&version) {
+            verdict.why = Some(why);
+            return Ok(Reply::Verified(verdict));
+        }
+        match make_again_and_compare(node, &version, hash, progress_sender).await? {
+            CheckResult::AsStated => verdict.verified = Some(true),
+            CheckResult::NotAsStated(mismatch) => {
+                verdict.verified = Some(false);
+                (verdict.differs, verdict.step, verdict.why) =
+                    (Some(mismatch.differs), mismatch.step, mismatch.why);
+            }
+            CheckResult::Unknown(why) => verdict.why = Some(why),
+        }
+        if let Some(is_true) = verdict.verified {
+            let note_result = move |node: &mut Node| node.note_finding(&version, &hash, is_true);
+            node.with(note_result).await?;
+        }
+        Ok(Reply::Verified(verdict))
+    }
+}
+
+/// Makes the version again from its source. `hash` is that of the version's own file.
+async fn make_again_and_compare(
+    node: &Handle,
+    version: &Version,
+    hash: BlobHash,
+    progress_sender: &ProgressSender,
+) -> Result<CheckResult> {
+    let source_bytes = read_image_bytes(node, version.source).await?;
+    // A clip is a picture that moves, and is checked frame by frame.
+    let is_clip = versions::clip::is_clip_engine(&version.pixel_engine);
+    let clip = if is_clip { open_clip(node, &source_bytes, progress_sender).await } else { Ok(None) };
+    let decode = blocking_decoder(node, progress_sender);
+    let mut report_progress = progress_reporter(progress_sender);
+    let (blobs, stated_version) = (node.blobs.clone(), version.clone());
+    let make_again = move || {
+        // Tells whether this machine computes the same pixels as all others.
+        let self_test = codec::selftest::here();
+        let stated = (&stated_version, &hash);
+        if is_clip {
+            return check_clip(self_test, stated, clip, &mut report_progress);
+        }
+        let read_version_file = || blobs.read(&hash.0).ok();
+        check_version(self_test, stated, &source_bytes, &read_version_file, &decode, &mut report_progress)
+    };
+    blocking(make_again).await.map_err(|error| error.failure())
+}
+
+impl Show for VersionVerdict {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let name = shorten(&self.name, IMAGE_NAME_COLUMNS);
+        let source = match &self.source {
+            Some(source) => shorten(source, IMAGE_NAME_COLUMNS),
+            None => human::short_id(&self.version_of),
+        };
+        let recipe = shorten(&self.recipe, RECIPE_COLUMNS);
+        let because = match &self.why {
+            Some(why) => format!(": {}", shorten(why, REASON_COLUMNS)),
+            None => String::new(),
+        };
+        let result = match (self.verified, self.differs) {
+            (Some(true), _) => format!("is verified ✓: {recipe} of {source}, to the last bit"),
+            (None, _) => format!("cannot be verified here{because}"),
+            (Some(false), Some(Difference::Recipe)) => {
+                format!("is not what it says: {recipe} cannot be made of {source}{because}")
+            }
+            (Some(false), _) => format!("is not what {recipe} of {source} gives{because}"),
+        };
+        format!("{name} {result}\n").into()
+    }
+
+    fn shortfall(&self) -> Option<Failure> {
+        let name = &self.name;
+        let (code, message, hint) = match self.verified {
+            Some(true) => return None,
+            Some(false) => (
+                Code::Damaged,
+                format!("{name} is not what it says"),
+                "/why tells who made it, /removeImage takes it out",
+            ),
+            None => (
+                Code::Partial,
+                format!("{name} cannot be judged here"),
+                "a calotype of the version that made it can tell",
+            ),
+        };
+        Some(Failure::new(code, message, hint))
+    }
+}

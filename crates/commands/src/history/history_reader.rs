@@ -1,0 +1,157 @@
+//! Reads the history of an album for people, for `log`, `undo`, `why`, `held` and the gallery. The album itself has only ids and
+//! hashes; here they become names and sentences.
+//!
+//! The history is a list of commands: each is what one user did at one go, in one or several signed edits (ops). The album
+//! says what a command did as `Deed`s, which become the [`Effect`]s of a [`LogEntry`]. A command is on hold (`held`) if its
+//! author had no right to it: it is kept, but has no effect.
+
+use crdt::history::{Command, Deed, Entry, Held, HeldReason};
+use crdt::{FactId, Found};
+use node::view::ambiguous_name_failure;
+
+use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage};
+use crate::image_choice::removed_image_named;
+use crate::prelude::*;
+
+/// Turns commands of an album's history into log entries with names.
+pub struct HistoryReader<'a> {
+    node: &'a Node,
+    pub album: &'a Album,
+    /// Names that were looked up already.
+    names: BTreeMap<UserId, String>,
+}
+
+impl<'a> HistoryReader<'a> {
+    pub fn new(node: &'a Node, album: &'a Album) -> Self {
+        HistoryReader { node, album, names: BTreeMap::new() }
+    }
+
+    /// The name of a user.
+    pub fn name(&mut self, user: &UserId) -> String {
+        self.names.entry(*user).or_insert_with(|| self.node.name_of(user)).clone()
+    }
+
+    /// Describes a command. The names of rated images are missing: see [`HistoryReader::fill_rated_names`].
+    pub fn entry(&mut self, command: &Command) -> LogEntry {
+        let deeds = self.album.deeds(command);
+        LogEntry {
+            id: command.id.hex(),
+            user: self.name(&command.user),
+            device: command.device.hex(),
+            lamport: command.lamport,
+            at: command.at.map(rfc3339),
+            seen: None,
+            did: deeds.into_iter().map(|deed| self.effect(deed)).collect(),
+            held: command.held.map(|Held { ops, reason }| {
+                let part = if ops < command.op_count() { "in part: " } else { "" };
+                format!("{part}{}", self.reason(&command.user, reason))
+            }),
+            undoes: command.undoes.map(|id| id.hex()),
+            undone_by: command.undone_by.map(|id| id.hex()),
+        }
+    }
+
+    /// Turns what the album says about a command into an effect with names.
+    fn effect(&mut self, deed: Deed) -> Effect {
+        let image_names = |images: Vec<Entry>, count| ImageNames {
+            count: count as u64,
+            images: images.into_iter().map(named_image).collect(),
+        };
+        match deed {
+            Deed::Created { name } => Effect::Created { name },
+            Deed::Added { images, count } => Effect::Added(image_names(images, count)),
+            Deed::Restored { images, count } => Effect::Restored(image_names(images, count)),
+            Deed::Removed { images, count } => Effect::Removed(image_names(images, count)),
+            Deed::Rated { image, stars, before } => {
+                Effect::Rated { name: String::new(), hash: image.hex(), stars, before }
+            }
+            Deed::Renamed { name } => Effect::Renamed { name },
+            Deed::Granted { user, role, .. } => {
+                Effect::MemberAdded { user: self.name(&user), role: role.to_string() }
+            }
+            Deed::Limited { user, role } => {
+                Effect::MemberChanged { user: self.name(&user), role: role.to_string() }
+            }
+            Deed::Accepted { ops } => Effect::Accepted { ops },
+            Deed::Revoked { device } => Effect::Revoked { device: device.hex() },
+            Deed::Other { count } => Effect::Other { count: count as u64 },
+        }
+    }
+
+    /// Fills in the names of rated images, since a rating has only the file's hash. It reads the whole album, so call
+    /// it once for all entries.
+    pub fn fill_rated_names(&self, entries: &mut [LogEntry]) {
+        // The hash of each rated file, and where its name belongs.
+        let mut rated_files = Vec::new();
+        for effect in entries.iter_mut().flat_map(|entry| &mut entry.did) {
+            if let Effect::Rated { name, hash, .. } = effect {
+                rated_files.extend(BlobHash::from_hex(hash).map(|hash| (hash, name)));
+            }
+        }
+        if rated_files.is_empty() {
+            return;
+        }
+        let names_by_hash = self.album.names_of(&rated_files.iter().map(|(hash, _)| *hash).collect());
+        for (hash, name) in rated_files {
+            let known_name = names_by_hash.get(&hash).cloned();
+            *name = known_name.unwrap_or_else(|| hash.hex()[..8].to_owned());
+        }
+    }
+
+    /// Says why an op of this user is on hold.
+    pub fn reason(&self, user: &UserId, reason: HeldReason) -> String {
+        node::news::why_held(self.node, user, reason)
+    }
+}
+
+fn named_image(entry: Entry) -> NamedImage {
+    let (version_of, recipe) = entry.version.unzip();
+    NamedImage {
+        name: entry.name,
+        hash: entry.hash.hex(),
+        dot: dot_of_fact(&entry.id),
+        version_of: version_of.map(|source| source.hex()),
+        recipe,
+    }
+}
+
+/// Identifies an element of the album (a fact) in JSON, by its dot: the device that wrote it, and its number there.
+pub fn dot_of_fact(id: &FactId) -> (String, u64) {
+    (id.actor.to_string(), id.seq)
+}
+
+/// Finds the image that a name means: in the album, in the trash, or on hold. Returns the name that it shows under, and
+/// its hash.
+pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> {
+    match image_named(album, name) {
+        Err(failure) if failure.code == Code::NotFound => {}
+        view => return view.map(|view| (view.name, view.image.hash)),
+    }
+    let removed_images = album.gone();
+    match removed_image_named(&removed_images, name) {
+        Found::One(view) => return Ok((view.name.clone(), view.image.hash)),
+        Found::Ambiguous(views) => {
+            let names = views.into_iter().map(|view| view.name.clone());
+            return Err(ambiguous_name_failure(name, names.collect()));
+        }
+        Found::None => {}
+    }
+    // What is on hold is in neither.
+    let hashes: Vec<BlobHash> = album.files_named(name).into_iter().collect();
+    match hashes[..] {
+        [hash] => Ok((name.to_owned(), hash)),
+        [] => {
+            let present_names = album.images().map(|view| view.name);
+            let removed_names = removed_images.into_iter().map(|view| view.name);
+            let names: Vec<String> = present_names.chain(removed_names).collect();
+            let list_hint = "/getImages lists what is here, /trash what was removed";
+            let hint = did_you_mean(name, &names, list_hint);
+            let message = format!("{} never had an image {name:?}", album.name());
+            Err(Failure::new(Code::NotFound, message, hint))
+        }
+        _ => {
+            let digits = hashes.iter().map(|hash| hash.hex()[..8].to_owned());
+            Err(ambiguous_name_failure(name, digits.collect()))
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! `log`: shows what happened in an album. Its history is a list of commands, each what one member did at one go. This file
+//! selects a page of them; `HistoryReader` describes each. An entry that is on hold (`held`) has no effect, as its author had
+//! no right to it.
+
+use crdt::history;
+
+use crate::history::arrivals::{fill_arrival_times, time_text};
+use crate::history::effects::{LogEntry, effects_text};
+use crate::history::history_reader::{HistoryReader, find_past_image};
+use crate::prelude::*;
+use crate::select::{parse_count, users_named};
+
+/// Show what happened, the newest first
+///
+/// One line for each command, even if it added 300 images: when, who, what, and the digits by which /undo takes it
+/// back. Times are by the clock of whoever did it. A ~ marks the time at which it arrived here, where no other is
+/// known. Nothing stands below what its author had seen before doing it. Chat is in /chat.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype log --limit 20
+  calotype log --by bob --image sunset.jpg
+  /log")]
+pub struct Log {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Show at most N entries (default: all; at the prompt: a page)
+    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
+    pub limit: Option<usize>,
+    /// Leave out the first N
+    #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
+    pub offset: usize,
+    /// Only what this member did
+    #[arg(long, value_name = "MEMBER")]
+    pub by: Option<String>,
+    /// Only what was done about this image, here or gone
+    #[arg(long, value_name = "IMAGE")]
+    pub image: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct History {
+    pub album: String,
+    /// The newest first. An entry never stands below one that its author had seen.
+    pub entries: Vec<LogEntry>,
+    /// How many newer entries were left out.
+    #[serde(default)]
+    pub offset: u64,
+    /// Whether there are older entries.
+    pub more: bool,
+}
+
+impl Command for Log {
+    const ONLY_LOOKS: bool = true;
+
+    fn next_page(&self, reply: &Reply) -> Option<Self> {
+        match reply {
+            Reply::Log(page) if page.more && !page.entries.is_empty() => {
+                Some(Self { offset: self.offset + page.entries.len(), ..self.clone() })
+            }
+            _ => None,
+        }
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (id, mut history) = node.with(move |node| self.read_history(node)).await??;
+        let entries_without_time = history.entries.iter_mut().filter(|entry| entry.at.is_none());
+        let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
+        fill_arrival_times(node, id, arrival_times).await?;
+        Ok(Reply::Log(history))
+    }
+}
+
+impl Log {
+    fn read_history(self, node: &Node) -> Result<(AlbumId, History)> {
+        let album = node.album(self.album.as_deref())?;
+        let mut reader = HistoryReader::new(node, album);
+        let author = self.by.map(|name| {
+            let not_found = format!("{name:?} was never a member of {}", album.name());
+            users_named(node, album, &name, not_found, "/getMetadata lists the members")
+        });
+        let author = author.transpose()?;
+        let files = self.image.map(|name| find_past_image(album, &name)).transpose()?.map(|(_, file)| [file]);
+        let is_wanted = |command: &history::Command| {
+            author.as_ref().is_none_or(|users| users.contains(&command.user))
+                && files.as_ref().is_none_or(|files| album.concerns(command, files))
+        };
+        let limit = self.limit.unwrap_or(usize::MAX);
+        let mut commands_left = album.history().filter(is_wanted).skip(self.offset);
+        let commands = commands_left.by_ref().take(limit);
+        let mut entries: Vec<LogEntry> = commands.map(|command| reader.entry(&command)).collect();
+        reader.fill_rated_names(&mut entries);
+        let history = History {
+            album: album.name().to_owned(),
+            entries,
+            offset: self.offset as u64,
+            more: commands_left.next().is_some(),
+        };
+        Ok((album.id(), history))
+    }
+}
+
+impl Show for History {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let row = |entry: &LogEntry| {
+            let without_effect = entry.undone_by.is_some() || entry.held.is_some();
+            let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
+            vec![
+                left(human::short_id(&entry.id)).paint(|t| paint.dim(t)),
+                left(time).paint(|t| paint.dim(t)),
+                left(entry_text(entry)).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
+            ]
+        };
+        let notes = match (self.entries.len() as u64, self.more) {
+            (0, _) => "nothing happened yet that matches\n".to_owned(),
+            (shown, true) => {
+                format!("there is more; --offset {} shows it\n", self.offset.saturating_add(shown))
+            }
+            (_, false) => String::new(),
+        };
+        Page { out: lay_out_rows("", &self.entries.iter().map(row).collect::<Vec<_>>()), notes, next: None }
+    }
+}
+
+fn entry_text(entry: &LogEntry) -> String {
+    let effects = effects_text(&entry.did);
+    let effects = match &entry.undoes {
+        Some(id) if effects.is_empty() => {
+            format!("undid {}, but nothing was left to undo", human::short_id(id))
+        }
+        Some(id) => format!("undid {}: {effects}", human::short_id(id)),
+        None => effects,
+    };
+    let hold_note = entry.held.as_ref().map(|why| format!(" (on hold: {})", shorten(why, 120)));
+    let undone = if entry.undone_by.is_some() { " (undone)" } else { "" };
+    format!("{} {effects}{}{undone}", shorten(&entry.user, USER_NAME_COLUMNS), hold_note.unwrap_or_default())
+}

@@ -1,0 +1,163 @@
+//! `restore`: brings removed images back.
+
+use crdt::story::GoneView;
+use crdt::{FactId, Found, ImageView};
+use node::view::ambiguous_name_failure;
+
+use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Bring removed images back into the album, for all members
+///
+/// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
+/// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of
+/// get-images: all of them come back or none.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype restore sunset.jpg
+  calotype restore 'IMG_00*' --by bob
+  /restore sunset.jpg moon.jpg")]
+pub struct Arguments {
+    /// Names of the images, as /trash shows them, or patterns
+    #[arg(id = "names", value_name = "NAME")]
+    pub names: Vec<String>,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
+        let ImageChoice { names, select } = which.refuse_if_empty("/restore sunset.jpg")?;
+        Ok(DoorTask::Ask(match select == SelectFlags::default() {
+            true => Restore { album, names }.into(),
+            false => RestoreImages { album, which: ImageChoice { names, select } }.into(),
+        }))
+    }
+}
+
+/// The request for images that are named, without flags.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Restore {
+    pub album: Option<String>,
+    pub names: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RestoreImages {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RestoredImages {
+    pub album: String,
+    pub restored: Vec<ImageEntry>,
+}
+
+impl Command for Restore {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        RestoreImages { album: self.album, which: ImageChoice::from_names(self.names) }
+            .run(node, progress_sender)
+            .await
+    }
+}
+
+impl Command for RestoreImages {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (restored, edit) = node.with(move |node| self.restore(node)).await??;
+        wait_until_stored(edit.durable).await?;
+        Ok(Reply::Restored(restored))
+    }
+}
+
+impl RestoreImages {
+    pub(crate) fn restore(self, node: &mut Node) -> Result<(RestoredImages, Edit)> {
+        let album = node.album(self.album.as_deref())?;
+        rights::require_role(node, album, Role::Contributor)?;
+        let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
+        let removed_images = album.gone();
+        let find_named = |name: &str| find_in_trash(album, &removed_images, name);
+        let chosen = which.find_removed(node, album, &removed_images, find_named)?;
+        let ids: Vec<_> = chosen.iter().map(|view| view.id).collect();
+        require_right_to_restore(node, album, &removed_images, &ids)?;
+        let Some(revision) = album.restore(&ids) else {
+            let hint = "/trash lists what can be restored";
+            return Err(Failure::new(Code::Usage, "no image is named", hint));
+        };
+        let id = album.id();
+        let edit = write_revision(node, id, &revision)?;
+        let album = album_here(node, id)?;
+        let me = node.user();
+        // A restored image is a new entry, of this user's.
+        let restored_entries = chosen.iter().filter_map(|removed| {
+            let mut views = album.images_of_blob(&removed.image.hash).into_iter();
+            let own_view = views.rfind(|view| Some(view.user) == me)?;
+            Some(node.image_entry(album, &own_view))
+        });
+        Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, edit))
+    }
+}
+
+/// Errors: `denied`, with who can restore the first of the `chosen` images that the user cannot.
+fn require_right_to_restore(node: &Node, album: &Album, gone: &[GoneView], chosen: &[FactId]) -> Result<()> {
+    let chosen: BTreeSet<&FactId> = chosen.iter().collect();
+    let mut refused =
+        gone.iter().filter(|image| chosen.contains(&image.id) && !rights::may_restore(node, album, image));
+    let Some(image) = refused.next() else { return Ok(()) };
+    let message = format!(
+        "only who added {} ({}), who removed it ({}) and curators can restore it",
+        image.name,
+        node.name_of(&image.added_by),
+        node.name_of(&image.removed_by)
+    );
+    let mut hint = rights::whom_to_ask(node, album, &[image.added_by, image.removed_by]);
+    let refused_count = 1 + refused.count();
+    if refused_count < chosen.len() {
+        hint.push_str(&format!(
+            "; you cannot restore {refused_count} of these {} images: --by with your name leaves them out",
+            chosen.len()
+        ));
+    }
+    Err(Failure::new(Code::Denied, message, hint))
+}
+
+fn find_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Result<ImageView> {
+    match removed_image_named(gone, name) {
+        Found::One(view) => Ok(view_of_removed(view)),
+        Found::Ambiguous(views) => {
+            let names = views.into_iter().map(|view| view.name.clone());
+            Err(ambiguous_name_failure(name, names.collect()))
+        }
+        Found::None => Err(not_in_trash(album, gone, name)),
+    }
+}
+
+fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
+    if let Found::One(view) = album.image_named(name) {
+        let message = format!("{} is not in the trash: it is in {}", view.name, album.name());
+        let hint = "/trash lists what can be restored";
+        return Failure::new(Code::Exists, message, hint);
+    }
+    let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
+    let hint = did_you_mean(name, &names, "/trash lists what can be restored");
+    let message = format!("no image {name:?} in the trash of {}", album.name());
+    Failure::new(Code::NotFound, message, hint)
+}
+
+impl Show for RestoredImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let names: Vec<String> = self.restored.iter().map(|image| image.name.clone()).collect();
+        let text = format!("restored {} in {}", human::list_names(&names, 5), clean(&self.album));
+        let mut page = page_with_next(text, "/getImages, /undo");
+        let not_downloaded = self.restored.iter().filter(|image| !image.local);
+        let missing_names: Vec<String> = not_downloaded.map(|image| image.name.clone()).collect();
+        if !missing_names.is_empty() {
+            let missing = human::list_names(&missing_names, 5);
+            page.notes = format!("not downloaded yet, coming from members who have it: {missing}\n");
+        }
+        page
+    }
+}

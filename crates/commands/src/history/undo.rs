@@ -1,0 +1,270 @@
+//! `undo`: takes back this user's last command, or another one.
+//!
+//! A command here is an entry of the album's history: what one user did at one go. Undoing erases nothing. The album works
+//! out an edit with the opposite effect (a revision), and that is written as a new command, which can be undone in turn.
+
+use crdt::FactId;
+use crdt::history::{self, Deed};
+use crdt::id::HeaderHash;
+use crdt::undo::{Left, UndoError};
+
+use crate::history::effects::{Effect, LogEntry, effects_text};
+use crate::history::history_reader::HistoryReader;
+use crate::prelude::*;
+
+/// Length of a whole id, in hexadecimal digits.
+const ID_DIGITS: usize = 64;
+
+/// Take back your last command in this album
+///
+/// That may be a whole import, a removal, a rating or a filtered version. What others did meanwhile stays. Type it
+/// again to go one command further back, or give the digits that /log shows to take back a certain one, also an undo.
+/// Changes of members are not undone: /removeUser ends what /addUser did, and the other way round.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype undo
+  /undo
+  /undo 3f2a9c1b")]
+pub struct Undo {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Command to take back, by the first digits that /log shows (default: your last one here)
+    pub command: Option<String>,
+}
+
+impl Undo {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let is_id = |digits: &&String| {
+            (DIGITS_MIN..=ID_DIGITS).contains(&digits.len())
+                && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+        };
+        if let Some(digits) = self.command.as_ref().filter(|digits| !is_id(digits)) {
+            let message = format!("{digits:?} is not the id of a command");
+            return Err(Failure::new(Code::Usage, message, "/log shows them, as in /undo 3f2a9c1b"));
+        }
+        self.album = context.album();
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct UndoReport {
+    pub album: String,
+    /// Id of the undo itself, hex: `/undo ID` brings everything back.
+    pub id: String,
+    /// The command that was taken back.
+    pub undone: LogEntry,
+    /// What taking it back changed.
+    pub did: Vec<Effect>,
+    /// The images that were left as they are.
+    pub left: Vec<LeftEntry>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LeftEntry {
+    pub name: String,
+    pub hash: String,
+    /// Why the image was not changed. `gone`: somebody has removed it since. `here`: somebody has added it again since.
+    /// `unwanted`: another command removed it too.
+    pub why: String,
+}
+
+impl Command for Undo {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (report, durable) = node.with(move |node| self.undo(node)).await??;
+        wait_until_stored(durable).await?;
+        Ok(Reply::Undone(report))
+    }
+}
+
+impl Undo {
+    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable)> {
+        let album = node.album(self.album.as_deref())?;
+        let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
+        let (user, device) = (me.author.user(), me.author.device.public());
+        rights::require_role(node, album, Role::Viewer)?;
+        // Without an id, the album chooses the user's last command on this device.
+        let command_id = self.command.map(|digits| find_command(album, &digits)).transpose()?;
+        let undo = album.undo(&user, &device, command_id.as_ref());
+        let mut undo = undo.map_err(|error| undo_failure(node, album, error))?;
+        let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
+            why: match why {
+                Left::Gone if album.images_of_blob(&entry.hash).is_empty() => "gone",
+                Left::Gone | Left::Here => "here",
+                Left::Unwanted => "unwanted",
+            }
+            .into(),
+            name: entry.name,
+            hash: entry.hash.hex(),
+        });
+        let mut left_entries: Vec<LeftEntry> = left_entries.collect();
+        left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
+        // As it reads before it is taken back.
+        let mut undone_entry = describe_command(node, album, &undo.command);
+        let album_id = album.id();
+        let Edit { command, durable } = write_revision(node, album_id, &undo.revision)?;
+        let album = album_here(node, album_id)?;
+        let (id, effects) = (command.hex(), effects_of(node, album, command));
+        undone_entry.undone_by = Some(id.clone());
+        let report = UndoReport {
+            album: album.name().to_owned(),
+            id,
+            undone: undone_entry,
+            did: effects,
+            left: left_entries,
+        };
+        Ok((report, durable))
+    }
+}
+
+/// Takes the images that the user may not restore out of the facts that an undo brings back, and returns them. These are
+/// images that came back after the user's removal, and that somebody else has removed since.
+fn leave_out_unrestorable(node: &Node, album: &Album, again: &mut Vec<FactId>) -> Vec<LeftEntry> {
+    let mut left_entries = Vec::new();
+    if again.is_empty() {
+        return left_entries;
+    }
+    let refused = album.gone().into_iter().filter(|gone| !rights::may_restore(node, album, gone));
+    let refused: BTreeSet<(String, BlobHash)> =
+        refused.map(|gone| (gone.image.name, gone.image.hash)).collect();
+    again.retain(|id| match album.fact(id).map(|element| element.fact) {
+        Some(Fact::Image(image)) if refused.contains(&(image.name.clone(), image.hash)) => {
+            left_entries.push(LeftEntry { name: image.name, hash: image.hash.hex(), why: "unwanted".into() });
+            false
+        }
+        _ => true,
+    });
+    left_entries
+}
+
+/// Describes a command with the names of all images that it rated.
+fn describe_command(node: &Node, album: &Album, command: &history::Command) -> LogEntry {
+    let mut reader = HistoryReader::new(node, album);
+    let mut entry = reader.entry(command);
+    reader.fill_rated_names(std::slice::from_mut(&mut entry));
+    entry
+}
+
+/// What a command did that was just written. It is among the newest, so the search is short.
+pub(crate) fn effects_of(node: &Node, album: &Album, id: CommandId) -> Vec<Effect> {
+    let command = album.history().find(|command| command.id == id);
+    command.map(|command| describe_command(node, album, &command).did).unwrap_or_default()
+}
+
+/// Finds the command that the first digits of an id mean.
+fn find_command(album: &Album, digits: &str) -> Result<HeaderHash> {
+    let ops = album.ops_named(digits);
+    match ops[..] {
+        [op] => Ok(op),
+        [] => Err(unknown_command(digits, album)),
+        _ => {
+            let ids: Vec<String> = ops.iter().map(|op| op.hex()[..16].to_owned()).collect();
+            let message = format!("{digits} could be {} commands", ids.len());
+            Err(Failure::new(Code::Ambiguous, message, format!("give one of: {}", ids.join(", "))))
+        }
+    }
+}
+
+fn unknown_command(digits: &str, album: &Album) -> Failure {
+    let message = format!("{} has no command {digits}", album.name());
+    Failure::new(Code::NotFound, message, "/log shows them")
+}
+
+/// Explains to the user why a command cannot be taken back.
+fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
+    let short_id = |command: &history::Command| command.id.hex()[..8].to_owned();
+    let log_hint = "/undo ID takes back an earlier command; /log shows them".to_owned();
+    let (code, message, hint) = match error {
+        UndoError::Nothing => {
+            let message = format!("nothing is left in {} that you did on this device", album.name());
+            (Code::NotFound, message, log_hint)
+        }
+        UndoError::Unknown => return unknown_command("with these digits", album),
+        UndoError::NotYours(command) => {
+            let author = node.name_of(&command.user);
+            let message =
+                format!("{author} did {}; you can only undo what you did yourself", short_id(&command));
+            let hint = match album.deeds(&command).into_iter().next() {
+                Some(Deed::Removed { images, .. }) if !images.is_empty() => {
+                    format!(
+                        "/restore {} brings it back, if you added it or are a curator",
+                        as_argument(&images[0].name)
+                    )
+                }
+                Some(Deed::Added { images, .. } | Deed::Restored { images, .. }) if !images.is_empty() => {
+                    let name = as_argument(&images[0].name);
+                    format!("/removeImage {name} removes it, if your role allows")
+                }
+                _ => "they can undo it themselves".to_owned(),
+            };
+            (Code::Denied, message, hint)
+        }
+        UndoError::Undone(command) => {
+            let undoing_id = command.undone_by.map(|id| id.hex()[..8].to_owned());
+            let hint = format!("/undo {} brings it back", undoing_id.unwrap_or_default());
+            (Code::Exists, format!("{} is undone already", short_id(&command)), hint)
+        }
+        UndoError::Held(command) => {
+            let hold_reason = HistoryReader::new(node, album).entry(&command).held.unwrap_or_default();
+            let message = format!("{} has no effect that could be undone: {hold_reason}", short_id(&command));
+            (Code::Denied, message, log_hint)
+        }
+        UndoError::Membership(command) => {
+            let effect = HistoryReader::new(node, album).entry(&command).did.into_iter().next();
+            let (what, remedy) = match effect {
+                Some(Effect::MemberAdded { user, .. }) => {
+                    (format!("that {user} was let in"), format!("/removeUser {user} ends the membership"))
+                }
+                Some(Effect::MemberChanged { user, role }) if role == "none" => {
+                    (format!("that {user} was removed"), format!("/addUser {user} lets them in again"))
+                }
+                Some(Effect::Created { .. }) => {
+                    ("that an album was made".to_owned(), "/leaveAlbum closes it here".to_owned())
+                }
+                _ => ("who may do what".to_owned(), "/getMetadata shows who may do what".to_owned()),
+            };
+            let id = short_id(&command);
+            let message = format!("{what} is not undone ({id}): others may have built on it");
+            (Code::Denied, message, format!("{remedy}; {log_hint}"))
+        }
+    };
+    Failure::new(code, message, hint)
+}
+
+impl Show for UndoReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let undone_effects = effects_text(&self.undone.did);
+        let undone = match &self.undone.undoes {
+            Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),
+            Some(id) => format!("the undo of {}: {undone_effects}", human::short_id(id)),
+            None => undone_effects,
+        };
+        let left_note = |why: &str, explanation: &str| {
+            let entries = self.left.iter().filter(|entry| entry.why == why);
+            let names: Vec<String> = entries.map(|entry| entry.name.clone()).collect();
+            if names.is_empty() {
+                String::new()
+            } else {
+                format!("{explanation}: {}\n", human::list_names(&names, 5))
+            }
+        };
+        let id = human::short_id(&self.id);
+        let (out, next) = match effects_text(&self.did) {
+            effects if effects.is_empty() => (
+                format!("nothing is left to undo of \"{undone}\"\n"),
+                "/undo goes one step further back".to_owned(),
+            ),
+            effects => (
+                format!("undid: {undone}\n  {effects}\n"),
+                format!("/undo {id} brings it back, /undo goes one step further back"),
+            ),
+        };
+        Page {
+            out,
+            notes: left_note("gone", "removed already; /restore brings it back")
+                + &left_note("here", "in the album again already")
+                + &left_note("unwanted", "still removed, as others removed it too; /trash tells who"),
+            next: Some(next),
+        }
+    }
+}

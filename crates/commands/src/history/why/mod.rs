@@ -1,0 +1,185 @@
+//! `why`: tells how an image came to be in the album, or to be gone.
+//!
+//! The album knows the story of each file: one scene for each command that did something about it. This file turns the scenes
+//! into [`StoryEvent`]s, with names and times in place of ids; `why/page.rs` puts them into words.
+//!
+//! An op is one signed edit, identified by the hash of its header. Each add and each rating in it has a dot: its writer, and its
+//! number there. A removal removes only the dots that its author had seen, so an add at the same moment stays.
+
+mod page;
+
+use crdt::FactId;
+use crdt::story::{Scene, SceneAct};
+
+use crate::history::arrivals::fill_arrival_times;
+use crate::history::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use crate::prelude::*;
+
+/// Tell why an image is here, or why it is gone
+///
+/// Who added it and on which device, who rated it, what was made of it, who removed it. If somebody added an image
+/// while another member removed it, it stays; this tells so. The dots are the numbers of /getOrSet.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype why sunset.jpg --json
+  /why sunset.jpg")]
+pub struct Why {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of the image, in the album or in the trash
+    pub name: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Story {
+    pub album: String,
+    /// The name that was asked for, as it shows now or did last.
+    pub name: String,
+    pub hash: String,
+    /// Whether it is in the album now.
+    pub here: bool,
+    /// What was done about the image, the oldest first.
+    pub events: Vec<StoryEvent>,
+    /// Hashes of other images that have or had this name.
+    pub same_name: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct StoryEvent {
+    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`.
+    pub kind: String,
+    /// Hash of the header of the op that did it, hex.
+    pub header: String,
+    pub user: String,
+    pub device: String,
+    /// When, RFC 3339 UTC, by the author's clock; `null` if the op has no time.
+    pub at: Option<String>,
+    /// When it arrived here, RFC 3339 UTC, for events without `at`; `null` if it came before this was noted.
+    pub seen: Option<String>,
+    /// Why it has no effect; `null` if it has one.
+    pub held: Option<String>,
+    /// The dot of what was added, rated or made.
+    pub dot: Option<(String, u64)>,
+    /// Whether what was added, rated or made still counts.
+    pub live: Option<bool>,
+    /// For an add, the name that was given; for a version, its name.
+    pub name: Option<String>,
+    pub size: Option<u64>,
+    pub version_of: Option<String>,
+    /// Name of the original here, or the last one that it had.
+    #[serde(default)]
+    pub source: Option<String>,
+    pub recipe: Option<String>,
+    pub stars: Option<u8>,
+    /// For a removal: the adds that its author had seen, and so removed. For `unrated`: the ratings that were taken back.
+    pub saw: Vec<Dot>,
+    /// For a removal: adds that happened at the same time without being seen, and so stayed.
+    pub missed: Vec<Dot>,
+}
+
+/// An add or a rating that a removal saw or missed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Dot {
+    pub dot: (String, u64),
+    pub header: String,
+    pub user: String,
+}
+
+impl Command for Why {
+    const ONLY_LOOKS: bool = true;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (album_id, mut story) = node.with(move |node| self.read_story(node)).await??;
+        let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
+        let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
+        fill_arrival_times(node, album_id, arrivals).await?;
+        Ok(Reply::Why(story))
+    }
+}
+
+impl Why {
+    /// Reads the story, still without the times of arrival.
+    fn read_story(self, node: &Node) -> Result<(AlbumId, Story)> {
+        let album = node.album(self.album.as_deref())?;
+        let (shown_name, hash) = find_past_image(album, &self.name)?;
+        let mut reader = HistoryReader::new(node, album);
+        let scenes = album.story(&hash).scenes.into_iter();
+        let present_view = album.images_of_blob(&hash).into_iter().next();
+        let added_name = present_view.as_ref().map_or(&self.name, |view| &view.image.name);
+        let mut hashes_with_name = album.files_named(added_name);
+        hashes_with_name.remove(&hash);
+        let story = Story {
+            album: album.name().to_owned(),
+            name: shown_name,
+            hash: hash.hex(),
+            here: present_view.is_some(),
+            events: scenes.map(|scene| event_of_scene(&mut reader, scene)).collect(),
+            same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),
+        };
+        Ok((album.id(), story))
+    }
+}
+
+/// Turns what the album says about a command into an event with names.
+fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
+    let event = StoryEvent {
+        header: scene.header.hex(),
+        user: reader.name(&scene.user),
+        device: scene.device.hex(),
+        at: scene.at.map(rfc3339),
+        held: scene.held.map(|reason| reader.reason(&scene.user, reason)),
+        ..StoryEvent::default()
+    };
+    match scene.act {
+        SceneAct::Added { id, image, live, again } => {
+            let source = image.version.as_ref().map(|version| version.source);
+            let source_names = source.map(|source| reader.album.names_of(&[source].into()));
+            StoryEvent {
+                kind: if again { "restored" } else { "added" }.into(),
+                dot: Some(dot_of_fact(&id)),
+                live: Some(live),
+                name: Some(image.name),
+                size: Some(image.size),
+                source: source_names.and_then(|names| names.into_values().next()),
+                version_of: source.map(|source| source.hex()),
+                recipe: image.version.map(|version| version.recipe),
+                ..event
+            }
+        }
+        SceneAct::Removed { saw, missed } => {
+            let (saw, missed) = (describe_dots(reader, saw), describe_dots(reader, missed));
+            StoryEvent { kind: "removed".into(), saw, missed, ..event }
+        }
+        SceneAct::Rated { id, stars, live } => StoryEvent {
+            kind: "rated".into(),
+            dot: Some(dot_of_fact(&id)),
+            live: Some(live),
+            stars: Some(stars),
+            ..event
+        },
+        SceneAct::Unrated { saw } => {
+            StoryEvent { kind: "unrated".into(), saw: describe_dots(reader, saw), ..event }
+        }
+        SceneAct::Versioned { id, name, recipe, live } => StoryEvent {
+            kind: "versioned".into(),
+            dot: Some(dot_of_fact(&id)),
+            live: Some(live),
+            name: Some(name),
+            recipe: Some(recipe),
+            ..event
+        },
+    }
+}
+
+/// Describes adds or ratings by their dots and authors.
+fn describe_dots(reader: &mut HistoryReader<'_>, ids: Vec<FactId>) -> Vec<Dot> {
+    let dot = |id: FactId| {
+        let author = reader.album.author_of(&id.header);
+        Dot {
+            dot: dot_of_fact(&id),
+            header: id.header.hex(),
+            user: author.map(|user| reader.name(&user)).unwrap_or_default(),
+        }
+    };
+    ids.into_iter().map(dot).collect()
+}

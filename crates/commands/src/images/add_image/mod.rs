@@ -1,0 +1,242 @@
+//! `add-image`: adds files and folders to an album.
+//!
+//! The node finds the files, imports them (reads, checks and stores their bytes), and then adds all new images to the album in
+//! one edit. `add_image/report.rs` has the reply. `add_image/classic.rs` has the command's other form,
+//! `/addImage NAME HASH SIZE`, which adds an entry without a file. `add_image/removed.rs` keeps removed images from coming back.
+
+mod classic;
+mod removed;
+mod report;
+
+use std::ffi::OsString;
+
+use crdt::fact::Image;
+use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
+
+use self::classic::parse_classic;
+pub use self::classic::{AddClassic, AddClassics};
+pub(crate) use self::removed::FoundBy;
+pub use self::removed::RemovedFile;
+pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
+use crate::images::adding::{IfKnown, add_images, check_image_name, entries_of, require_right_to_add};
+use crate::images::importing::import_all;
+use crate::prelude::*;
+
+/// Add photos and videos to the album: files, folders, patterns
+///
+/// Folders are searched for photos and videos; those of a kind that calotype does not take are named. A picture that
+/// the album has already is not added twice, and one that was removed only if you name its file. Where a photo does not
+/// say when it was taken, a file beside it may (x.jpg.xmp, x.xmp, or the JSON of Google's export).
+///
+/// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
+/// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
+/// place, the file is named. The setting strip_gps = true does it always.
+///
+/// Exactly three words, NAME HASH SIZE, add an entry without a file: a name, the file's BLAKE3 hash in 64 hex digits
+/// and its size in bytes. Another member may bring the file later.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype add-image ~/trip/*.jpg ~/more
+  /addImage ~/trip/*.jpg ~/more")]
+pub struct Arguments {
+    /// Files, folders, patterns such as *.jpg; or NAME HASH SIZE
+    #[arg(required = true, value_name = "PATH")]
+    pub paths: Vec<OsString>,
+    /// Name in the album, for a single file; it is then added even if the album has it under another name
+    #[arg(long = "as", value_name = "NAME")]
+    pub name: Option<String>,
+    /// Remove the place where the photos were taken
+    #[arg(long)]
+    pub strip_gps: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        if let Some(mut classic) = parse_classic(&self.paths) {
+            classic.album = context.album();
+            classic.name = check::image_name(&classic.name)?;
+            return Ok(DoorTask::Ask(classic.into()));
+        }
+        let paths = paths::resolve_paths(&self.paths, context)?;
+        if self.name.is_some() && (paths.len() != 1 || paths[0].is_dir()) {
+            let hint = "add the others without --as; each entry then has its file's name";
+            return Err(Failure::new(Code::Usage, "--as fits one file only", hint));
+        }
+        let add = AddImage {
+            album: context.album(),
+            paths,
+            name: self.name.map(|name| check::image_name(&name)).transpose()?,
+            strip_gps: self.strip_gps || context.settings.strip_gps.value,
+        };
+        Ok(DoorTask::Ask(add.into()))
+    }
+}
+
+/// Files and folders, already expanded from `~` and patterns.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AddImage {
+    pub album: Option<String>,
+    pub paths: Vec<PathBuf>,
+    pub name: Option<String>,
+    #[serde(default)]
+    pub strip_gps: bool,
+}
+
+impl Command for AddImage {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.add_files(FoundBy::User, node, progress_sender).await?.0.into_result()
+    }
+}
+
+impl AddImage {
+    pub(crate) async fn add_files(
+        self,
+        found_by: FoundBy,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<(AddedImages, Option<CommandId>)> {
+        let name = self.name.as_deref().map(check_image_name).transpose()?;
+        let id = require_right_to_add(node, self.album).await?;
+        let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
+        let (files, mut report) = blocking(move || list_files(&self.paths)).await;
+        if name.is_some() && files.len() != 1 {
+            let message = format!("--as gives one name, but there are {} files", files.len());
+            let hint = "add them without --as, or one at a time";
+            return Err(Failure::new(Code::Usage, message, hint));
+        }
+        let file_count = files.len() as u64;
+        let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
+        let import = Import::new(node, id, name, self.strip_gps).without(unwanted);
+        let outcomes = import_all(import, files, progress_sender, node).await;
+        report.left = file_count - outcomes.len() as u64;
+        let (mut images, mut removed_files) = (Vec::new(), Vec::new());
+        for outcome in outcomes {
+            match outcome {
+                Ok(ImportedFile::New(file)) => images.push(report.note_file(*file)),
+                Ok(ImportedFile::Known(known)) => report.already.push(known.into()),
+                Ok(ImportedFile::Unwanted(path, hash)) => removed_files.push((path, hash)),
+                Err(failure) => report.failed.push(failure),
+            }
+        }
+        report.removed = removed::describe(node, id, removed_files).await?;
+        let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
+        report.add(node, id, images, if_known).await
+    }
+}
+
+/// Finds the files to import at these paths, which may be folders. The report has what cannot be imported.
+fn list_files(paths: &[PathBuf]) -> (Vec<PathBuf>, AddedImages) {
+    let (mut files, mut report) = (Vec::new(), AddedImages::default());
+    let mut unsupported: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    import::find_files(paths, &mut |listed| match listed {
+        FoundPath::File(path) => files.push(path),
+        FoundPath::Failed(failure) => report.failed.push(failure),
+        FoundPath::Unsupported(path, kind) => {
+            unsupported.entry(kind).or_default().push(path.display().to_string())
+        }
+        FoundPath::OtherFile => report.skipped += 1,
+    });
+    let unsupported = unsupported.into_iter();
+    report.left_out =
+        unsupported.map(|(kind, paths)| UnsupportedFiles { kind: kind.to_owned(), paths }).collect();
+    (files, report)
+}
+
+/// An image that the album does not have yet.
+struct NewImage {
+    path: String,
+    image: Image,
+    /// When the photo was taken, in microseconds after the second that `image` states.
+    micros: u32,
+}
+
+/// Puts photos of the same second in the order in which they were taken; all others stay where they are. The album keeps
+/// the order in which images are added, so the photos of a burst stay in order.
+///
+/// With the times taken, in seconds: `a 5.9, b unknown, c 6.0, d 5.1` becomes `d, b, c, a`. Only `a` and `d` share a second.
+fn sort_bursts(images: Vec<NewImage>) -> Vec<NewImage> {
+    let mut positions_by_second = BTreeMap::<&str, Vec<usize>>::new();
+    for (position, new_image) in images.iter().enumerate() {
+        if let Some(second) = &new_image.image.taken {
+            positions_by_second.entry(second).or_default().push(position);
+        }
+    }
+    // For each new position, the old position of the image that comes there.
+    let mut order: Vec<usize> = (0..images.len()).collect();
+    for positions in positions_by_second.into_values() {
+        let mut by_time_taken = positions.clone();
+        by_time_taken.sort_by_key(|position| images[*position].micros);
+        for (new_position, old_position) in positions.into_iter().zip(by_time_taken) {
+            order[new_position] = old_position;
+        }
+    }
+    let mut images: Vec<Option<NewImage>> = images.into_iter().map(Some).collect();
+    order.into_iter().filter_map(|old_position| images[old_position].take()).collect()
+}
+
+impl AddedImages {
+    /// Notes whether the GPS position was removed from a checked file, and returns its image.
+    fn note_file(&mut self, file: CheckedFile) -> NewImage {
+        let path = file.path.display().to_string();
+        if file.stripped {
+            self.stripped.push(path.clone());
+        }
+        if !file.unread.is_empty() {
+            self.location_unsure.push(UnsureFile { path: path.clone(), parts: file.unread });
+        }
+        NewImage { path, image: file.image, micros: file.micros }
+    }
+
+    /// Adds the images to the album, and returns the report and the id of the command. Each image comes with the path of its file.
+    async fn add(
+        mut self,
+        node: &Handle,
+        id: AlbumId,
+        images: Vec<(String, Image)>,
+        if_known: IfKnown,
+    ) -> Result<(AddedImages, Option<CommandId>)> {
+        let outcome = add_images(node, id, images, if_known).await?;
+        self.already.extend(outcome.known.into_iter().map(KnownImage::from));
+        let read_entries = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            self.album = album.name().to_owned();
+            self.added = entries_of(node, album, &outcome.added);
+            Ok::<_, Failure>((self, outcome.command))
+        };
+        node.with(read_entries).await?
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn photos_of_one_second_are_in_the_order_in_which_they_were_taken() {
+        let image = |name: &str, taken: Option<&str>, micros| {
+            let image = Image {
+                name: name.to_owned(),
+                hash: BlobHash([0; 32]),
+                size: 1,
+                at: 1,
+                shape: None,
+                taken: taken.map(str::to_owned),
+                damaged: false,
+                preview: None,
+                version: None,
+            };
+            NewImage { path: name.to_owned(), image, micros }
+        };
+        let (one, two) = (Some("2024-07-14T18:30:05"), Some("2024-07-14T18:30:06"));
+        let images = vec![
+            image("a", one, 900_000),
+            image("b", None, 0),
+            image("c", two, 7),
+            image("d", one, 100_000),
+            image("e", None, 0),
+            image("f", one, 500_000),
+        ];
+        let names: Vec<String> = sort_bursts(images).into_iter().map(|image| image.path).collect();
+        assert_eq!(names, ["d", "b", "c", "f", "e", "a"]);
+    }
+}

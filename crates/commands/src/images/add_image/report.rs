@@ -1,0 +1,185 @@
+//! The reply of `add-image`: what became of each file. `add_image.rs` fills it in while it imports. This file decides whether the
+//! command counts as failed, and how the reply reads as text.
+
+use node::import::{FailedFile, KnownFile};
+
+use super::removed::{self, RemovedFile};
+use crate::images::adding::KnownEntry;
+use crate::prelude::*;
+use crate::ui::{failure, unremoved_place_note};
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct AddedImages {
+    pub album: String,
+    pub added: Vec<ImageEntry>,
+    /// Files whose bytes the album had already.
+    pub already: Vec<KnownImage>,
+    /// Files in folders whose images were removed from the album, and stay so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<RemovedFile>,
+    pub failed: Vec<FailedFile>,
+    /// Files from which the place where they were taken was removed, as `--strip-gps` asks. The stored bytes differ from the
+    /// file.
+    #[serde(default)]
+    pub stripped: Vec<String>,
+    /// Files that may still tell where they were taken, in a part that could not be checked.
+    #[serde(default)]
+    pub location_unsure: Vec<UnsureFile>,
+    /// Photos and videos in folders, of kinds that are not supported.
+    #[serde(default)]
+    pub left_out: Vec<UnsupportedFiles>,
+    /// Number of files in folders that are neither photos nor videos.
+    pub skipped: u64,
+    /// Files not looked at because the import was stopped.
+    pub left: u64,
+}
+
+/// Files in folders, all of one kind that is not supported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsupportedFiles {
+    /// `video (AVI)`
+    pub kind: String,
+    pub paths: Vec<String>,
+}
+
+/// A file that may still tell where it was taken, although the place was to be removed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsureFile {
+    pub path: String,
+    /// The parts of the file that could not be checked.
+    pub parts: Vec<String>,
+}
+
+/// A file whose bytes the album has already, as the image `name`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct KnownImage {
+    /// The path of the file; for an entry without a file, its name.
+    pub path: String,
+    pub name: String,
+    pub hash: String,
+}
+
+impl From<KnownEntry> for KnownImage {
+    fn from(KnownEntry { source, name, hash }: KnownEntry) -> Self {
+        KnownImage { path: source, name, hash }
+    }
+}
+
+impl From<KnownFile> for KnownImage {
+    fn from(KnownFile { path, hash, name }: KnownFile) -> Self {
+        Self { path: path.display().to_string(), name, hash: hash.hex() }
+    }
+}
+
+impl AddedImages {
+    /// The command's result. If some files could not be added, it is a failure that also carries what was added.
+    pub(crate) fn into_result(self) -> Result<Reply> {
+        let (failed_count, done_count) = (self.failed.len(), self.added.len() + self.already.len());
+        let mut failure = match self.failed.first() {
+            None if self.left_out.is_empty() => return Ok(Reply::Added(self)),
+            None => {
+                let unsupported_count = self.left_out.iter().map(|files| files.paths.len() as u64).sum();
+                let what = human::count(unsupported_count, "photo or video", "photos and videos");
+                let message = format!("{what} of a kind that is not supported yet: not added");
+                Failure::new(Code::Partial, message, "save them as JPEG, PNG or MP4 and add those")
+            }
+            Some(first) if done_count == 0 => {
+                let message = format!("{}: {}", first.path, first.message);
+                Failure::new(first.code, message, first.hint.clone())
+            }
+            Some(_) => {
+                let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
+                Failure::new(Code::Partial, message, "the others are in the album; see each message")
+            }
+        };
+        failure.reply = Reply::Added(self).for_failure();
+        Err(failure)
+    }
+
+    /// `added 3 images, 1 already here, 2 failed`
+    fn summary(&self) -> String {
+        let mut parts = vec![format!("added {}", human::count(self.added.len() as u64, "image", "images"))];
+        if !self.already.is_empty() {
+            parts.push(format!("{} already here", self.already.len()));
+        }
+        if !self.removed.is_empty() {
+            parts.push(format!("{} left out as removed", self.removed.len()));
+        }
+        if !self.failed.is_empty() {
+            parts.push(format!("{} failed", self.failed.len()));
+        }
+        if self.skipped > 0 {
+            parts.push(format!("{} skipped", human::count(self.skipped, "other file", "other files")));
+        }
+        if self.left > 0 {
+            parts.push(format!("stopped with {} not looked at", self.left));
+        }
+        parts.join(", ")
+    }
+
+    fn unsupported_files_text(&self) -> String {
+        let line = |files: &UnsupportedFiles| {
+            let names: Vec<String> = files.paths.iter().map(|path| file_name(path).to_owned()).collect();
+            format!("  not added, {}: {}\n", shorten(&files.kind, 40), human::list_names(&names, 5))
+        };
+        self.left_out.iter().map(line).collect()
+    }
+
+    /// One remark for all files with the same unreadable parts, as the photos of one camera have.
+    fn unsure_files_text(&self) -> String {
+        let mut paths_by_parts = BTreeMap::<&[String], Vec<String>>::new();
+        for file in &self.location_unsure {
+            paths_by_parts.entry(&file.parts).or_default().push(file.path.clone());
+        }
+        paths_by_parts.iter().map(|(parts, paths)| unremoved_place_note(paths, parts)).collect()
+    }
+}
+
+impl Show for AddedImages {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let all_failed = self.added.is_empty() && self.already.is_empty() && !self.failed.is_empty();
+        let mut out = if all_failed { String::new() } else { format!("{}\n", self.summary()) };
+        let row = |image: &ImageEntry| {
+            let pixels = match (image.width, image.height) {
+                (Some(width), Some(height)) => format!("{width}×{height}"),
+                _ => "the file may come later".to_owned(),
+            };
+            let name = shorten(&image.name, IMAGE_NAME_COLUMNS);
+            vec![left(name), right(human::bytes(image.size)), left(pixels)]
+        };
+        let rows: Vec<_> = self.added.iter().map(row).collect();
+        out.push_str(&lay_out_rows("  ", &rows));
+        for known in &self.already {
+            let (path, name) = (clean(&known.path), shorten(&known.name, IMAGE_NAME_COLUMNS));
+            out.push_str(&format!("  {} is here as {name}\n", paint.dim(&path)));
+        }
+        let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
+        let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
+        if !stripped.is_empty() {
+            out.push_str(&format!(
+                "  place removed from {}: the file in the album differs from yours\n",
+                human::list_names(&stripped, 3)
+            ));
+        }
+        let mut notes = self.unsupported_files_text() + &self.unsure_files_text();
+        notes.push_str(&removed::notes(&self.removed));
+        // If a single file failed, the command's own failure says why.
+        if !(all_failed && self.failed.len() == 1) {
+            notes.extend(
+                self.failed.iter().map(|file| failure::item_line(&file.path, &file.message, &file.hint)),
+            );
+        }
+        let next = self.added.first().map(|image| {
+            let name = as_argument(&image.name);
+            // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
+            let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
+            format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")
+        });
+        Page { out, notes, next }
+    }
+}
+
+/// The last part of a path.
+fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}

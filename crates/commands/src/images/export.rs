@@ -1,0 +1,129 @@
+//! `export`: writes the images of an album, originals and versions, into a folder or an archive.
+
+use std::ffi::OsString;
+
+use crate::images::writing::{ArchiveWriter, FolderWriter, ImageWriter, images_to_write, write_images};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Write all images into a folder, byte for byte
+///
+/// The folder is made if it does not exist. If you export into the same folder again, only what is new is written. A file
+/// that is there with other bytes stays as it is and is named (exit code 7). The file names work on every disk: if two names
+/// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
+/// writes one archive instead.
+///
+/// Flags write only some of the images; get-images --help explains them.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype export ~/trip-backup
+  calotype export --zip trip.zip --min-rating 4
+  calotype export ~/best --sort rating --limit 20
+  /export ~/trip-backup")]
+pub struct Arguments {
+    /// Folder to write into
+    #[arg(required_unless_present = "zip", conflicts_with = "zip")]
+    pub dir: Option<OsString>,
+    /// Write a new ZIP archive instead
+    #[arg(long, value_name = "FILE")]
+    pub zip: Option<OsString>,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, select) = (context.album(), self.select);
+        Ok(DoorTask::Ask(match self.zip {
+            Some(zip) => ExportZip { album, zip: paths::resolve_path(&zip, context)?, select }.into(),
+            None => {
+                Export { album, dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?, select }
+                    .into()
+            }
+        }))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Export {
+    pub album: Option<String>,
+    pub dir: PathBuf,
+    /// Older programs do not send it.
+    #[serde(default)]
+    pub select: SelectFlags,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ExportZip {
+    pub album: Option<String>,
+    pub zip: PathBuf,
+    pub select: SelectFlags,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct ExportReport {
+    pub album: String,
+    /// The folder, or the archive.
+    pub dir: String,
+    pub written: u64,
+    /// How many files were there already, with the same bytes.
+    pub already: u64,
+    /// Names of images that are not downloaded yet.
+    pub missing: Vec<String>,
+    /// Files that are there with other bytes, and stayed.
+    #[serde(default)]
+    pub clashes: Vec<String>,
+}
+
+impl Command for Export {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (dir, replace_files) = (self.dir.clone(), false);
+        let open = move || FolderWriter::open(dir, replace_files);
+        export(node, progress_sender, (self.album, self.select), self.dir, open).await
+    }
+}
+
+impl Command for ExportZip {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let zip = self.zip.clone();
+        export(node, progress_sender, (self.album, self.select), self.zip, move || ArchiveWriter::open(zip))
+            .await
+    }
+}
+
+/// Writes the selected images of an album with the writer that `open` makes. `path` is the folder or the archive. If some
+/// images are missing or clash, [`write_images`] returns a failure (exit code 7) that carries the report.
+async fn export<W: ImageWriter>(
+    node: &Handle,
+    progress_sender: &ProgressSender,
+    (label, select): (Option<String>, SelectFlags),
+    path: PathBuf,
+    open: impl FnOnce() -> Result<W> + Send + 'static,
+) -> Result<Reply> {
+    let find_images = move |node: &mut Node| {
+        let album = node.album(label.as_deref())?;
+        let found = select.find(node, album)?;
+        Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, found.views)))
+    };
+    let (album, images) = node.with(find_images).await??;
+    let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
+    write_images(node, progress_sender, images, open, report).await
+}
+
+impl Show for ExportReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let written = human::count(self.written, "file", "files");
+        let already_text = match self.already {
+            0 => String::new(),
+            count => format!(", {count} already there"),
+        };
+        let note = |names: &[String], reason: &str| match names.len() {
+            0 => String::new(),
+            _ => format!("{reason}: {}\n", human::list_names(names, 10)),
+        };
+        let notes = note(&self.missing, "not downloaded yet, so not written")
+            + &note(&self.clashes, "another file of that name is there, so not written");
+        Page { out: format!("wrote {written} to {}{already_text}\n", clean(&self.dir)), notes, next: None }
+    }
+}

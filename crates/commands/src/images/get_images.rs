@@ -1,0 +1,102 @@
+//! `get-images`: lists the images of an album with their ratings.
+
+use crate::images::entries::{ListPart, hold_note, rating_text, remarks};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// List the images with their average rating
+///
+/// Oldest first. If two images have the same name, the second one shows as NAME~1a2b3c. At the prompt you see a page at
+/// a time: /more shows the next one.
+///
+/// --sort puts the best rating and the largest size first, names and members from A, dates from the oldest; images
+/// without a rating or without a date come last, also with --reverse. --name has to match the whole name: * stands for
+/// any characters, ? for one, [ab] for one of these.
+#[allow(rustdoc::broken_intra_doc_links, reason = "the help is plain text")]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype get-images --album trip
+  calotype get-images --sort rating --min-rating 4 --limit 20
+  /getImages
+  /getImages --by bob --name 'IMG*' --since 2026-01-01")]
+pub struct GetImages {
+    #[arg(skip)]
+    pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(default)]
+    pub select: SelectFlags,
+}
+
+impl GetImages {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        self.select.limit = self.select.limit.or(context.lines_per_page());
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Images {
+    pub album: String,
+    /// Oldest first, or as asked.
+    pub images: Vec<ImageEntry>,
+    /// Number of images that match the flags.
+    pub total: u64,
+    /// How many matching images were left out before the first one here.
+    pub offset: u64,
+    pub in_album: u64,
+    /// Number of images on hold: their authors had no right to add them.
+    #[serde(default)]
+    pub held: u64,
+}
+
+impl Command for GetImages {
+    const ONLY_LOOKS: bool = true;
+
+    fn next_page(&self, reply: &Reply) -> Option<Self> {
+        let Reply::Images(page) = reply else { return None };
+        let select = self.select.next_page(page.images.len(), page.total)?;
+        let album = self.album.clone();
+        Some(Self { album, select })
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read_images = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let mut selected = self.select.find(node, album)?;
+            Ok(Reply::Images(Images {
+                album: album.name().to_owned(),
+                images: selected.take_entries(node, album),
+                total: selected.total,
+                offset: selected.offset,
+                in_album: album.image_count() as u64,
+                held: album.held_images(),
+            }))
+        };
+        node.with(read_images).await?
+    }
+}
+
+impl Show for Images {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let Self { offset, total, in_album, .. } = *self;
+        let shown_count = self.images.len() as u64;
+        let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
+        let (note, next) = part.note_and_next();
+        Page { out: image_table(&self.images, paint), notes: note + &hold_note(self.held), next }
+    }
+}
+
+/// A table of images with their ratings.
+pub fn image_table<'a>(images: impl IntoIterator<Item = &'a ImageEntry>, paint: Paint) -> String {
+    let row = |image: &ImageEntry| {
+        vec![
+            left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
+            left(rating_text(&image.rating)).paint(|t| paint.good(t)),
+            right(human::bytes(image.size)),
+            left(shorten(&image.author, USER_NAME_COLUMNS)).paint(|t| paint.dim(t)),
+            left(remarks(image)).paint(|t| paint.dim(t)),
+        ]
+    };
+    lay_out_rows("", &images.into_iter().map(row).collect::<Vec<_>>())
+}

@@ -1,0 +1,221 @@
+//! `rate-image`: gives images 0 to 5 stars, or takes this user's rating back.
+
+use crate::image_choice::{ImageChoice, means_one_image};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Rate images with 0 to 5 stars
+///
+/// Each member has one rating per image, the latest counts; none (or --clear) takes yours back. Choose several images
+/// by names, patterns such as 'IMG*', and the flags of get-images; one /undo takes all of these ratings back.
+#[derive(Debug, Args)]
+#[command(override_usage = "calotype rate-image [OPTIONS] <NAME>... <STARS>")]
+#[command(after_help = "Example:
+  calotype rate-image sunset.jpg 5
+  calotype rate-image --name 'IMG_00*' none
+  /rateImage sunset.jpg moon.jpg 5")]
+pub struct Arguments {
+    /// Names of images, or patterns; then 0 to 5, or none
+    // One argument: clap cannot tell the last of several words where a flag stands between them.
+    #[arg(id = "words", value_names = ["NAME", "STARS"], num_args = 1.., required_unless_present = "clear")]
+    #[arg(allow_negative_numbers = true)]
+    pub words: Vec<String>,
+    /// Take your ratings back
+    #[arg(long)]
+    pub clear: bool,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let stars = match self.clear {
+            true => Stars(None),
+            false => parse_stars(&self.words.pop().unwrap_or_default())?,
+        };
+        let (album, which) = (context.album(), ImageChoice { names: self.words, select: self.select });
+        Ok(DoorTask::Ask(match which.single_name() {
+            Some(name) => RateImage { album, name: name.to_owned(), stars }.into(),
+            None => {
+                RateImages { album, which: which.refuse_if_empty("/rateImage sunset.jpg 5")?, stars }.into()
+            }
+        }))
+    }
+}
+
+/// The request for a single image, or for a pattern.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RateImage {
+    pub album: Option<String>,
+    pub name: String,
+    pub stars: Stars,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RateImages {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub stars: Stars,
+}
+
+/// A rating to give; `None` takes this user's rating back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Stars(pub Option<u8>);
+
+/// The best rating.
+const STARS_MAX: u8 = 5;
+
+fn parse_stars(text: &str) -> Result<Stars> {
+    match text.parse::<u8>() {
+        Ok(n) if n <= STARS_MAX => Ok(Stars(Some(n))),
+        _ if text == "none" => Ok(Stars(None)),
+        _ => {
+            let message = format!("{text:?} is not a rating: give 0 to 5 stars, or none");
+            Err(Failure::new(Code::Usage, message, "the stars come last: /rateImage sunset.jpg 5"))
+        }
+    }
+}
+
+impl RateImage {
+    /// Rates an image of the current album; `None` takes this user's rating back.
+    pub fn new(name: impl Into<String>, stars: Option<u8>) -> Self {
+        Self { album: None, name: name.into(), stars: Stars(stars) }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RatedImage {
+    pub album: String,
+    pub name: String,
+    /// The ratings of all members, this user's included.
+    pub rating: Rating,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RatedImages {
+    pub album: String,
+    /// The stars that were given; `null` if ratings were taken back.
+    pub stars: Option<u8>,
+    pub rated: Vec<RatedEntry>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RatedEntry {
+    pub name: String,
+    pub hash: String,
+    pub rating: Rating,
+}
+
+impl Command for RateImage {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
+        let which = ImageChoice::from_names(vec![self.name]);
+        let (mut ratings, _) = rate_images(node, self.album, which, self.stars).await?;
+        Ok(match ratings.rated.pop() {
+            Some(RatedEntry { name, rating, .. }) if is_single_name => {
+                Reply::Rated(RatedImage { album: ratings.album, name, rating })
+            }
+            // The answer to a pattern is a list, also if it matches a single image.
+            last_entry => {
+                ratings.rated.extend(last_entry);
+                Reply::RatedMany(ratings)
+            }
+        })
+    }
+}
+
+impl Command for RateImages {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        Ok(Reply::RatedMany(rate_images(node, self.album, self.which, self.stars).await?.0))
+    }
+}
+
+pub(crate) async fn rate_images(
+    node: &Handle,
+    album_label: Option<String>,
+    which: ImageChoice,
+    stars: Stars,
+) -> Result<(RatedImages, Option<CommandId>)> {
+    let stars = stars.0;
+    // `parse_stars` has checked this, but anything can be written to the socket.
+    if let Some(stars) = stars.filter(|stars| *stars > STARS_MAX) {
+        let message = format!("{stars} stars are more than there are");
+        return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: /rateImage NAME 4"));
+    }
+    let write_ratings = move |node: &mut Node| {
+        let album = node.album(album_label.as_deref())?;
+        rights::require_role(node, album, Role::Viewer)?;
+        let images = which.find(node, album)?.into_iter().map(|view| (view.name, view.image.hash));
+        let images: Vec<(String, BlobHash)> = images.collect();
+        let (id, me) = (album.id(), node.user());
+        // Images with the same bytes share their rating, whatever their names.
+        let files: BTreeSet<BlobHash> = images.iter().map(|(_, hash)| *hash).collect();
+        // A new rating replaces the former ones: one edit adds it and removes them.
+        let former_ratings =
+            files.iter().flat_map(|hash| me.map(|me| album.rating_ids(&me, hash)).unwrap_or_default());
+        let former_ratings = former_ratings.collect();
+        let now = clock_ms();
+        let new_ratings = match stars {
+            Some(stars) => files.iter().map(|hash| Fact::Rating { image: *hash, stars, at: now }).collect(),
+            None => Vec::new(),
+        };
+        let album = album.name().to_owned();
+        // Writes nothing if there was no rating to take back.
+        let edit = write_edit(node, id, new_ratings, former_ratings)?;
+        let album_now = album_here(node, id)?;
+        let rated = images.into_iter().map(|(name, hash)| {
+            let rating = node.rating(album_now, &hash);
+            RatedEntry { name, hash: hash.hex(), rating }
+        });
+        Ok::<_, Failure>((RatedImages { album, stars, rated: rated.collect() }, edit))
+    };
+    let (rated_images, edit) = node.with(write_ratings).await??;
+    Ok((rated_images, stored_command(edit).await?))
+}
+
+impl Show for RatedImage {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let name = clean(&self.name);
+        let change_text = match self.rating.mine {
+            Some(stars) => format!("rated {name} {}", human::count(stars.into(), "star", "stars")),
+            None => format!("took back your rating of {name}"),
+        };
+        let average = match self.rating.mean {
+            Some(mean) => {
+                format!("average {mean:.2} of {}", human::count(self.rating.count, "rating", "ratings"))
+            }
+            None => "no ratings left".to_owned(),
+        };
+        page_with_next(format!("{change_text}; {average}"), "/getImages")
+    }
+}
+
+impl Show for RatedImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let names: Vec<String> = self.rated.iter().map(|image| image.name.clone()).collect();
+        let count = human::count(names.len() as u64, "image", "images");
+        let names = human::list_names(&names, 5);
+        let change_text = match self.stars {
+            Some(stars) => format!("rated {count} {}: {names}", human::count(stars.into(), "star", "stars")),
+            None => format!("took back your ratings of {count}: {names}"),
+        };
+        page_with_next(change_text, "/getImages, /undo")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rating_is_a_whole_number_from_0_to_5_or_none() {
+        for (text, expect) in [("0", Some(0)), ("5", Some(5)), ("none", None)] {
+            assert_eq!(parse_stars(text).unwrap(), Stars(expect));
+        }
+        for wrong in ["6", "-1", "4.5", "", "sunset.jpg"] {
+            assert_eq!(parse_stars(wrong).unwrap_err().code, Code::Usage, "{wrong}");
+        }
+    }
+}

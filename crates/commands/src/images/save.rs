@@ -1,0 +1,149 @@
+//! `save`: writes images to files.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use node::blobs::discard_if_damaged;
+use store::BlobError;
+
+use crate::export::ExportReport;
+use crate::image_choice::{ImageChoice, means_one_image};
+use crate::images::file_names::file_name_of_one;
+use crate::images::files::{LocalImage, find_local_image, write_failure};
+use crate::images::writing::{FolderWriter, create_folder, images_to_write, write_images};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Save images to a file or into a folder, byte for byte
+///
+/// Choose several images by names, patterns such as 'IMG*', and the flags of get-images: they go into a folder. A
+/// folder that does not exist is made; for a single image end its path with a slash.
+#[derive(Debug, Args)]
+#[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
+#[command(after_help = "Example:
+  calotype save sunset.jpg ~/Desktop/
+  calotype save --min-rating 4 ~/best
+  /save sunset.jpg moon.jpg ~/Desktop/")]
+pub struct Arguments {
+    /// Names of images, or patterns; then the file or folder to write to
+    // One argument: clap cannot tell the last of several words where a flag stands between them.
+    #[arg(id = "words", value_names = ["NAME", "PATH"], num_args = 1.., required = true)]
+    pub words: Vec<OsString>,
+    /// Replace files that are there
+    #[arg(long)]
+    pub force: bool,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, force) = (context.album(), self.force);
+        let typed_path = self.words.pop().unwrap_or_default();
+        if self.words.is_empty() && !self.select.narrows() {
+            // Only one word was typed. It is more likely an image than a path.
+            let message = format!("where is {} to be saved?", clean(&typed_path.to_string_lossy()));
+            return Err(Failure::new(Code::Usage, message, "the file or folder comes last: /save NAME PATH"));
+        }
+        let mut path = paths::resolve_path(&typed_path, context)?;
+        if ends_with_slash(Path::new(&typed_path)) {
+            // The absolute path has lost the slash. This puts it back.
+            path.push("");
+        }
+        let to_image_name = |word: OsString| {
+            word.into_string().map_err(|word| {
+                let message = format!("the name {} is not UTF-8", word.display());
+                Failure::new(Code::Usage, message, "/getImages lists the names")
+            })
+        };
+        let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
+        let which = ImageChoice { names, select: self.select };
+        Ok(DoorTask::Ask(match which.single_name() {
+            Some(name) => Save { album, name: name.to_owned(), path, force }.into(),
+            None => SaveImages { album, which, dir: path, force }.into(),
+        }))
+    }
+}
+
+/// Whether a path ends with a slash, and so means a folder.
+fn ends_with_slash(path: &Path) -> bool {
+    path.as_os_str().as_encoded_bytes().ends_with(b"/")
+}
+
+/// The request for a single image.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Save {
+    pub album: Option<String>,
+    pub name: String,
+    /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
+    pub path: PathBuf,
+    pub force: bool,
+}
+
+/// The request for several images, which go into a folder.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SaveImages {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub dir: PathBuf,
+    pub force: bool,
+}
+
+/// The answer to `save`. Also the answer to `open`, with the path of the copy for another program.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SavedFile {
+    pub name: String,
+    pub path: String,
+    pub size: u64,
+}
+
+impl Command for Save {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        if !means_one_image(node, self.album.as_deref(), &self.name).await? {
+            // The name is a pattern, which may match several images.
+            let which = ImageChoice::from_names(vec![self.name]);
+            let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
+            return request.run(node, progress_sender).await;
+        }
+        let LocalImage { name, file_name, hash } = find_local_image(node, self.album, self.name).await?;
+        let mut path = self.path;
+        if ends_with_slash(&path) || path.is_dir() {
+            create_folder(&path)?;
+            path.push(file_name_of_one(&name, &file_name));
+        }
+        let (blobs, target_path) = (node.blobs.clone(), path.clone());
+        let written_bytes = blocking(move || blobs.export(&hash.0, &target_path, self.force)).await;
+        if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
+            // Sets the damaged bytes aside, and has members send them again.
+            discard_if_damaged(node, hash).await;
+        }
+        Ok(Reply::Saved(SavedFile {
+            name,
+            path: path.display().to_string(),
+            size: written_bytes.map_err(|error| write_failure(&error))?,
+        }))
+    }
+}
+
+impl Command for SaveImages {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (album_label, which) = (self.album, self.which);
+        let find_images = move |node: &mut Node| {
+            let album = node.album(album_label.as_deref())?;
+            let chosen = which.find(node, album)?;
+            Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, chosen)))
+        };
+        let (album, images) = node.with(find_images).await??;
+        let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
+        write_images(node, progress_sender, images, move || FolderWriter::open(self.dir, self.force), report)
+            .await
+    }
+}
+
+impl Show for SavedFile {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (name, path) = (clean(&self.name), clean(&self.path));
+        format!("saved {name} as {path} ({})\n", human::bytes(self.size)).into()
+    }
+}

@@ -1,0 +1,134 @@
+//! The flags that select images, such as `--by bob --min-rating 4`. Every command that lists, writes or changes images takes
+//! the same flags, and sends them to the node within its request. This file defines and parses them; `select/find.rs` applies
+//! them to an album.
+//!
+//! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
+
+mod find;
+
+use crdt::FactId;
+use node::pattern::Pattern;
+
+pub use self::find::{name_matches, users_named};
+use crate::prelude::*;
+use crate::when;
+
+/// Flags that select images. Without any of them all images are meant, the oldest first.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(next_help_heading = "Which images")]
+#[serde(default)]
+pub struct SelectFlags {
+    /// Order them; without it the oldest come first
+    #[arg(long, value_name = "BY")]
+    pub sort: Option<Sort>,
+    /// Turn the order round
+    #[arg(long, short)]
+    pub reverse: bool,
+    /// Only those with an average rating of at least this, 0 to 5
+    #[arg(long, value_name = "STARS", value_parser = parse_rating, allow_negative_numbers = true)]
+    pub min_rating: Option<f64>,
+    /// Only those that this member added
+    #[arg(long, value_name = "MEMBER")]
+    pub by: Option<String>,
+    /// Only names that match, as in 'IMG*'; a capital letter in it makes capitals matter
+    #[arg(long, value_name = "PATTERN", value_parser = parse_name_pattern)]
+    pub name: Option<String>,
+    /// Only those added since then: 2026-01-31, today, yesterday, 3d
+    #[arg(long, value_name = "WHEN", value_parser = when::parse_since)]
+    pub since: Option<u64>,
+    /// Only versions made with this filter; any: all versions; none: only originals
+    #[arg(long, value_name = "FILTER", value_parser = parse_version_filter)]
+    pub filter: Option<FilterChoice>,
+    /// At most N images
+    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
+    pub limit: Option<usize>,
+    /// Leave out the first N
+    #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
+    #[arg(allow_negative_numbers = true)]
+    pub offset: usize,
+    /// Selects only these entries, each by the hash of its file and its id in the album. The gallery's requests set it,
+    /// within the node. It never travels over the socket: a node that did not know the field would take all images.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub ids: Option<BTreeSet<(BlobHash, FactId)>>,
+}
+
+/// The order of the images.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Sort {
+    /// A to Z, capitals like small letters
+    Name,
+    /// When it was added, the oldest first
+    Date,
+    /// The best average rating first
+    Rating,
+    /// Who added it, A to Z
+    Member,
+    /// The largest file first
+    Size,
+    /// When the photo was taken, the oldest first
+    Taken,
+}
+
+/// Which versions `--filter` selects.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum FilterChoice {
+    /// Any version, whatever its filter.
+    Any,
+    /// None, only originals.
+    None,
+    /// A version whose recipe has a step with this filter.
+    With(String),
+}
+
+impl SelectFlags {
+    /// The flags for the next page, after a page with `shown_count` of `total` images; `None` after the last one.
+    pub fn next_page(&self, shown_count: usize, total: u64) -> Option<Self> {
+        let offset = self.offset.saturating_add(shown_count);
+        (shown_count > 0 && (offset as u64) < total).then(|| Self { offset, ..self.clone() })
+    }
+
+    /// Whether images are left out, and not only put in order.
+    pub fn narrows(&self) -> bool {
+        *self != Self { sort: self.sort, reverse: self.reverse, ..Self::default() }
+    }
+}
+
+fn parse_rating(text: &str) -> Result<f64, String> {
+    match text.parse::<f64>() {
+        Ok(stars) if (0.0..=5.0).contains(&stars) => Ok(stars),
+        _ => Err("a rating is a number from 0 to 5, such as 4 or 4.5".to_owned()),
+    }
+}
+
+fn parse_name_pattern(text: &str) -> Result<String, String> {
+    Pattern::new(text).map(|_| text.to_owned())
+}
+
+pub(crate) fn parse_count(text: &str) -> Result<usize, String> {
+    match text.parse::<usize>() {
+        Ok(n) if n > 0 => Ok(n),
+        _ => Err("write a whole number from 1".to_owned()),
+    }
+}
+
+fn parse_offset(text: &str) -> Result<usize, String> {
+    text.parse::<usize>().map_err(|_| "write a whole number from 0".to_owned())
+}
+
+fn parse_version_filter(text: &str) -> Result<FilterChoice, String> {
+    match text {
+        "any" => return Ok(FilterChoice::Any),
+        "none" => return Ok(FilterChoice::None),
+        _ => {}
+    }
+    let mut filter_names: Vec<String> =
+        filters::catalog().iter().map(|filter| filter.name.to_owned()).collect();
+    if filter_names.iter().any(|name| name == text) {
+        return Ok(FilterChoice::With(text.to_owned()));
+    }
+    filter_names.extend(["any".to_owned(), "none".to_owned()]);
+    Err(did_you_mean(text, &filter_names, &format!("there are {}", filter_names.join(", "))))
+}

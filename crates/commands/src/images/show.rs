@@ -1,0 +1,205 @@
+//! `show`: draws an image in the terminal. The node only tells where the image's file is; the process of the shell or the
+//! prompt draws it. `preview`, `compare` and the gallery ask for files in the same way.
+
+use crdt::ImageView;
+use node::blobs::discard_if_damaged;
+
+use crate::editing::versions::read_recipe;
+use crate::images::files::lend_copy;
+use crate::prelude::*;
+
+/// Show an image in the terminal
+///
+/// As sharp as the terminal can: with real pixels (Kitty, Ghostty, WezTerm), else with coloured blocks, else with plain
+/// characters. --json tells where a copy of the picture is.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype show sunset.jpg
+  /show dusk.jpg --source --width 60")]
+pub struct Arguments {
+    /// Name of the image
+    pub name: String,
+    /// Columns to use (default: the terminal's)
+    #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(1..=500))]
+    pub width: Option<u16>,
+    /// Show beside it the image that it was made of
+    #[arg(long)]
+    pub source: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let picture = Picture {
+            album: context.album(),
+            name: self.name,
+            source: self.source,
+            // Whoever reads the path from JSON may write to the file, so they get a copy.
+            copy: context.flags.json,
+            ..Picture::default()
+        };
+        Ok(DoorTask::Show { request: picture.into(), width: self.width })
+    }
+}
+
+/// Asks for the file of an image, and for that of a second one to show beside it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Picture {
+    pub album: Option<String>,
+    pub name: String,
+    /// Whether the second image is the one that this one was made of.
+    pub source: bool,
+    /// Another image to show beside it.
+    #[serde(default)]
+    pub beside: Option<String>,
+    /// Whether to return the images themselves instead of their previews.
+    #[serde(default)]
+    pub whole: bool,
+    /// A recipe to apply. The answer has the recipe with numbers in place of images' names.
+    #[serde(default)]
+    pub recipe: Option<String>,
+    /// Whether the files are for another program. It then gets read-only copies, not the stored files.
+    #[serde(default)]
+    pub copy: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ShownImage {
+    pub album: String,
+    pub image: PictureFile,
+    /// The second image.
+    pub source: Option<PictureFile>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recipe: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PictureFile {
+    pub name: String,
+    /// Width of the image itself in pixels; `null` for entries that were added without a file.
+    pub width: Option<u32>,
+    pub height: Option<u32>,
+    pub recipe: Option<String>,
+    /// The file, checked just now. For other programs it is a read-only copy that is kept for a day.
+    pub path: String,
+    /// Whether the file is the preview, with at most 512 pixels a side, and not the image itself.
+    pub preview: bool,
+}
+
+impl Command for Picture {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let file_choice = FileChoice { whole: self.whole, copy: self.copy };
+        let recipe = match &self.recipe {
+            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
+            None => None,
+        };
+        let find_images = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let view = image_named(album, &self.name)?;
+            let second_image = match &self.beside {
+                Some(other) => Some(image_named(album, other)?),
+                None if self.source => {
+                    // `show --source` is content with previews.
+                    let is_for_compare = file_choice.whole;
+                    Some(find_source(album, &view, is_for_compare)?)
+                }
+                None => None,
+            };
+            Ok::<_, Failure>((album.name().to_owned(), view, second_image))
+        };
+        let (album, view, second_image) = node.with(find_images).await??;
+        let image = picture_file(node, &view, file_choice).await?;
+        let source = match second_image {
+            Some(second_image) => Some(picture_file(node, &second_image, file_choice).await?),
+            None => None,
+        };
+        let mut files = std::iter::once(&image).chain(&source);
+        // Whoever asked for whole images cannot use a preview.
+        if let Some(preview) = files.find(|file| file_choice.whole && file.preview) {
+            return Err(not_downloaded(&preview.name));
+        }
+        Ok(Reply::Shown(ShownImage { album, image, source, recipe }))
+    }
+}
+
+/// Finds the image that a version was made of. `is_for_compare` says which command asks, for the hint.
+fn find_source(album: &Album, view: &ImageView, is_for_compare: bool) -> Result<ImageView> {
+    let hint =
+        if is_for_compare { "name another image to compare it with" } else { "show it without --source" };
+    let Some(version) = &view.image.version else {
+        let message = format!("{} was not made of another image", view.name);
+        return Err(Failure::new(Code::NotFound, message, hint));
+    };
+    album.images_of_blob(&version.source).into_iter().next().ok_or_else(|| {
+        let message = format!("the image that {} was made of is not in the album any more", view.name);
+        Failure::new(Code::NotFound, message, hint)
+    })
+}
+
+/// Which file of an image is wanted.
+#[derive(Clone, Copy)]
+pub struct FileChoice {
+    /// Whether to prefer the image itself to its preview.
+    pub whole: bool,
+    /// Whether to make a read-only copy for another program.
+    pub copy: bool,
+}
+
+/// Finds the wanted file of an image, or if that is not here the other one: the preview, or the image itself.
+pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -> Result<PictureFile> {
+    let preview = view.image.preview.as_ref().map(|preview| (preview.hash, true));
+    let mut files: Vec<_> = preview.into_iter().chain([(view.image.hash, false)]).collect();
+    if choice.whole {
+        files.reverse();
+    }
+    for (hash, is_preview) in files {
+        if let Some(mut path) = intact_path(node, hash).await {
+            if choice.copy {
+                path = lend_copy(node, &view.image.name, hash).await?;
+            }
+            return Ok(PictureFile {
+                name: view.name.clone(),
+                width: view.image.shape.as_ref().map(|shape| shape.width),
+                height: view.image.shape.as_ref().map(|shape| shape.height),
+                recipe: view.image.version.as_ref().map(|version| version.recipe.clone()),
+                path: path.display().to_string(),
+                preview: is_preview,
+            });
+        }
+    }
+    Err(not_downloaded(&view.name))
+}
+
+fn not_downloaded(name: &str) -> Failure {
+    let hint = "/sync fetches what online members have";
+    Failure::new(Code::NotFound, format!("{name} is not downloaded yet"), hint)
+}
+
+/// The path of a stored file that is here and undamaged. A damaged one is moved away first.
+async fn intact_path(node: &Handle, hash: BlobHash) -> Option<PathBuf> {
+    node.blobs.path(&hash.0)?;
+    discard_if_damaged(node, hash).await;
+    node.blobs.path(&hash.0)
+}
+
+impl Show for ShownImage {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("{}\n", self.caption()).into()
+    }
+}
+
+impl ShownImage {
+    /// `dusk.jpg  768×512  sepia, beside it sunset.jpg`
+    pub fn caption(&self) -> String {
+        let mut text = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
+        if let (Some(width), Some(height)) = (self.image.width, self.image.height) {
+            text.push_str(&format!("  {width}×{height}"));
+        }
+        if let Some(recipe) = &self.image.recipe {
+            text.push_str(&format!("  {}", shorten(recipe, 40)));
+        }
+        if let Some(source) = &self.source {
+            text.push_str(&format!(", beside it {}", shorten(&source.name, IMAGE_NAME_COLUMNS)));
+        }
+        text
+    }
+}

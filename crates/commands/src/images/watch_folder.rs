@@ -1,0 +1,156 @@
+//! `watch-folder`: adds pictures as they appear in a folder. The process where the command was typed watches the folder, and
+//! sends the node an [`Appeared`] for files that are complete. The node leaves out those that it has added before, passes the
+//! others to `add-image`, and notes them as added.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use node::import::FailedFile;
+
+use crate::add_image::{AddImage, AddedImages, FoundBy};
+use crate::images::adding::require_right_to_add;
+use crate::prelude::*;
+
+/// The part of the database that notes which files were added, by album and path, so that a restart need not read them all
+/// again.
+const ADDED_FILES_SPACE: &str = "taken";
+
+/// Add the pictures that appear in a folder, until stopped
+///
+/// Pictures that are there already come first. A file is added when it has not changed for some seconds, so that it is
+/// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.
+/// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped. The setting watch_folder does
+/// the same for calotype up.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype watch-folder ~/Pictures/phone --album trip
+  /watchFolder ~/Pictures/phone")]
+pub struct Arguments {
+    /// Folder to watch, with the folders in it
+    pub dir: OsString,
+    /// Remove the place where the photos were taken
+    #[arg(long)]
+    pub strip_gps: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let dir = paths::resolve_path(&self.dir, context)?;
+        if !dir.is_dir() {
+            let message = format!("there is no folder {}", dir.display());
+            return Err(Failure::new(Code::NotFound, message, "check the path"));
+        }
+        let strip_gps = self.strip_gps || context.settings.strip_gps.value;
+        Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps }))
+    }
+}
+
+/// A folder whose pictures go into an album.
+#[derive(Debug, Clone, PartialEq)]
+pub struct WatchedFolder {
+    pub album: Option<String>,
+    pub dir: PathBuf,
+    pub strip_gps: bool,
+}
+
+/// Asks to add files that appeared in the folder and are complete. Some of them may have been added before.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Appeared {
+    pub album: Option<String>,
+    pub paths: Vec<PathBuf>,
+    pub strip_gps: bool,
+}
+
+impl Command for Appeared {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let album_id = require_right_to_add(node, self.album).await?;
+        let db = node.with(|node| node.db().clone()).await?;
+        let paths = self.paths;
+        let find_new_files = move || -> Vec<NewFile> {
+            let new_file = |path: PathBuf| {
+                let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path)?);
+                let noted_stamp = db.get(ADDED_FILES_SPACE, &key).ok().flatten();
+                (noted_stamp.as_ref() != Some(&stamp)).then_some(NewFile { path, key, stamp })
+            };
+            paths.into_iter().filter_map(new_file).collect()
+        };
+        let new_files = blocking(find_new_files).await;
+        if new_files.is_empty() {
+            return Ok(Reply::Added(AddedImages::default()));
+        }
+        let paths = new_files.iter().map(|file| file.path.clone()).collect();
+        let add = AddImage { album: Some(album_id.hex()), paths, name: None, strip_gps: self.strip_gps };
+        let result = add.add_files(FoundBy::Watcher, node, progress_sender).await;
+        let result = result.and_then(|(report, _)| report.into_result());
+        // A failure without a reply is about the whole command, not about these files: they are tried again. So are files
+        // that were left out because the user stopped the command.
+        let failed_files = match &result {
+            Ok(_) => Some(Vec::new()),
+            Err(failure) => match Reply::from_failure(failure) {
+                Some(Reply::Added(report)) => Some(report.failed),
+                _ => None,
+            },
+        };
+        if let Some(failed_files) = failed_files
+            && !progress_sender.is_closed()
+        {
+            let done_files = leave_out_unlucky(new_files, &failed_files);
+            let note_files = move |node: &mut Node| {
+                done_files.into_iter().for_each(|file| node.put(ADDED_FILES_SPACE, &file.key, file.stamp));
+            };
+            node.with(note_files).await?;
+        }
+        result
+    }
+}
+
+/// A file that was not added yet, or has changed since.
+struct NewFile {
+    path: PathBuf,
+    /// The key under which the database notes that the file was added, and what it notes: see [`content_stamp`].
+    key: Vec<u8>,
+    stamp: Vec<u8>,
+}
+
+/// Leaves out the files that failed for a reason outside of them, such as a full disk. They are tried again when the folder
+/// is next watched.
+fn leave_out_unlucky(mut files: Vec<NewFile>, failed_files: &[FailedFile]) -> Vec<NewFile> {
+    let is_unlucky = |failed: &&FailedFile| matches!(failed.code, Code::DiskFull | Code::Busy | Code::Denied);
+    let unlucky_paths: BTreeSet<&str> =
+        failed_files.iter().filter(is_unlucky).map(|failed| failed.path.as_str()).collect();
+    files.retain(|file| !unlucky_paths.contains(file.path.display().to_string().as_str()));
+    files
+}
+
+/// The key for the note that a file was added to an album.
+fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
+    [album.0, *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()].concat()
+}
+
+/// Identifies the content of a file by its length and the time of its last change; `None` if the file is gone.
+fn content_stamp(path: &Path) -> Option<Vec<u8>> {
+    let metadata = std::fs::metadata(path).ok()?;
+    let modified = metadata.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
+    Some([&metadata.len().to_le_bytes()[..], &modified.as_nanos().to_le_bytes()].concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_met_a_full_disk_is_tried_again() {
+        let file = |path: &str| NewFile { path: path.into(), key: Vec::new(), stamp: Vec::new() };
+        let failed = |path: &str, code| FailedFile {
+            path: path.into(),
+            code,
+            message: String::new(),
+            hint: String::new(),
+        };
+        let files = ["/added.jpg", "/full.jpg", "/cut.jpg"].map(file).into();
+        let failed_files = [failed("/full.jpg", Code::DiskFull), failed("/cut.jpg", Code::Damaged)];
+        let done_files = leave_out_unlucky(files, &failed_files).into_iter();
+        let done_paths: Vec<PathBuf> = done_files.map(|file| file.path).collect();
+        assert_eq!(done_paths, [PathBuf::from("/added.jpg"), PathBuf::from("/cut.jpg")]);
+    }
+}

@@ -1,0 +1,117 @@
+//! Writes images into a new ZIP archive, for `export --zip`. The archive grows in a temporary file beside its path, and gets
+//! its name only when it is complete. The bytes come from `Blobs`, this machine's store of image files.
+
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
+
+use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
+use tempfile::NamedTempFile;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, DateTime, ZipWriter};
+
+use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use crate::images::files::write_failure;
+use crate::prelude::*;
+
+pub struct ArchiveWriter {
+    path: PathBuf,
+    zip: ZipWriter<BufWriter<NamedTempFile>>,
+    /// Names of the files in it. If two images have the same bytes, the archive has them once.
+    names: BTreeSet<String>,
+}
+
+impl ArchiveWriter {
+    pub fn open(path: PathBuf) -> Result<Self> {
+        if path.symlink_metadata().is_ok() {
+            let message = BlobError::Exists { path }.to_string();
+            return Err(Failure::new(Code::Exists, message, "choose another name, or move that file away"));
+        }
+        let folder = path.parent().unwrap_or(Path::new("/"));
+        let file =
+            platform::private::ordinary_temp_file(folder).map_err(|error| archive_failure(&path, &error))?;
+        Ok(Self { zip: ZipWriter::new(BufWriter::new(file)), path, names: BTreeSet::new() })
+    }
+
+    fn add_image(&mut self, blobs: &Blobs, image: &ImageToWrite) -> Result<WriteOutcome> {
+        let name = &image.file.name;
+        if self.names.contains(name) {
+            return Ok(WriteOutcome::AlreadyThere);
+        }
+        let bytes = match blobs.read(&image.hash.0) {
+            Ok(bytes) => bytes,
+            Err(BlobError::Corrupt { .. }) => return Ok(WriteOutcome::Damaged),
+            Err(BlobError::Missing { .. }) => return Ok(WriteOutcome::NotDownloaded),
+            Err(error) => return Err(write_failure(&error)),
+        };
+        // Photos are compressed already, so compressing them again would only take time.
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Stored)
+            .last_modified_time(archive_time(&image.time));
+        let started = self.zip.start_file(name, options).map_err(std::io::Error::from);
+        let written = started.and_then(|()| self.zip.write_all(&bytes));
+        written.map_err(|error| archive_failure(&self.path, &error))?;
+        self.names.insert(name.clone());
+        Ok(WriteOutcome::Written)
+    }
+}
+
+/// The failure for an archive that cannot be written.
+fn archive_failure(path: &Path, error: &std::io::Error) -> Failure {
+    if error.kind() == std::io::ErrorKind::StorageFull {
+        let message = format!("disk full: {} is not written", path.display());
+        return Failure::new(Code::DiskFull, message, "free some space and try again");
+    }
+    let message = format!("cannot write {}: {error}", path.display());
+    Failure::new(Code::Denied, message, "check the folder and its permissions")
+}
+
+/// Converts a time such as `2026-11-21T08:30:00` for an archive, reading each number at its fixed offset. A time that an archive
+/// cannot hold, such as one before 1980, becomes the first moment of 1980.
+pub fn archive_time(time: &str) -> DateTime {
+    let number = |from: usize, len: usize| time.get(from..from + len)?.parse::<u16>().ok();
+    let two_digits = |from| u8::try_from(number(from, 2)?).ok();
+    let read_time = || {
+        let (year, month, day) = (number(0, 4)?, two_digits(5)?, two_digits(8)?);
+        let (hour, minute, second) = (two_digits(11)?, two_digits(14)?, two_digits(17)?);
+        DateTime::from_date_and_time(year, month, day, hour, minute, second).ok()
+    };
+    read_time().unwrap_or_default()
+}
+
+impl ImageWriter for ArchiveWriter {
+    fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
+        images.iter().map(|image| self.add_image(blobs, image)).collect()
+    }
+
+    fn finish(self, was_stopped: bool) -> Result<()> {
+        if was_stopped {
+            let message = format!("{} is not written, as the export was stopped", self.path.display());
+            return Err(Failure::new(Code::Partial, message, "start it again"));
+        }
+        let path = &self.path;
+        let move_into_place = || {
+            let mut file = self.zip.finish()?.into_inner().map_err(std::io::IntoInnerError::into_error)?;
+            file.flush()?;
+            file.as_file().sync_all()?;
+            rename_without_replacing(file, path)?;
+            sync_user_dir(path.parent().unwrap_or(Path::new("/")))
+        };
+        move_into_place().map_err(|error| archive_failure(path, &error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archive_has_the_time_of_a_photo() {
+        let time_in_archive = |time| archive_time(time).to_string();
+        assert_eq!(time_in_archive("2026-11-21T08:30:58"), "2026-11-21 08:30:58");
+        assert_eq!(time_in_archive("2026-11-21T08:30:58.123Z"), "2026-11-21 08:30:58");
+        for wrong in ["", "1979-12-31T00:00:00", "2108-01-01T00:00:00", "yesterday", "写真写真写真写真"]
+        {
+            assert_eq!(time_in_archive(wrong), "1980-01-01 00:00:00", "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Writes images as files into a folder, for `export` and `save`. Existing files stay as they are, unless `save --force`
+//! replaces them.
+//!
+//! For each group of images it first sorts out those that need no copy: they are not downloaded, or the folder has them
+//! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
+
+use std::fs::File;
+use std::path::Path;
+
+use store::{BlobError, Blobs, sync_user_dir};
+
+use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use crate::images::files::write_failure;
+use crate::prelude::*;
+
+pub struct FolderWriter {
+    dir: PathBuf,
+    /// Whether to replace existing files.
+    force: bool,
+}
+
+impl FolderWriter {
+    /// Creates the folder if it does not exist.
+    pub fn open(dir: PathBuf, force: bool) -> Result<Self> {
+        create_folder(&dir)?;
+        Ok(Self { dir, force })
+    }
+}
+
+/// Creates a folder if it does not exist.
+pub fn create_folder(dir: &Path) -> Result<()> {
+    std::fs::create_dir_all(dir).map_err(|error| {
+        let (message, hint) = match error.kind() {
+            std::io::ErrorKind::AlreadyExists => (
+                format!("{} is a file, not a folder", dir.display()),
+                "name another folder, or move the file away",
+            ),
+            _ => (
+                format!("cannot make the folder {}: {error}", dir.display()),
+                "choose a folder that you may write to",
+            ),
+        };
+        Failure::new(Code::Denied, message, hint)
+    })
+}
+
+impl ImageWriter for FolderWriter {
+    fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
+        let paths: Vec<PathBuf> = images.iter().map(|image| self.dir.join(&image.file.name)).collect();
+        let mut outcomes: Vec<WriteOutcome> = Vec::with_capacity(images.len());
+        // The images to copy: their positions in the group, and what is copied where.
+        let (mut positions, mut copies) = (Vec::new(), Vec::new());
+        for (image, path) in images.iter().zip(&paths) {
+            let size = blobs.size(&image.hash.0);
+            let has_content = |path: &Path| size.is_some_and(|size| has_bytes(path, size, &image.hash));
+            outcomes.push(if size.is_none() {
+                WriteOutcome::NotDownloaded
+            } else if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
+                WriteOutcome::AlreadyThere
+            } else {
+                positions.push(outcomes.len());
+                copies.push((image.hash.0, path.as_path()));
+                // Replaced below if the copy fails.
+                WriteOutcome::Written
+            });
+        }
+        for (position, copied) in positions.into_iter().zip(blobs.export_many(&copies, self.force)) {
+            outcomes[position] = match copied {
+                Ok(_) => WriteOutcome::Written,
+                Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
+                Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
+                // Two images of one group may have the same bytes, and so one file.
+                Err(BlobError::Exists { .. }) => {
+                    let (path, hash) = (&paths[position], &images[position].hash);
+                    match blobs.size(&hash.0).is_some_and(|size| has_bytes(path, size, hash)) {
+                        true => WriteOutcome::AlreadyThere,
+                        false => WriteOutcome::NameTaken,
+                    }
+                }
+                Err(error) => return Err(write_failure(&error)),
+            };
+        }
+        Ok(outcomes)
+    }
+
+    fn finish(self, _was_stopped: bool) -> Result<()> {
+        sync_user_dir(&self.dir)
+            .map_err(|source| write_failure(&BlobError::Io { path: self.dir.clone(), source }))
+    }
+}
+
+/// Whether a file has this size and content.
+fn has_bytes(path: &Path, size: u64, hash: &BlobHash) -> bool {
+    let has_size = std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() == size);
+    let hash_file = || {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update_reader(File::open(path)?)?;
+        Ok::<_, std::io::Error>(hasher.finalize())
+    };
+    has_size && hash_file().is_ok_and(|file_hash| *file_hash.as_bytes() == hash.0)
+}

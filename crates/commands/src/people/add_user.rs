@@ -1,0 +1,89 @@
+//! `add-user`: lets somebody who has an account into an album.
+
+use crate::people::membership::{GivenRole, RoleChange};
+use crate::prelude::*;
+
+/// How long to wait for the central, the server that keeps the accounts, to say which account has a name.
+const LOOKUP_WAIT: Duration = Duration::from_secs(5);
+
+/// Let somebody who has an account into the album
+///
+/// They are told, and enter with /enterAlbum. For somebody without an account /invite makes a code. /members shows who
+/// has which role, /setRole changes it.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype add-user bob
+  /addUser carol --role viewer")]
+pub struct AddUser {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Account name
+    pub user: String,
+    /// What they may do (default: contributor)
+    #[arg(long, value_name = "ROLE")]
+    #[serde(default)]
+    pub role: Option<GivenRole>,
+}
+
+impl AddUser {
+    /// As contributor of the current album.
+    pub fn new(user: impl Into<String>) -> Self {
+        Self { album: None, user: user.into(), role: None }
+    }
+
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        self.user = check::user_name(&self.user)?;
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+impl Command for AddUser {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let new_role = self.role.map_or(Role::Contributor, Role::from);
+        let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };
+        rights::require_role_in(node, self.album.as_deref(), needed_role).await?;
+        let user = find_user(node, &self.user).await?;
+        let write_grant = move |node: &mut Node| {
+            let (name, album) = (self.user, node.album(self.album.as_deref())?);
+            let (id, old_role) = (album.id(), album.role_of(&user));
+            // Refuses a name that this machine knows with another key.
+            node.claim_name(&name, user)?;
+            if old_role == Role::None {
+                return RoleChange::write(node, id, user, name, new_role);
+            }
+            if self.role.is_some() && old_role != new_role {
+                let message = format!("{name} is {old_role} of {} already", album.name());
+                let hint = format!("/setRole {name} {new_role} changes that");
+                return Err(Failure::new(Code::Exists, message, hint));
+            }
+            // They are a member already, and nothing is written.
+            Ok(RoleChange { album: id, user, was: old_role, role: old_role, durable: None })
+        };
+        node.with(write_grant).await??.finish(node).await
+    }
+}
+
+/// Finds the user who has a name: by asking the central, or from the albums here if the central cannot be reached.
+async fn find_user(node: &Handle, name: &str) -> Result<UserId> {
+    let client = match central::wait_for_client(node, LOOKUP_WAIT).await {
+        Ok(client) => client,
+        Err(failure) => {
+            let wanted_name = name.to_owned();
+            let users = node.with(move |node| node.users_named(&wanted_name)).await?;
+            // If exactly one known user has the name, that is who is meant.
+            return users.first().filter(|_| users.len() == 1).copied().ok_or(failure);
+        }
+    };
+    let account = client.lookup(name).await.map_err(|error| {
+        let mut failure = central::client_failure(error);
+        if failure.code == Code::NotFound {
+            failure.message = format!("there is no account {name:?}");
+            if !failure.hint.starts_with("did you mean") {
+                failure.hint = "check the name, or let them in with a code: /invite".to_owned();
+            }
+        }
+        failure
+    });
+    Ok(account?.user)
+}

@@ -1,0 +1,71 @@
+//! `say`: sends a chat line.
+
+use engine::limits::CHAT_BYTES_MAX;
+
+use crate::chat::ChatLine;
+use crate::prelude::*;
+
+/// Send a chat line to all members
+///
+/// At the prompt and in a script any line without a slash does the same, unless it begins with the name of a command.
+/// Words that begin with a hyphen come after --.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype say \"who took this?\"
+  /say who took this?")]
+pub struct Arguments {
+    /// What to say
+    #[arg(required = true, value_name = "TEXT")]
+    pub text: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Say::new(context.album(), self.text.join(" ")).into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Say {
+    /// `None`: the current one.
+    pub album: Option<String>,
+    pub text: String,
+}
+
+impl Say {
+    pub fn new(album: Option<String>, text: impl Into<String>) -> Self {
+        let text = text.into();
+        Self { album, text }
+    }
+}
+
+impl Command for Say {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let bytes = self.text.len();
+        if bytes > CHAT_BYTES_MAX {
+            let message =
+                format!("the chat line is too long: {bytes} bytes, at most {CHAT_BYTES_MAX} are allowed");
+            return Err(Failure::new(Code::Usage, message, "write less, or several lines"));
+        }
+        if self.text.trim().is_empty() {
+            return Err(Failure::new(Code::Usage, "the chat line is empty", "write something"));
+        }
+        let write_line = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            rights::require_role(node, album, Role::Viewer)?;
+            // `now` is the time for the node's own timers, and `at` the time of day that the line states.
+            let (id, now, at) = (album.id(), node.now(), clock_ms());
+            let chat_line = ChatLine {
+                album: album.name().to_owned(),
+                user: node.user().map(|me| node.name_of(&me)).unwrap_or_default(),
+                at: rfc3339(at),
+                text: self.text.clone(),
+            };
+            let token = node.engine.say(now, id, self.text, at).map_err(edit_failure)?;
+            Ok::<_, Failure>((chat_line, node.durable(token)))
+        };
+        let (chat_line, durable) = node.with(write_line).await??;
+        wait_until_stored(durable).await?;
+        Ok(Reply::Said(chat_line))
+    }
+}

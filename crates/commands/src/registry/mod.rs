@@ -1,0 +1,187 @@
+//! The list of all commands. Each line names a file of this crate, and says what that file contributes.
+//!
+//! A command passes through three enums. The macro `commands!` (`registry/enums.rs`) writes them from the list:
+//! 1. clap parses what a person typed into a [`CommonCommand`]: a command that the shell, the prompt and scripts have in common.
+//! 2. That usually becomes a [`Request`]. It goes over a local socket to the node, the part of calotype that keeps the albums.
+//! 3. The node carries the request out (`registry/in_node.rs`), and answers with a [`Reply`].
+//!
+//! # How to read a line
+//!
+//! ```text
+//! why: in_album Why asks Why answers Why(Story);
+//! │    │            │        └ Reply::Why holds the struct `Story`
+//! │    │            └ Request::Why holds the struct `Why`
+//! │    └ CommonCommand::Why: people type `why`, and clap reads the arguments into the struct `Why`
+//! └ all these structs are in why.rs
+//! ```
+//!
+//! A line has up to three parts, in this order.
+//!
+//! **How the command is typed.** A line without this part is for requests that the prompt or the gallery sends by itself, or for
+//! a command that only the shell has ([`crate::ShellCommand`]).
+//!
+//! | words | meaning |
+//! |---|---|
+//! | `typed Name(Arguments)` | clap reads the struct `Arguments`; its method `into_task` says what happens next |
+//! | `plain Name` | clap reads the struct `Name`, which is sent as the request |
+//! | `in_album Name` | as `plain`; the field `album` is filled from the flag `--album` |
+//! | `in_pages Name` | as `in_album`; an empty field `limit` is filled with the lines that the prompt has room for |
+//!
+//! **Its requests**, any number of them. Each is a struct that implements the trait `Command`.
+//!
+//! | words | meaning |
+//! |---|---|
+//! | `asks Name` | an ordinary request; if it changes an album in some cases, its method `changes` says in which |
+//! | `changes Name` | a request that always changes the album named in its field `album` |
+//! | `says Name` | a request without fields; on the socket it is only its name, as in `"devices"` |
+//!
+//! **Its replies**, any number of them. `answers Name(Type)` gives the reply's name on the socket, and the struct with its
+//! content. Any request may return any reply, so a line without `answers` uses the replies of other lines.
+
+#[macro_use]
+mod enums;
+mod in_node;
+
+pub use in_node::start;
+
+// The code that `commands!` writes uses these names.
+use clap::Subcommand;
+use node::ProgressSender;
+use node::run::Handle;
+use serde::{Deserialize, Serialize};
+
+use crate::api::*;
+use crate::command::{Command as _, Show};
+use crate::names::Spelling;
+use crate::ui::json;
+use crate::{Context, DoorTask};
+
+// The help lists the commands in this order.
+commands! {
+    // Replies that several commands give. Their structs are in `shared/`.
+    several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership);
+
+    // The account and its devices.
+    register: typed Register(Register) asks Register;
+    login: typed Login(Login) asks Login;
+    logout: plain Logout says Logout;
+    change_password: typed ChangePassword(Arguments) asks ChangePassword answers PasswordChanged(ChangedPassword);
+    recover: typed Recover(Arguments) asks Recover;
+    recovery_words: typed RecoveryWords(RecoveryWords) asks RecoveryWords answers RecoveryWords(AccountWords);
+    devices: plain Devices says Devices answers Devices(DeviceList);
+    approve_device: typed ApproveDevice(ApproveDevice) asks ApproveDevice says Approval answers Approving(DeviceCode) answers Approved(ApprovedDevice);
+    link: typed Link(Arguments) asks Link;
+    revoke_device: typed RevokeDevice(RevokeDevice) asks RevokeDevice answers Revoked(RevokedDevice);
+    escrow: typed Escrow(Arguments) asks Escrow asks EscrowOn answers Escrow(EscrowState);
+
+    // Albums.
+    list: plain List says List answers Albums(Albums);
+    create_album: typed CreateAlbum(CreateAlbum) asks CreateAlbum;
+    enter_album: typed EnterAlbum(EnterAlbum) asks EnterAlbum;
+    leave_album: plain LeaveAlbum says LeaveAlbum;
+
+    // Images.
+    get_images: typed GetImages(GetImages) asks GetImages answers Images(Images);
+    get_metadata: typed GetMetadata(GetMetadata) asks GetMetadata answers Metadata(Metadata);
+    get_or_set: in_album GetOrSet asks GetOrSet answers OrSet(OrSet);
+    add_image: typed AddImage(Arguments) changes AddClassic changes AddClassics changes AddImage answers Added(AddedImages);
+    watch_folder: typed WatchFolder(Arguments) changes Appeared;
+    remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
+    rate_image: typed RateImage(Arguments) changes RateImage changes RateImages answers Rated(RatedImage) answers RatedMany(RatedImages);
+    filter: typed Filter(Arguments) changes Filter changes FilterMany answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
+    filters: typed Filters(Filters);
+    preview: typed Preview(Preview) answers Previewed(PreviewReport);
+    compare: typed Compare(Arguments) answers Compared(Box<ImageComparison>);
+    verify: in_album Verify asks Verify answers Verified(VersionVerdict);
+    stage: typed Stage(Arguments) asks Stage answers Stage(Box<StageState>);
+    stage_made: asks StageRows answers StageStrip(StageStrip);
+    show: typed Show(Arguments) asks Picture answers Shown(ShownImage);
+    open: typed Open(Locate) asks Locate;
+    save: typed Save(Arguments) asks Save asks SaveImages answers Saved(SavedFile);
+    export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
+
+    // The history of an album.
+    undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);
+    log: in_pages Log asks Log answers Log(History);
+    why: in_album Why asks Why answers Why(Story);
+    trash: in_pages Trash asks Trash answers Trash(TrashList);
+    restore: typed Restore(Arguments) changes Restore changes RestoreImages answers Restored(RestoredImages);
+
+    // Members and chat.
+    add_user: typed AddUser(AddUser) changes AddUser;
+    set_role: in_album SetRole changes SetRole;
+    remove_user: in_album RemoveUser changes RemoveUser;
+    held: typed Held(Arguments) asks Held answers Held(HeldList);
+    verify_user: typed VerifyUser(VerifyUser) asks VerifyUser answers SafetyWords(SafetyWords);
+    invite: typed Invite(Arguments) asks CancelInvite asks Invite asks InviteBack answers Invite(InviteCode);
+    invites: plain Invites says Invites answers Invites(InviteList);
+    join: typed Join(Arguments) asks Begin asks Join answers Joined(JoinedAlbum) answers Begun(NewAccount);
+    members: in_album Members asks Members answers Members(MemberList);
+    say: typed Say(Arguments) changes Say;
+    chat: in_pages Chat asks Chat answers Said(ChatLine) answers Chat(ChatLines);
+    watch: typed Watch(Arguments) says Watch;
+
+    // The node and its connections.
+    peers: plain Peers says Peers answers Peers(PeerList);
+    status: plain Status says Status answers Status(NodeState);
+    doctor: plain Doctor says Doctor answers Diagnosis(Diagnosis);
+    net: plain Net asks Net answers Net(Traffic);
+    sync: in_album Sync asks Sync answers Synced(SyncReport);
+    block: plain Block asks Block;
+    unblock: plain Unblock asks Unblock;
+    config: typed Config(Config);
+
+    // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
+    gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
+    gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
+    complete: asks Names answers Names(NameList);
+    seen: asks Seen answers Away(MissedChanges);
+    unsent: asks Unsent answers NotSent(UnsentImages);
+    central: asks TrustCentral answers Trusted(TrustedCentral);
+    prompt: says Prompt answers Prompt(PromptFacts);
+    shutdown: says Shutdown;
+    apply: answers Applied(ApplyReport);
+    fsck: answers Checked(HomeReport);
+}
+
+// A command may fail after it did a part of its work: it added 8 of 10 files. Its failure then carries the reply about that part.
+impl Reply {
+    /// The reply as a value for the field `Failure::reply`.
+    pub fn for_failure(&self) -> Option<Box<serde_json::Value>> {
+        serde_json::to_value(self).ok().map(Box::new)
+    }
+
+    /// The reply that a failure carries, if a part of the work was done.
+    pub fn from_failure(failure: &Failure) -> Option<Self> {
+        serde_json::from_value(*failure.reply.clone()?).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_file_of_a_command_is_in_the_list() {
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+        let list = include_str!("mod.rs").split_once("\ncommands! {").unwrap().1;
+        let mut command_files = 0;
+        for file in std::fs::read_dir(folder).unwrap() {
+            let path = file.unwrap().path();
+            let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
+            let text = match path.is_file() && name != "registry" {
+                true => std::fs::read_to_string(&path).unwrap(),
+                false => continue,
+            };
+            if text.contains("\nimpl Command for")
+                || text.contains("fn into_task(mut self")
+                || text.contains("fn into_task(self")
+            {
+                assert!(
+                    list.contains(&format!("\n    {name}: ")),
+                    "{name} is a command and not in the list of registry.rs"
+                );
+                command_files += 1;
+            }
+        }
+        assert!(command_files > 50, "{command_files}");
+    }
+}

@@ -1,0 +1,26 @@
+//! `block`: refuses connections with a member or a device.
+
+use crate::prelude::*;
+use crate::system::blocked;
+
+/// Refuse connections with a member or a device
+///
+/// They stay a member of your albums, but this machine exchanges nothing with them; /unblock ends that.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype block bob
+  /block bob")]
+pub struct Block {
+    /// Account name, or the first digits of a device key
+    pub peer: String,
+}
+
+impl Command for Block {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let peer = self.peer;
+        blocked::block(node, &peer).await?;
+        reply_done(format!(
+            "{peer} is blocked: this machine does not connect with them until you unblock {peer}"
+        ))
+    }
+}

@@ -1,0 +1,204 @@
+//! `gallery`: shows an album in a browser. `peer/src/doors/gallery` serves the page. This file has the command's arguments,
+//! its reply with the link, and two requests by which the page reads one image: [`Details`] and [`PictureOf`]. The requests
+//! that change something are in `gallery_acts.rs`. A version is an image that a recipe of filters made of another one.
+
+use crdt::ImageView;
+
+use crate::editing::versions::read_recipe;
+use crate::get_images::image_table;
+use crate::image_choice::view_of_removed;
+use crate::prelude::*;
+use crate::show::{FileChoice, ShownImage, picture_file};
+use crate::when;
+
+pub use crate::images::writing::archive_time;
+
+/// Largest number of versions that an image's details list.
+const VERSIONS_MAX: usize = 100;
+/// The longest time that a phone's page may last: a week.
+const PHONE_PAGE_LIFETIME_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Show an album in your browser, and work with it there
+///
+/// Prints a link that works once, in one browser on this machine. The page shows what happens in the album as it
+/// happens, until you press Ctrl-C. You can rate, add, remove, filter and download there what your role allows. With
+/// --json the link is the url of one object.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype gallery
+  calotype gallery --album trip --port 8080
+  calotype gallery --phone")]
+pub struct Gallery {
+    /// Port to listen on; 0 takes any free one
+    #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
+    pub port: u16,
+    /// For a phone in the same network: show a QR code, and serve the page over TLS to the one phone that scans it
+    #[arg(long)]
+    pub phone: bool,
+    /// How long the phone's page lasts
+    #[arg(long = "for", value_name = "TIME", default_value = "8h", requires = "phone", value_parser = parse_lifetime)]
+    pub lasts: Duration,
+}
+
+fn parse_lifetime(text: &str) -> Result<Duration, String> {
+    let lifetime = when::parse_duration(text)?;
+    let fits = lifetime <= PHONE_PAGE_LIFETIME_MAX;
+    fits.then_some(lifetime)
+        .ok_or_else(|| "it can last a week at most: write a time such as 8h or 7d".to_owned())
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct GalleryPage {
+    pub album: String,
+    /// Address of the page. Its token works for one browser.
+    pub url: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub phone: Option<PhonePage>,
+}
+
+/// How a browser on a phone can recognise the page.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PhonePage {
+    /// SHA-256 of the certificate, as browsers show it.
+    pub fingerprint: String,
+    /// When it ends, RFC 3339 UTC.
+    pub until: String,
+}
+
+/// Asks for everything that the page shows about one image.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Details {
+    pub album: Option<String>,
+    pub hash: String,
+}
+
+/// Asks for the file of an image's picture: the preview if there is one, else the image; with `whole` the other way
+/// round.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PictureOf {
+    pub album: Option<String>,
+    pub hash: String,
+    pub whole: bool,
+    /// A recipe to apply. The answer has the recipe with numbers in place of images' names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recipe: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ImageDetails {
+    pub album: String,
+    pub image: ImageEntry,
+    /// The original of a version, if it is in the album.
+    pub source: Option<ImageEntry>,
+    /// The versions made from it, the oldest first; at most a hundred.
+    pub versions: Vec<ImageEntry>,
+    pub ratings: Vec<UserRating>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct UserRating {
+    pub user: String,
+    /// 0 to 5.
+    pub stars: u8,
+}
+
+impl Show for GalleryPage {
+    /// The address is alone on its line, so that it can be passed on to another program.
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let (url, album) = (clean(&self.url), clean(&self.album));
+        let Some(phone) = &self.phone else {
+            let notes = format!(
+                "gallery of {album}: open the link in a browser on this machine; it works once, Ctrl-C ends it\n"
+            );
+            return Page { out: format!("{url}\n"), notes, next: None };
+        };
+        let code = terminal::qr::qr(&self.url, paint, columns);
+        let wide = if code.is_none() { "a wider window shows a code to scan\n" } else { "" };
+        let until = shorten(&terminal::time::date_and_time(&phone.until), 40);
+        Page {
+            out: format!("{}{url}\n", code.unwrap_or_default()),
+            notes: format!(
+                "{wide}gallery of {album} for one phone in this network, until {until} or Ctrl-C\n\
+                 The phone will warn that it does not know the certificate. It is the right one if its SHA-256 fingerprint is\n{}\n",
+                clean(&phone.fingerprint)
+            ),
+            next: None,
+        }
+    }
+}
+
+impl Command for Details {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read_details = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let view = image_with_hash(album, &self.hash)?;
+            let entry_of = |view: &ImageView| node.image_entry(album, view);
+            let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
+            let source = source_of(&view).and_then(|source| album.images_of_blob(&source).into_iter().next());
+            let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
+            let mut versions: Vec<ImageView> = album.images().filter(is_version_of_this).collect();
+            // The oldest first: by Lamport time, and then by id, so that every device has the same order.
+            versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
+            versions.truncate(VERSIONS_MAX);
+            let votes = album.ratings(&view.image.hash);
+            let mut ratings: Vec<UserRating> =
+                votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
+            ratings.sort_by(|a, b| a.user.cmp(&b.user));
+            Ok(Reply::Details(Box::new(ImageDetails {
+                album: album.name().to_owned(),
+                image: entry_of(&view),
+                source: source.as_ref().map(entry_of),
+                versions: versions.iter().map(entry_of).collect(),
+                ratings,
+            })))
+        };
+        node.with(read_details).await?
+    }
+}
+
+impl Command for PictureOf {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let recipe = match &self.recipe {
+            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
+            None => None,
+        };
+        let find_image = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            // The page also shows images that are in the trash.
+            let view = image_with_hash(album, &self.hash).or_else(|failure| {
+                let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
+                removed.as_ref().map(view_of_removed).ok_or(failure)
+            })?;
+            Ok::<_, Failure>((album.name().to_owned(), view))
+        };
+        let (album, view) = node.with(find_image).await??;
+        let file_choice = FileChoice { whole: self.whole, copy: false };
+        Ok(Reply::Shown(ShownImage {
+            album,
+            image: picture_file(node, &view, file_choice).await?,
+            source: None,
+            recipe,
+        }))
+    }
+}
+
+/// Finds an image by its hash alone, never by its name: the name of another image may read like this hash.
+fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
+    let entry = BlobHash::from_hex(hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
+    entry.ok_or_else(|| {
+        let message = format!("{} does not have this image any more", album.name());
+        Failure::new(Code::NotFound, message, "/getImages lists what is here")
+    })
+}
+
+impl Show for ImageDetails {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        // Each image on its own, so that their columns are not lined up with each other.
+        let images = self.source.iter().chain([&self.image]).chain(&self.versions);
+        let mut out: String = images.map(|image| image_table([image], paint)).collect();
+        for rating in &self.ratings {
+            out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
+        }
+        out.into()
+    }
+}

@@ -1,0 +1,304 @@
+//! The changes that the gallery, an album's page in a browser, can make: rate, remove, restore, filter, add and undo. The
+//! page can ask for nothing but a [`GalleryChange`], and names images by the hash of their bytes.
+//!
+//! [`GalleryAct`] carries out a change in three steps:
+//! 1. It finds the album's entries for the images that the page names.
+//! 2. It does what the typed command would do, such as `rate_images`.
+//! 3. It reports what was written: a command in the album's history, by whose id the page can undo just this change.
+//!
+//! Two more requests of the page are in `gallery_acts/`: the files for a download, and what the user may do.
+
+mod originals;
+mod standing;
+
+use crdt::ImageView;
+
+pub use self::originals::{OriginalFile, OriginalFiles, Originals};
+pub use self::standing::{MyStanding, Standing};
+use crate::add_image::{AddImage, FoundBy};
+use crate::filter::FilterMany;
+use crate::history::effects::{Effect, effects_text};
+use crate::image_choice::{ImageChoice, view_of_removed};
+use crate::prelude::*;
+use crate::rate_image::{Stars, rate_images};
+use crate::remove_image::remove_images;
+use crate::restore::RestoreImages;
+use crate::select::SelectFlags;
+use crate::undo::{Undo, effects_of};
+
+/// An image as the page shows it. The name is needed only to tell entries with the same bytes apart.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PageImage {
+    pub hash: String,
+    pub name: String,
+}
+
+/// Asks for a change in the name of the user.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct GalleryAct {
+    pub album: Option<String>,
+    pub deed: GalleryChange,
+}
+
+/// What the page can ask for. Each change becomes one command of the user, except `Undo`, which takes back several.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum GalleryChange {
+    /// `None` takes the user's rating back.
+    Rate {
+        images: Vec<PageImage>,
+        stars: Option<u8>,
+    },
+    Remove {
+        images: Vec<PageImage>,
+    },
+    Restore {
+        images: Vec<PageImage>,
+    },
+    Filter {
+        images: Vec<PageImage>,
+        recipe: String,
+    },
+    Add {
+        paths: Vec<PathBuf>,
+        strip_gps: bool,
+        /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
+        #[serde(default)]
+        from_folder: bool,
+    },
+    /// Ids of commands, the last one first.
+    Undo {
+        commands: Vec<String>,
+    },
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct ChangeReport {
+    pub album: String,
+    /// How many images were changed, added or brought back.
+    pub done: u64,
+    /// What was done, in words: `removed sunset.jpg and moon.jpg`.
+    pub did: String,
+    /// Ids of the commands to undo if the user wants this back. Empty if nothing had to be written.
+    pub commands: Vec<String>,
+    /// Names of images that were as wanted already.
+    pub already: Vec<String>,
+    pub failed: Vec<FailedImage>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FailedImage {
+    pub name: String,
+    pub message: String,
+    pub hint: String,
+}
+
+impl Command for GalleryAct {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let label = self.album;
+        let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
+        let album = Some(id.hex());
+        let mut report = ChangeReport::default();
+        let (result, command) = match self.deed {
+            GalleryChange::Undo { commands } => {
+                return report.undo(node, progress_sender, id, commands).await;
+            }
+            GalleryChange::Add { paths, strip_gps, from_folder } => {
+                let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
+                let add = AddImage { album, paths, name: None, strip_gps };
+                let (added, command) = add.add_files(found_by, node, progress_sender).await?;
+                (added.into_result(), command)
+            }
+            GalleryChange::Restore { images } => {
+                let which = report.find_images(node, id, images, Section::Trash).await?;
+                let (restored, edit) =
+                    node.with(|node| RestoreImages { album, which }.restore(node)).await??;
+                (Ok(Reply::Restored(restored)), stored_command(edit).await?)
+            }
+            GalleryChange::Remove { images } => {
+                let which = report.find_images(node, id, images, Section::Album).await?;
+                let (removed, command) = remove_images(node, album, which).await?;
+                (Ok(Reply::RemovedMany(removed)), command)
+            }
+            GalleryChange::Rate { images, stars } => {
+                let which = report.find_images(node, id, images, Section::Album).await?;
+                let (rated, command) = rate_images(node, album, which, Stars(stars)).await?;
+                (Ok(Reply::RatedMany(rated)), command)
+            }
+            GalleryChange::Filter { images, recipe } => {
+                let select = report.find_images(node, id, images, Section::Album).await?.select;
+                let filter = FilterMany { album, recipe, select, lab: None, together: false };
+                let (filtered, command) = filter.add_versions(node, progress_sender).await?;
+                (filtered.into_result(), command)
+            }
+        };
+        // A failure may carry the reply about the part that was done.
+        let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
+        report.take_reply(reply)?;
+        let describe = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            report.album = album.name().to_owned();
+            // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
+            if let Some(command) = command {
+                report.did = effects_text(&effects_of(node, album, command));
+                report.commands = vec![command.hex()];
+            }
+            Ok::<_, Failure>(Reply::Acted(report))
+        };
+        node.with(describe).await?
+    }
+}
+
+/// Where the page shows an image.
+#[derive(Clone, Copy)]
+enum Section {
+    Album,
+    Trash,
+}
+
+impl ChangeReport {
+    /// Finds the entries that the page means, in the album or in the trash. Images that are no longer there count as failed.
+    async fn find_images(
+        &mut self,
+        node: &Handle,
+        id: AlbumId,
+        images: Vec<PageImage>,
+        section: Section,
+    ) -> Result<ImageChoice> {
+        let find_entries = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            Ok::<_, Failure>(match section {
+                Section::Album => entries_with_hashes(images, |hash| album.images_of_blob(hash)),
+                Section::Trash => {
+                    let mut removed: BTreeMap<BlobHash, Vec<ImageView>> = BTreeMap::new();
+                    for view in album.gone() {
+                        removed.entry(view.image.hash).or_default().push(view_of_removed(&view));
+                    }
+                    entries_with_hashes(images, |hash| removed.get(hash).cloned().unwrap_or_default())
+                }
+            })
+        };
+        let (views, missing) = node.with(find_entries).await??;
+        let message = match section {
+            Section::Album => "not in the album any more",
+            Section::Trash => "not in the trash any more",
+        };
+        let hint = "somebody else was quicker; /log tells who";
+        if views.is_empty() {
+            let name = missing.first().map_or("the image", String::as_str);
+            return Err(Failure::new(Code::NotFound, format!("{name} is {message}"), hint));
+        }
+        let missing_image = |name| FailedImage { name, message: message.into(), hint: hint.into() };
+        self.failed.extend(missing.into_iter().map(missing_image));
+        let ids = views.into_iter().map(|view| (view.image.hash, view.id)).collect();
+        Ok(ImageChoice {
+            names: Vec::new(),
+            select: SelectFlags { ids: Some(ids), ..SelectFlags::default() },
+        })
+    }
+
+    /// Takes over what a command has reported.
+    fn take_reply(&mut self, reply: Reply) -> Result<()> {
+        let changed_count = match reply {
+            Reply::RatedMany(reply) => reply.rated.len(),
+            Reply::RemovedMany(reply) => reply.removed.len(),
+            Reply::Restored(reply) => reply.restored.len(),
+            Reply::FilteredMany(reply) => {
+                self.already = reply.already.into_iter().map(|image| image.name).collect();
+                let failed = reply.failed.into_iter();
+                self.failed.extend(failed.map(|version| FailedImage {
+                    name: version.source,
+                    message: version.message,
+                    hint: version.hint,
+                }));
+                reply.made.len()
+            }
+            Reply::Added(reply) => {
+                self.already = reply.already.into_iter().map(|image| image.name).collect();
+                let failed = reply.failed.into_iter();
+                self.failed.extend(failed.map(|file| FailedImage {
+                    name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
+                    message: file.message,
+                    hint: file.hint,
+                }));
+                self.failed.extend(reply.removed.into_iter().map(|file| FailedImage {
+                    name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
+                    message: format!("{} removed it from the album", file.removed_by),
+                    hint: "it is in the trash; the file by itself is added anew".to_owned(),
+                }));
+                reply.added.len()
+            }
+            _ => return Err(crate::control::unexpected_reply()),
+        };
+        self.done = changed_count as u64;
+        Ok(())
+    }
+
+    /// Takes back these commands, the last one first. It stops at the first that cannot be undone.
+    async fn undo(
+        mut self,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+        id: AlbumId,
+        commands: Vec<String>,
+    ) -> Result<Reply> {
+        for command in commands {
+            let undo = Undo { album: Some(id.hex()), command: Some(command) };
+            let undone = match undo.run(node, progress_sender).await {
+                Ok(Reply::Undone(undone)) => undone,
+                Ok(_) => return Err(crate::control::unexpected_reply()),
+                Err(failure) if self.commands.is_empty() => return Err(failure),
+                Err(failure) => {
+                    let (message, hint) = (failure.message, failure.hint);
+                    self.failed.push(FailedImage { name: String::new(), message, hint });
+                    break;
+                }
+            };
+            self.album = undone.album;
+            self.done += undone.did.iter().map(changed_images).sum::<u64>();
+            self.did = effects_text(&undone.did);
+            // Undoing these undos, in this order, brings everything back.
+            self.commands.insert(0, undone.id);
+        }
+        Ok(Reply::Acted(self))
+    }
+}
+
+/// How many images a command added, removed, restored or rated by this effect.
+fn changed_images(effect: &Effect) -> u64 {
+    match effect {
+        Effect::Added(names) | Effect::Removed(names) | Effect::Restored(names) => names.count,
+        Effect::Rated { .. } => 1,
+        _ => 0,
+    }
+}
+
+/// Returns the entries with these bytes, and the names of images that have no entry. If several entries have the same
+/// bytes, the name decides.
+fn entries_with_hashes(
+    images: Vec<PageImage>,
+    entries_of_hash: impl Fn(&BlobHash) -> Vec<ImageView>,
+) -> (Vec<ImageView>, Vec<String>) {
+    let (mut found, mut missing) = (Vec::new(), Vec::new());
+    for image in images {
+        let mut entries =
+            BlobHash::from_hex(&image.hash).map(|hash| entries_of_hash(&hash)).unwrap_or_default();
+        if entries.len() > 1 {
+            entries.retain(|view| view.name == image.name);
+        }
+        if entries.is_empty() {
+            missing.push(image.name);
+        }
+        found.append(&mut entries);
+    }
+    (found, missing)
+}
+
+impl Show for ChangeReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let note =
+            |image: &FailedImage| crate::ui::failure::item_line(&image.name, &image.message, &image.hint);
+        let notes = self.failed.iter().map(note).collect();
+        Page { out: format!("{}\n", clean(&self.did)), notes, next: None }
+    }
+}

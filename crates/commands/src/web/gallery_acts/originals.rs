@@ -1,0 +1,65 @@
+//! Lists the files for a download from the gallery, an album's page in a browser. The page names the images; the reply says which
+//! file each one is, and what to call it. The bytes are not part of the reply.
+
+use super::{PageImage, entries_with_hashes};
+use crate::images::writing::images_to_write;
+use crate::prelude::*;
+
+/// Asks for the original files of some images.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Originals {
+    pub album: Option<String>,
+    pub images: Vec<PageImage>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct OriginalFiles {
+    pub album: String,
+    /// Each file once, even if two of the images have the same bytes and name.
+    pub files: Vec<OriginalFile>,
+    /// Names of images that are not downloaded yet.
+    pub missing: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct OriginalFile {
+    /// The file's name, as `export` would call it.
+    pub name: String,
+    pub hash: String,
+    pub size: u64,
+    /// When the photo was taken, or if that is not known when it was added. Begins like `2026-11-21T08:30:00`.
+    pub time: String,
+}
+
+impl Command for Originals {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let list_files = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let (views, mut missing) = entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
+            let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
+                views.into_iter().partition(|view| node.engine.is_here(&view.image.hash));
+            missing.extend(missing_bytes.into_iter().map(|view| view.name));
+            let sizes: BTreeMap<BlobHash, u64> =
+                downloaded.iter().map(|view| (view.image.hash, view.image.size)).collect();
+            let mut names = BTreeSet::new();
+            let files = images_to_write(album, downloaded).into_iter();
+            let files = files.filter(|image| names.insert(image.file.name.clone()));
+            let files = files.map(|image| OriginalFile {
+                name: image.file.name,
+                hash: image.hash.hex(),
+                size: sizes.get(&image.hash).copied().unwrap_or_default(),
+                time: image.time,
+            });
+            let files = files.collect();
+            Ok(Reply::OriginalFiles(OriginalFiles { album: album.name().to_owned(), files, missing }))
+        };
+        node.with(list_files).await?
+    }
+}
+
+impl Show for OriginalFiles {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let line = |file: &OriginalFile| format!("{}\n", clean(&file.name));
+        self.files.iter().map(line).collect::<String>().into()
+    }
+}

@@ -1,0 +1,4 @@
+//! The command `gallery`, and the requests of its page.
+
+pub mod gallery;
+pub(crate) mod gallery_acts;

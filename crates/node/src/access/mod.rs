@@ -1,0 +1,5 @@
+//! Who may connect, from where, and what was refused.
+
+pub mod gate;
+pub mod reach;
+pub mod refused;

@@ -1,0 +1,140 @@
+//! What the node knows about devices besides their addresses: their names, which of them belong to this user, and which were
+//! revoked.
+//!
+//! A user may have several devices (machines), each with a key of its own. Each gives itself a *label*, such as "laptop", which it
+//! sends in a *hello* when a connection (a *link*) begins. The user's *root key* certifies their devices, and can sign a
+//! *revocation* that shuts one out for good.
+
+use crdt::id::{PublicKey, UserId};
+use crdt::keys::Revocation;
+use serde::{Deserialize, Serialize};
+
+use crate::address_book::KnownDevice;
+use crate::news;
+use crate::run::Node;
+
+/// What devices say about themselves when a link begins (docs/internals/protocol.md §10).
+#[derive(Serialize, Deserialize)]
+struct Hello {
+    #[serde(default)]
+    label: Option<String>,
+    /// Whether other members may have work done there.
+    #[serde(default, rename = "shares", skip_serializing_if = "std::ops::Not::not")]
+    shares_work: bool,
+    /// Whether it answers the request `albums`.
+    #[serde(default, rename = "albums")]
+    lists_albums: bool,
+}
+
+pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
+    let label = Some(label.to_owned());
+    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true }).expect("plain data has a JSON text")
+}
+
+pub(crate) fn lists_albums(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.lists_albums)
+}
+
+impl Node {
+    /// Takes in what a device says about itself when a link begins.
+    pub fn learn_hello(&mut self, device: PublicKey, hello: &[u8]) {
+        // An older program says nothing here.
+        let Ok(Hello { label, shares_work, .. }) = serde_json::from_slice(hello) else { return };
+        if shares_work {
+            self.known_helpers.add_linked(device);
+        }
+        if let Some(label) = label {
+            self.learn_label(device, &label);
+        }
+    }
+
+    /// Remembers what a device calls itself, if that is a valid name, also over a restart.
+    pub fn learn_label(&mut self, device: PublicKey, label: &str) {
+        // Labels follow the same rules as the names of albums.
+        let label = crdt::name::album_name(label).ok();
+        let Some(known) = self.known_devices.get_mut(&device).filter(|known| known.label != label) else {
+            return;
+        };
+        known.label = label;
+        let known = known.clone();
+        self.put_json("devices", &device.0, &known);
+    }
+
+    /// The device's own name for itself, if it helps to tell devices apart: when its user has several, or is this user.
+    pub fn label_of(&self, device: &PublicKey) -> Option<String> {
+        let known = self.known_devices.get(device)?;
+        let user = known.certificate.user();
+        let is_another_of_user =
+            |(other, known): (&PublicKey, &KnownDevice)| other != device && known.certificate.user() == user;
+        let has_several = self.user() == Some(user) || self.known_devices.iter().any(is_another_of_user);
+        known.label.clone().filter(|_| has_several)
+    }
+
+    /// This user's other devices that are known here.
+    pub fn my_devices(&self) -> impl Iterator<Item = (&PublicKey, &KnownDevice)> {
+        let (own_user, own_device) = (self.user(), self.device());
+        self.known_devices.iter().filter(move |(device, known)| {
+            Some(known.certificate.user()) == own_user && Some(**device) != own_device
+        })
+    }
+
+    /// This device's own key; `None` without an account.
+    pub fn device(&self) -> Option<PublicKey> {
+        self.account.as_ref().map(|account| account.certificate.device)
+    }
+
+    /// Takes in the message by which this user's root key revokes a device. The device can no longer connect, whoever
+    /// passed the message on. Returns `false` if it was known already, or is not signed by this user's root key.
+    pub fn learn_revocation(&mut self, revocation: &Revocation) -> bool {
+        let own_root = self.account.as_ref().map(|account| account.certificate.root);
+        let is_new = !self.revocations.contains_key(&revocation.device);
+        if own_root != Some(revocation.root) || !is_new || !revocation.is_valid() {
+            return false;
+        }
+        self.put_json("revoked", &revocation.device.0, revocation);
+        self.enforce_revocation(revocation.clone());
+        if let Some(net) = &self.net {
+            net.recheck();
+        }
+        true
+    }
+
+    /// Refuses the device's connections from now on. Unlike [`Node::learn_revocation`], it neither checks nor stores anything.
+    pub fn enforce_revocation(&mut self, revocation: Revocation) {
+        self.gate.revoke(revocation.device);
+        self.revocations.insert(revocation.device, revocation);
+    }
+
+    /// Whether this device itself was revoked by its root key, according to an album here or to a message that the
+    /// central passed on.
+    pub fn is_revoked(&self) -> bool {
+        let (Some(user), Some(device)) = (self.user(), self.device()) else {
+            return false;
+        };
+        self.revocations.contains_key(&device)
+            || self.engine.albums().any(|album| album.device_revoked(&user, &device))
+    }
+
+    /// Notes that the central refuses this device and shows the root key's signature: nobody accepts what the device
+    /// writes from now on.
+    pub fn learn_own_revocation(&mut self, revocation: &Revocation) {
+        if Some(revocation.device) == self.device() && self.learn_revocation(revocation) {
+            news::warn(
+                self,
+                "this device was revoked on another of yours: nobody accepts what it adds, and no member connects with it. Its \
+                 albums stay here to be read; /export saves them"
+                    .to_owned(),
+            );
+        }
+    }
+
+    /// The albums here in which a user is a member, and that do not know of a device's revocation.
+    pub fn unaware_albums(&self, user: &UserId, device: &PublicKey) -> Vec<crdt::id::AlbumId> {
+        let unaware = self.engine.albums().filter(|album| {
+            album.has_genesis()
+                && album.members().any(|member| member.user == *user)
+                && !album.device_revoked(user, device)
+        });
+        unaware.map(crdt::Album::id).collect()
+    }
+}

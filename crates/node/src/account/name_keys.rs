@@ -1,0 +1,100 @@
+//! Remembers which key this home first knew for each name, so that nobody can pose as a friend by taking their name.
+//!
+//! Names are labels, keys are identities. The central says who has a name, and so does whoever gives a role to somebody
+//! of that name; both may lie or be wrong. So a name is bound to a key when it is first used here. If another key
+//! appears with the name, the person is asked; the key is never replaced silently.
+
+use std::collections::BTreeSet;
+
+use crdt::id::UserId;
+
+use store::{CommitError, Write};
+use tokio::sync::oneshot;
+
+use crate::run::{Durable, Node, clock_ms};
+use decoder::explain::ExplainedError as _;
+use messages::{Code, Failure};
+
+/// The part of the home's database that holds the bindings, by name.
+const BINDINGS: &str = "names";
+
+/// The user to whom a name is bound. A user's id is the hash of their root key.
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct NameBinding {
+    pub user: UserId,
+    /// Whether a person has compared the safety words.
+    #[serde(rename = "verified")]
+    pub is_verified: bool,
+    /// Since when, in milliseconds since 1970.
+    #[serde(rename = "at")]
+    pub since_ms: u64,
+}
+
+impl Node {
+    pub fn name_binding(&self, name: &str) -> Option<NameBinding> {
+        let value = self.db().get(BINDINGS, name.as_bytes()).ok().flatten()?;
+        serde_json::from_slice(&value).ok()
+    }
+
+    pub fn bind_name(&self, name: &str, user: UserId, is_verified: bool) -> Durable {
+        let binding = NameBinding { user, is_verified, since_ms: clock_ms() };
+        let value = serde_json::to_vec(&binding).expect("plain data has a JSON text");
+        self.write_durably(vec![Write::Put { space: BINDINGS, key: name.as_bytes().to_vec(), value }])
+    }
+
+    /// Stores small values, and reports when they are on the disk.
+    pub fn write_durably(&self, writes: Vec<Write>) -> Durable {
+        let (sender, durable) = oneshot::channel();
+        let report_result = move |result: Result<(), CommitError>| {
+            // It can fail only if nobody waits.
+            let _ = sender.send(result.map_err(|error| error.failure()));
+        };
+        self.db().commit(writes, Box::new(report_result));
+        durable
+    }
+
+    /// Users whose safety words a person has compared.
+    pub fn verified_users(&self) -> BTreeSet<UserId> {
+        let entries = self.db().scan(BINDINGS, b"").unwrap_or_default().into_iter();
+        let bindings = entries.filter_map(|(_, value)| serde_json::from_slice::<NameBinding>(&value).ok());
+        bindings.filter(|binding| binding.is_verified).map(|binding| binding.user).collect()
+    }
+
+    /// The users whom this home knows by a name: its own user, else the one to whom the name is bound, else members of
+    /// albums here, former ones too.
+    pub fn users_named(&self, name: &str) -> BTreeSet<UserId> {
+        let own_account = self.account.as_ref().filter(|account| account.name == name);
+        let bound_user = self.name_binding(name).map(|binding| binding.user);
+        if let Some(user) = own_account.map(|account| account.certificate.user()).or(bound_user) {
+            return BTreeSet::from([user]);
+        }
+        let members = self.engine.albums().flat_map(|album| album.members());
+        members.filter(|member| member.name == name).map(|member| member.user).collect()
+    }
+
+    /// Called when somebody says that this user has the name. The first time, the name is bound to the user.
+    /// Fails: `denied` if this home knows the name with another key.
+    pub fn claim_name(&self, name: &str, user: UserId) -> Result<(), Failure> {
+        let known_users = self.users_named(name);
+        if !known_users.is_empty() && !known_users.contains(&user) {
+            return Err(key_changed_failure(name));
+        }
+        if self.name_binding(name).is_none() {
+            let is_verified = false;
+            drop(self.bind_name(name, user, is_verified));
+        }
+        Ok(())
+    }
+}
+
+/// The failure if a name appears with another key. Nothing is changed then.
+pub fn key_changed_failure(name: &str) -> Failure {
+    let message = format!(
+        "the key behind the name {name} has changed: it is a new account, or somebody who poses as {name}"
+    );
+    let hint = format!(
+        "ask {name} in person and compare words: /verifyUser {name} shows them; if the new key is right, \
+         /verifyUser {name} --accept-new-key"
+    );
+    Failure::new(Code::Denied, message, hint)
+}

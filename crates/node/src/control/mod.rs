@@ -1,0 +1,214 @@
+//! Serves the control socket, by which the prompt, commands and the gallery (the *doors*) ask the node.
+//!
+//! `serve` accepts connections on each socket that `sockets` makes. The socket's folder belongs to this user alone, and the
+//! other end's user id is checked as well. Each request has a connection of its own, with JSON Lines:
+//!
+//! 1. The door sends a [`RequestLine`], and the node answers `Accepted`.
+//! 2. The node sends any number of progress reports, then the reply or a failure (all are an [`Answer`]). A request that
+//!    *watches* gets news instead, until the door hangs up.
+//!
+//! If a door hangs up, its request is cancelled. If it sends another byte, the request stops early and answers with what was done.
+
+pub(crate) mod socket_folders;
+mod sockets;
+
+use std::io;
+use std::time::Duration;
+
+use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use platform::{local, private};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::sync::{broadcast, mpsc};
+use tokio::task::JoinSet;
+use tokio::time::{MissedTickBehavior, interval};
+use tokio_util::task::TaskTracker;
+use tokio_util::task::task_tracker::TaskTrackerToken;
+
+use crate::run::Handle;
+use sockets::{Listener, NewListeners};
+
+pub use sockets::Sockets;
+
+/// Takes reports of how far a request is. If the door is slow, it misses some; the work never waits for it.
+pub type ProgressSender = mpsc::Sender<Progress>;
+
+/// The requests that doors may send. The commands are defined in a crate above this one, so whoever starts a node
+/// passes their type.
+pub trait Requests: DeserializeOwned + Send + 'static {
+    type Reply: Serialize + Send + Sync;
+
+    /// Whether the request asks for news until the door hangs up.
+    fn watches(&self) -> bool;
+
+    /// Whether background work has to wait for this request. It does not for what the prompt asks by itself.
+    fn is_work(&self) -> bool;
+
+    /// Carries the request out. Dropping the future cancels it where it waits.
+    fn carry_out(
+        self,
+        node: Handle,
+        progress_sender: ProgressSender,
+    ) -> impl Future<Output = Result<Self::Reply, Failure>> + Send;
+}
+
+/// Longest line from a door, in bytes: enough for a thousand long paths.
+const LINE_BYTES_MAX: u64 = 4 * 1024 * 1024;
+/// How many progress reports may wait for a slow door. Further ones are dropped.
+const PROGRESS_QUEUE: usize = 16;
+/// How often a node checks that its sockets still exist.
+const SOCKETS_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// How long to wait before the next connection is accepted, if accepting one has failed.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+/// Serves doors until the task is aborted, and checks the sockets. `requests` counts those that are being carried out.
+pub(super) async fn serve<R: Requests>(
+    sockets: Sockets,
+    mut new_listeners: NewListeners,
+    handle: Handle,
+    requests: TaskTracker,
+) {
+    let mut accepting = JoinSet::new();
+    let mut sockets_check = interval(SOCKETS_CHECK_INTERVAL);
+    sockets_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut was_failing = false;
+    loop {
+        tokio::select! {
+            Some(Listener { socket, until }) = new_listeners.recv() => {
+                let (handle, requests) = (handle.clone(), requests.clone());
+                accepting.spawn(until.run_until_cancelled_owned(accept_doors::<R>(socket, handle, requests)));
+            }
+            Some(_) = accepting.join_next() => {}
+            _ = sockets_check.tick() => {
+                let result = sockets.recreate_missing();
+                if let (Err(error), false) = (&result, was_failing) {
+                    tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
+                }
+                was_failing = result.is_err();
+            }
+        }
+    }
+}
+
+async fn accept_doors<R: Requests>(socket: local::Listener, handle: Handle, requests: TaskTracker) {
+    let listener = match local::start_accepting(socket) {
+        Ok(listener) => listener,
+        Err(error) => return tracing::warn!("control socket: {error}"),
+    };
+    loop {
+        match listener.accept().await {
+            Ok((stream, _)) => {
+                if local::other_user(&stream)
+                    .is_some_and(|user| socket_folders::may_ask(user, private::own_user()))
+                {
+                    // When a node is told to end, it lets running requests finish.
+                    tokio::spawn(serve_door::<R>(stream, handle.clone(), requests.token()));
+                }
+            }
+            Err(error) => {
+                tracing::warn!("control socket: {error}");
+                // Probably there are too many open files: wait until some are closed.
+                tokio::time::sleep(ACCEPT_PAUSE).await;
+            }
+        }
+    }
+}
+
+/// Carries out the one request of a connection. The end of the node waits for it while `running_request` exists.
+async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_request: TaskTrackerToken) {
+    let (read_half, mut write_half) = stream.into_split();
+    let mut reader = BufReader::new(read_half);
+    let mut line = String::new();
+    let mut limited_reader = (&mut reader).take(LINE_BYTES_MAX);
+    if matches!(limited_reader.read_line(&mut line).await, Ok(0) | Err(_)) {
+        return;
+    }
+    let request: R = match serde_json::from_str(&line) {
+        Ok(RequestLine { request }) => request,
+        Err(error) => {
+            let message = format!("the calotype that runs here does not understand this request: {error}");
+            let hint = "it may be another version: end it and start it again";
+            let failure = Failure::new(Code::Usage, message, hint);
+            return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);
+        }
+    };
+    // Subscribed before the door hears that it watches, so that it misses nothing.
+    let notices = request.watches().then(|| handle.notices());
+    if send_answer(&mut write_half, &Answer::<R::Reply>::Accepted).await.is_err() {
+        return;
+    }
+    if let Some(notices) = notices {
+        // A door that watches does not hold up the end of the node.
+        drop(running_request);
+        // The update asks the central who has used invitation codes. That is told only while a door watches.
+        let _ = handle.with(|node| node.central.request_update()).await;
+        return send_notices(notices, &mut write_half, &mut reader).await;
+    }
+    carry_out(request, handle, &mut write_half, &mut reader).await;
+}
+
+/// Carries a request out, and sends the door its progress and then its result.
+async fn carry_out<R: Requests>(
+    request: R,
+    handle: Handle,
+    write_half: &mut local::WriteHalf,
+    reader: &mut BufReader<local::ReadHalf>,
+) {
+    let _running_command = request.is_work().then(|| handle.running_commands.begin_command());
+    let (progress_sender, mut progress_receiver) = mpsc::channel::<Progress>(PROGRESS_QUEUE);
+    let work = request.carry_out(handle, progress_sender);
+    tokio::pin!(work);
+    let mut next_byte = [0; 1];
+    loop {
+        tokio::select! {
+            result = &mut work => {
+                let answer = result.map_or_else(Answer::Failure, Answer::Reply);
+                return drop(send_answer(write_half, &answer).await);
+            }
+            Some(progress) = progress_receiver.recv() => {
+                if send_answer(write_half, &Answer::<R::Reply>::Progress(progress)).await.is_err() {
+                    return;
+                }
+            }
+            received = reader.read(&mut next_byte) => match received {
+                // A byte after the request asks to stop early: whoever reports progress sees that nobody listens any
+                // more.
+                Ok(1..) => progress_receiver.close(),
+                // The door hung up. Dropping `work` cancels it where it waits.
+                _ => return,
+            }
+        }
+    }
+}
+
+/// Sends all notices to a door until it hangs up.
+async fn send_notices(
+    mut notices: broadcast::Receiver<Notice>,
+    write_half: &mut local::WriteHalf,
+    reader: &mut BufReader<local::ReadHalf>,
+) {
+    let mut next_byte = [0; 1];
+    loop {
+        tokio::select! {
+            notice = notices.recv() => match notice {
+                Ok(notice) => {
+                    if send_answer(write_half, &Answer::<()>::Notice(notice)).await.is_err() {
+                        return;
+                    }
+                }
+                Err(broadcast::error::RecvError::Lagged(missed)) => {
+                    tracing::debug!("a door missed {missed} notices");
+                }
+                Err(broadcast::error::RecvError::Closed) => return,
+            },
+            _ = reader.read(&mut next_byte) => return,
+        }
+    }
+}
+
+async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
+    let mut line = serde_json::to_vec(answer).expect("plain data has a JSON text");
+    line.push(b'\n');
+    write_half.write_all(&line).await
+}

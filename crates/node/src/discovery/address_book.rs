@@ -1,0 +1,273 @@
+//! Remembers the members' devices that this node has met or heard of, with their addresses, and *dials* them: it tries to open a
+//! connection, a *link*. Only devices that may connect here are remembered; the *gate* (`gate.rs`) decides that.
+//!
+//! Addresses come from the central server and from announcements in the local network. Both may lie. So what they say is tried in
+//! addition to the address that last led to the device, and never replaces it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use crdt::fact::Role;
+use crdt::id::{AlbumId, PublicKey};
+use crdt::keys::Certificate;
+use crdt::op::Op;
+use net::Policy as _;
+use serde::{Deserialize, Serialize};
+
+use crate::run::{Node, clock_ms};
+use crate::without_duplicates;
+
+/// Largest number of devices to remember, so that a member who names devices without end cannot fill the memory.
+pub const DEVICES_MAX: usize = 4_096;
+/// Largest number of addresses to remember for a device from each source: the central and the local network.
+pub const ADDRESSES_MAX: usize = 6;
+
+/// A device of a member, as this node remembers it.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct KnownDevice {
+    pub certificate: Certificate,
+    /// The name of the device's user; empty if it is not known.
+    pub name: String,
+    /// The addresses that the central told last.
+    #[serde(rename = "addresses")]
+    pub central_addresses: Vec<SocketAddr>,
+    /// The address at which dialling last reached the device.
+    #[serde(default, rename = "found")]
+    pub last_address: Option<SocketAddr>,
+    /// The addresses that the device announces in the local network.
+    #[serde(skip)]
+    pub local_addresses: Vec<SocketAddr>,
+    /// When `local_addresses` was last updated, in milliseconds since the node started.
+    #[serde(skip)]
+    pub local_update_ms: Option<u64>,
+    /// What the device calls itself.
+    #[serde(default)]
+    pub label: Option<String>,
+    /// When a link with the device was last up, in milliseconds since 1970.
+    #[serde(default, rename = "seen")]
+    pub last_seen_ms: Option<u64>,
+}
+
+impl KnownDevice {
+    pub fn new(certificate: Certificate) -> Self {
+        Self {
+            certificate,
+            name: String::new(),
+            central_addresses: Vec::new(),
+            last_address: None,
+            local_addresses: Vec::new(),
+            local_update_ms: None,
+            label: None,
+            last_seen_ms: None,
+        }
+    }
+
+    /// The best address comes first: where the device was last found, then those of the local network, then those of the
+    /// central.
+    pub fn addresses_to_try(&self) -> Vec<SocketAddr> {
+        let addresses = self.last_address.iter().chain(&self.local_addresses).chain(&self.central_addresses);
+        without_duplicates(addresses.copied())
+    }
+}
+
+impl Node {
+    /// Remembers a device of a member, also over a restart. New addresses from the central replace its earlier ones.
+    pub fn learn_device(
+        &mut self,
+        device: PublicKey,
+        certificate: Certificate,
+        name: Option<String>,
+        mut addresses: Vec<SocketAddr>,
+    ) {
+        let user = certificate.user();
+        let name_in_albums = self.engine.albums().find_map(|album| album.name_of(&user));
+        if !self.known_devices.contains_key(&device) && !self.make_room_for_device() {
+            return;
+        }
+        let before = self.known_devices.get(&device);
+        // The gate refuses every device of a blocked user. `net.block` also makes the refusal silent, but needs the device's key.
+        if before.is_none()
+            && self.gate.is_user_blocked(&user)
+            && let Some(net) = &self.net
+        {
+            net.block(device);
+        }
+        let mut known = before.cloned().unwrap_or_else(|| KnownDevice::new(certificate));
+        if let Some(name) = name.or(name_in_albums) {
+            known.name = name;
+        }
+        if !addresses.is_empty() {
+            addresses.truncate(ADDRESSES_MAX);
+            known.central_addresses = addresses;
+        }
+        if before != Some(&known) {
+            self.store_device(device, known);
+        }
+    }
+
+    /// Remembers the devices that members write with, so that two members find each other even while whoever let them in
+    /// is away. New ones are dialled: across the internet both sides have to look for each other.
+    pub fn learn_authors(&mut self, album: AlbumId, ops: &[Arc<Op>]) {
+        let mut has_new_device = false;
+        // Ops are the signed changes to an album. A device's first one has an `intro`: its key, and its user's certificate for it.
+        for intro in ops.iter().filter_map(|op| op.header.intro).filter(|intro| !intro.is_root()) {
+            let certificate = Certificate { root: intro.root, device: intro.device, sig: intro.cert };
+            let (user, device) = (intro.user(), intro.device);
+            let is_members_device = self.engine.album(&album).is_some_and(|album| {
+                album.role_of(&user) > Role::None && !album.device_revoked(&user, &device)
+            });
+            let is_new = Some(device) != self.device() && !self.known_devices.contains_key(&device);
+            if is_members_device && is_new {
+                self.learn_device(device, certificate, None, Vec::new());
+                has_new_device = true;
+            }
+        }
+        if has_new_device {
+            self.dial_known_devices();
+        }
+    }
+
+    /// Makes sure that one more device can be remembered. If there are too many, it forgets one that was never linked.
+    /// Returns `false` if there is no such device.
+    fn make_room_for_device(&mut self) -> bool {
+        match find_room(&self.known_devices, &self.blocked_devices) {
+            Room::Free => true,
+            Room::InPlaceOf(device) => {
+                self.known_devices.remove(&device);
+                self.delete("devices", &device.0);
+                // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
+                if let Some(net) = &self.net {
+                    net.unblock(device);
+                }
+                true
+            }
+            Room::None => false,
+        }
+    }
+
+    fn store_device(&mut self, device: PublicKey, known: KnownDevice) {
+        self.put_json("devices", &device.0, &known);
+        self.known_devices.insert(device, known);
+    }
+
+    /// Notes that a link is up, or was up until now. `address` is where the device was found, if this node dialled.
+    pub fn note_link(&mut self, device: PublicKey, address: Option<SocketAddr>) {
+        if let Some(mut known) = self.known_devices.get(&device).cloned() {
+            known.last_seen_ms = Some(clock_ms());
+            known.last_address = address.or(known.last_address);
+            self.store_device(device, known);
+        }
+    }
+
+    /// Whether this machine refuses connections with a known device, because the device is blocked or its user is.
+    pub fn is_blocked(&self, device: &PublicKey, known: &KnownDevice) -> bool {
+        self.blocked_devices.contains(device) || self.gate.is_user_blocked(&known.certificate.user())
+    }
+
+    /// Whether an address leads to the device itself, and not to a relay.
+    pub fn is_direct(&self, device: &PublicKey, address: SocketAddr) -> bool {
+        let links = self.net.iter().flat_map(net::Net::links);
+        links.into_iter().any(|link| link.peer == *device && link.address == address && !link.relayed)
+    }
+
+    /// Dials all known devices that may connect and are not blocked.
+    pub fn dial_known_devices(&self) {
+        let Some(net) = &self.net else { return };
+        // Across the internet a device can be found without a known address.
+        let searches_internet = self.searches_internet();
+        for (device, known) in &self.known_devices {
+            let addresses = known.addresses_to_try();
+            let can_be_found = searches_internet || !addresses.is_empty();
+            let is_wanted = Some(*device) != self.device() && !self.blocked_devices.contains(device);
+            if is_wanted && can_be_found && self.gate.may_link(device, &known.certificate) {
+                net.dial(*device, addresses);
+            }
+        }
+    }
+}
+
+/// What happens if one more device is to be remembered.
+#[derive(Debug, PartialEq, Eq)]
+enum Room {
+    /// There is room.
+    Free,
+    /// It replaces this device, which was never linked and is not blocked by itself.
+    InPlaceOf(PublicKey),
+    /// There is no room: every known device was linked at some time, or is blocked.
+    None,
+}
+
+/// `blocked_devices` keep their places, as only a known device can be unblocked.
+fn find_room(
+    known_devices: &BTreeMap<PublicKey, KnownDevice>,
+    blocked_devices: &BTreeSet<PublicKey>,
+) -> Room {
+    if known_devices.len() < DEVICES_MAX {
+        return Room::Free;
+    }
+    let is_replaceable = |(device, known): &(&PublicKey, &KnownDevice)| {
+        known.last_seen_ms.is_none() && !blocked_devices.contains(*device)
+    };
+    let replaceable = known_devices.iter().find(is_replaceable);
+    replaceable.map_or(Room::None, |(device, _)| Room::InPlaceOf(*device))
+}
+
+#[cfg(test)]
+mod tests {
+    use crdt::keys::KeyPair;
+
+    use super::*;
+
+    fn at(port: u16) -> SocketAddr {
+        SocketAddr::from(([192, 0, 2, 1], port))
+    }
+
+    /// A central that says something else, or nothing, does not make us forget where bob was found; and what the net
+    /// keeps for dialling is room enough for all of it.
+    #[test]
+    fn the_address_where_a_device_was_found_comes_first_and_stays() {
+        let root = KeyPair::from_seed(&[1; 32]);
+        let mut known = KnownDevice::new(Certificate::issue(&root, &KeyPair::from_seed(&[2; 32]).public()));
+        assert!(known.addresses_to_try().is_empty());
+        known.central_addresses = vec![at(1), at(2)];
+        known.last_address = Some(at(2));
+        known.local_addresses = vec![at(3), at(1)];
+        assert_eq!(known.addresses_to_try(), [at(2), at(3), at(1)]);
+        let text = serde_json::to_string(&known).unwrap();
+        let again: KnownDevice = serde_json::from_str(&text).unwrap();
+        assert_eq!(again.addresses_to_try(), [at(2), at(1)], "what a local network said is not kept");
+        const { assert!(2 * ADDRESSES_MAX < net::limits::ADDRESSES_MAX) };
+    }
+
+    /// Somebody who names devices without end does not push out any that this node has met, or that was blocked.
+    #[test]
+    fn the_number_of_remembered_devices_is_limited() {
+        let root = KeyPair::from_seed(&[1; 32]);
+        let certificate = Certificate::issue(&root, &KeyPair::from_seed(&[2; 32]).public());
+        let device = |n: usize| PublicKey(*blake3::hash(&n.to_le_bytes()).as_bytes());
+        let known = |n: usize, last_seen_ms| {
+            let mut known = KnownDevice::new(certificate.clone());
+            known.last_seen_ms = last_seen_ms;
+            (device(n), known)
+        };
+        let mut all: BTreeMap<_, _> = (1..DEVICES_MAX).map(|n| known(n, Some(1))).collect();
+        let nobody = BTreeSet::new();
+        assert_eq!(find_room(&all, &nobody), Room::Free);
+        all.extend([known(0, None)]);
+        assert_eq!((all.len(), find_room(&all, &nobody)), (DEVICES_MAX, Room::InPlaceOf(device(0))));
+        assert_eq!(find_room(&all, &BTreeSet::from([device(0)])), Room::None);
+        all.extend([known(0, Some(1))]);
+        assert_eq!(find_room(&all, &nobody), Room::None);
+    }
+
+    #[test]
+    fn a_device_that_an_earlier_release_has_stored_can_be_read() {
+        let root = KeyPair::from_seed(&[1; 32]);
+        let certificate = Certificate::issue(&root, &KeyPair::from_seed(&[2; 32]).public());
+        let text =
+            serde_json::json!({"certificate": certificate, "name": "bob", "addresses": ["192.0.2.1:7"]});
+        let known: KnownDevice = serde_json::from_value(text).unwrap();
+        assert_eq!((known.addresses_to_try(), known.last_seen_ms), (vec![at(7)], None));
+    }
+}

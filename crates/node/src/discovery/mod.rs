@@ -1,0 +1,10 @@
+//! Finding members: at central servers, in the local network and across the internet.
+
+pub mod address_book;
+pub mod central;
+pub(crate) mod central_choice;
+pub mod internet;
+pub mod lan;
+pub mod more_centrals;
+pub(crate) mod networks;
+pub mod relays;

@@ -1,0 +1,151 @@
+//! The node's only loop ([`Node::run`]). It alone owns the state of the node and the *engine*, which holds the albums and
+//! decides what to store, send and fetch, but does no input or output itself.
+//!
+//! Each turn takes one input: a closure that a command sent through a [`Handle`], something from a peer, or a timer. Events go
+//! to the engine ([`Node::feed`]), which answers with actions, and [`Node::carry_out`] starts these. Everything slow (disk,
+//! network, pictures) happens in other tasks, which report back as inputs.
+//!
+//! The struct [`Node`] is in `state`. The actions are done in `storage` (the database), `links` (messages to all members) and
+//! `peer_requests` (requests to and from one peer).
+
+pub mod activity;
+mod clock;
+#[cfg(test)]
+pub(crate) mod disk_failure_tests;
+mod handle;
+mod links;
+mod peer_requests;
+pub(crate) mod slot;
+mod small_values;
+mod state;
+mod storage;
+pub mod watchdog;
+
+use std::time::Duration;
+
+use engine::{Action, Event, Outcome};
+use messages::Failure;
+
+use crate::news::BytesOrigin;
+use crate::small_blobs::SmallBlob;
+use crate::{disk_room, news, version_audit};
+use peer_requests::BlobPart;
+
+pub use clock::{clock_ms, rfc3339};
+pub use handle::{Handle, Input};
+pub use state::{InputQueues, Node, NodeParts};
+pub use storage::Durable;
+pub(crate) use storage::write_of;
+
+impl Node {
+    /// Runs the loop until the node is told to end, or a disk error ends it; returns that error.
+    pub async fn run(mut self, mut queues: InputQueues) -> Result<(), Failure> {
+        /// How long to sleep if no timer is set. Any input ends the sleep.
+        const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
+        loop {
+            self.carry_out();
+            self.request_small_blobs();
+            if let Some(failure) = self.fatal_failure.take() {
+                self.end().await;
+                return Err(failure);
+            }
+            // Besides the engine, the stages (live votes on a filter) have timers.
+            let next_timer = [self.engine.next_timer(), self.stages.next_timer()].into_iter().flatten().min();
+            let until_timer = next_timer.map(|at| Duration::from_millis(at.saturating_sub(self.now())));
+            tokio::select! {
+                // In this order, commands and finished writes come before what peers send.
+                biased;
+                Some(input) = queues.inputs.recv() => match input {
+                    Input::Stop => break,
+                    input => self.on_input(input),
+                },
+                Some(input) = queues.peer_inputs.recv() => self.on_input(input),
+                Some(event) = queues.net_events.recv() => self.on_net(event),
+                () = tokio::time::sleep(until_timer.unwrap_or(LONGEST_SLEEP)) => {
+                    self.feed(Event::Tick);
+                    self.tick_stages();
+                }
+            }
+        }
+        self.end().await;
+        self.write_checkpoints();
+        Ok(())
+    }
+
+    async fn end(&mut self) {
+        if let Some(net) = self.net.take() {
+            net.shutdown().await;
+        }
+        // Whoever waits for a write hears that the node has ended.
+        self.pending_writes.clear();
+        self.sockets.remove();
+    }
+
+    /// Milliseconds since this node started. The engine uses this as its time.
+    pub fn now(&self) -> u64 {
+        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Passes an event to the engine, and carries out what the engine wants then.
+    pub fn feed(&mut self, event: Event) {
+        if matches!(event, Event::Fetched { outcome: Outcome::NoRoom, .. }) {
+            disk_room::on_failed_download(self);
+        }
+        self.engine.handle(self.now(), event);
+        self.note_engine_refusals();
+        self.carry_out();
+    }
+
+    fn on_input(&mut self, input: Input) {
+        match input {
+            Input::Event(event) => self.feed(event),
+            Input::Closure(closure) => closure(self),
+            // `run` handles it.
+            Input::Stop => {}
+        }
+    }
+
+    /// Carries out what the engine asks for, in its order, until nothing is left. An *op* is a signed change to an album, a
+    /// *blob* the bytes of an image, and a *version* an image that was made from another one with filters.
+    pub fn carry_out(&mut self) {
+        while let Some(action) = self.engine.poll() {
+            match action {
+                Action::Persist { token, album, ops } => {
+                    self.persist(token, album, &ops);
+                    self.learn_authors(album, &ops);
+                }
+                Action::Remember { incarnation } => self.adopt_incarnation(incarnation),
+                Action::Reload { album } => {
+                    if let Err(failure) = self.load_album(album) {
+                        self.fatal_failure = Some(failure);
+                    }
+                }
+                Action::Publish { album, payload } => self.publish(album, payload),
+                Action::Ask { ask, peer, body } => self.ask(ask, peer, body),
+                Action::Answer { call, frames } => self.answer(call, frames),
+                Action::ServeBlobs { call, peer, blobs } => self.serve_small_blobs(call, peer, blobs),
+                Action::ServeList { call, peer, blob } => {
+                    self.serve_blob(call, peer, blob, BlobPart::ChunkList)
+                }
+                Action::ServeChunks { call, peer, blob, chunks } => {
+                    self.serve_blob(call, peer, blob, BlobPart::Chunks(chunks))
+                }
+                Action::Fetch { fetch, peer, album, blob, size } if size <= engine::limits::SMALL_BYTES => {
+                    self.small_blobs.add(peer, SmallBlob { fetch, album, blob, size });
+                }
+                Action::Fetch { fetch, peer, album, blob, size } => {
+                    self.fetch_blob(fetch, peer, album, blob, size)
+                }
+                Action::Changed { album, changes, mine } => {
+                    news::report_changes(self, album, &changes, mine);
+                    version_audit::note_new_versions(self, album, &changes);
+                }
+                Action::Arrived { album, blob } => {
+                    news::report_bytes_ready(self, album, blob, BytesOrigin::Downloaded);
+                    version_audit::retry_waiting_versions(self);
+                }
+                Action::Access => self.access_changed(),
+            }
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! Checking that a version is what its author states.
+
+pub mod verify_clip;
+pub mod verify_version;
+pub mod version_audit;

@@ -1,0 +1,150 @@
+//! Checks whether a *version* is what its author states. A version is an image made from another image (its source) by a
+//! recipe of filters. Its author states the source, the recipe, which code computed it, and the hashes of its pixels and its file.
+//!
+//! [`check_version`] makes the version again and compares the hashes. It calls a version false only if that is proved: whatever
+//! may be due to a difference between the two programs gives [`CheckResult::Unknown`]. For a false version, `investigation`
+//! finds out what is wrong. `findings` remembers the results.
+//!
+//! The work takes as long as the filters do, so callers run it on the blocking pool or on the thread of `version_audit`.
+
+mod findings;
+mod investigation;
+
+use std::ops::ControlFlow;
+use std::sync::LazyLock;
+
+use codec::{CodecError, SelfTest};
+use crdt::fact::Version;
+use crdt::id::BlobHash;
+use decoder::{DecodeError, Picture};
+use filters::{FilterError, Recipe};
+use messages::{Difference, Step};
+use versions::VersionError;
+
+use investigation::Investigation;
+
+pub use findings::{Claim, FINDINGS_MAX, Findings};
+
+/// Progress is reported in this many parts for each step of a recipe.
+const PROGRESS_PER_STEP: u64 = 100;
+/// The pixel engines of this program. Each names the code that decodes and filters a picture, as in `png-0.18.1/calotype-2`.
+static ENGINES: LazyLock<Vec<String>> = LazyLock::new(codec::pixel_engines);
+
+/// The result of making a version again.
+#[derive(Debug, PartialEq, Eq)]
+pub enum CheckResult {
+    /// Its pixels and its file are what the author states.
+    AsStated,
+    NotAsStated(Mismatch),
+    /// It cannot be checked here, for this reason.
+    Unknown(String),
+}
+
+/// What is not as the author of a version states.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Mismatch {
+    pub differs: Difference,
+    /// The first step of the recipe that was not done, if that can be told.
+    pub step: Option<Step>,
+    pub why: Option<String>,
+}
+
+/// The recipe of a version, if this program can check it at all; else the reason.
+pub fn checkable_recipe(version: &Version) -> Result<Recipe, String> {
+    let recipe = version.recipe.parse();
+    let recipe = recipe.map_err(|_| format!("the recipe {} is not known here", version.recipe))?;
+    if ENGINES.contains(&version.pixel_engine) {
+        Ok(recipe)
+    } else {
+        Err(format!("it was made by {}, which is not here", version.pixel_engine))
+    }
+}
+
+/// Decodes a file into a picture.
+pub type Decode<'a> = dyn Fn(&[u8]) -> Result<Picture, VersionError> + 'a;
+/// Called with the part of the work that is done, and the whole. It can stop the work. If a version is not as stated,
+/// the work to find out why counts from 0 again.
+pub type ReportProgress<'a> = dyn FnMut(u64, u64) -> ControlFlow<()> + 'a;
+
+/// Makes a version again and compares it with what its author states. `hash` is that of the version's file. `read_file`
+/// returns the file's bytes, which are read only if they can tell more. The result is [`CheckResult::Unknown`] if
+/// `self_test` has found that this process computes otherwise than others.
+/// Fails if the encoder fails, the decoder cannot work, or `report_progress` stops the work: then nothing is known.
+pub fn check_version(
+    self_test: &SelfTest,
+    (version, hash): (&Version, &BlobHash),
+    source: &[u8],
+    read_file: &dyn Fn() -> Option<Vec<u8>>,
+    decode: &Decode<'_>,
+    report_progress: &mut ReportProgress<'_>,
+) -> Result<CheckResult, VersionError> {
+    // 1. Make sure that this program computes as the author's did, and decode the source.
+    let recipe = match checkable_recipe(version) {
+        Ok(recipe) => recipe,
+        Err(why) => return Ok(CheckResult::Unknown(why)),
+    };
+    if let Err(inexact) = self_test.check_recipe(&version.pixel_engine, &recipe) {
+        return Ok(CheckResult::Unknown(inexact.to_string()));
+    }
+    let picture = match decode(source) {
+        Ok(picture) => picture,
+        Err(VersionError::Decode(DecodeError::File(error))) => return Ok(explain_undecodable_source(&error)),
+        Err(VersionError::Decode(error @ (DecodeError::Memory | DecodeError::Time))) => {
+            return Ok(CheckResult::Unknown(format!("its source: {error}")));
+        }
+        Err(error) => return Err(error),
+    };
+    let decoded = &picture.decoded;
+    let own_engine = decoded.probe.pixel_engine();
+    if version.pixel_engine != own_engine {
+        let why = format!("it was made by {}, here is {own_engine}", version.pixel_engine);
+        return Ok(CheckResult::Unknown(why));
+    }
+    // 2. Apply the recipe, and compare the pixels.
+    let total = recipe.steps().len() as u64 * PROGRESS_PER_STEP;
+    let mut report_filters =
+        |progress: filters::Progress| report_progress(progress.done * total / progress.total.max(1), total);
+    let applied = recipe.apply(&decoded.raster, &mut report_filters);
+    let investigation = Investigation { version, hash, read_file, recipe: &recipe, decode };
+    let raster = match applied {
+        Ok(raster) => raster,
+        Err(FilterError::CropOutside { .. }) => {
+            return investigation.explain_failed_step(picture, report_progress);
+        }
+        // Another program with the same engine may have other limits, so this proves nothing.
+        Err(error @ FilterError::TooLarge { .. }) => return Ok(CheckResult::Unknown(error.to_string())),
+        Err(error) => return Err(error.into()),
+    };
+    if version.pixels.0 != raster.pixel_hash() {
+        return investigation.explain_other_pixels(picture, report_progress);
+    }
+    // 3. Encode the pixels, and compare the file.
+    let encoded = investigation.encode(&picture, &raster)?;
+    if version.encoder != encoded.encoder {
+        let (theirs, ours) = (&version.encoder, encoded.encoder);
+        let why = format!("its pixels are right, but its file was written by {theirs}, here is {ours}");
+        return Ok(CheckResult::Unknown(why));
+    }
+    if blake3::hash(&encoded.bytes) == hash.0 {
+        return Ok(CheckResult::AsStated);
+    }
+    if let Err(inexact) = self_test.check(encoded.encoder) {
+        return Ok(CheckResult::Unknown(format!("its pixels are right, but {inexact}")));
+    }
+    investigation.explain_other_file(picture, report_progress)
+}
+
+/// If the source cannot be decoded, no version was made from it, so the statement is false. A source that is too large
+/// proves nothing: another program with the same engine may have other limits.
+pub(crate) fn explain_undecodable_source(error: &CodecError) -> CheckResult {
+    match error.code() {
+        "too_large" => CheckResult::Unknown(format!("its source is too large here: {error}")),
+        _ => {
+            let why = Some(format!("its source: {error}"));
+            CheckResult::NotAsStated(Mismatch { differs: Difference::Recipe, step: None, why })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
