@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn every_file_of_a_filter_is_in_the_list() {
-        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/filter");
         let mut found = 0;
         for file in std::fs::read_dir(folder).unwrap() {
             let path = file.unwrap().path();

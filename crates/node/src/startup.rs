@@ -6,6 +6,7 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::pin::Pin;
 use std::time::Duration;
 
 use decoder::explain::ExplainedError as _;
@@ -44,10 +45,27 @@ pub async fn start<R: Requests>(config: Config) -> Result<RunningNode, Failure> 
 }
 
 /// As [`start`], with what the user chose for this start.
-pub async fn start_with<R: Requests>(
-    mut config: Config,
+pub async fn start_with<R: Requests>(config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
+    let serve: Serve = |sockets, listeners, handle, requests| {
+        tokio::spawn(control::serve::<R>(sockets, listeners, handle, requests))
+    };
+    boxed_start(config, choices, serve).await
+}
+
+/// Starts the task that serves the control socket.
+type Serve = fn(Sockets, control::NewListeners, Handle, TaskTracker) -> JoinHandle<()>;
+
+/// Without a type parameter and behind a box, the node's tasks are compiled in this crate, and not again in each that starts one.
+#[inline(never)]
+fn boxed_start(
+    config: Config,
     choices: StartChoices,
-) -> Result<RunningNode, Failure> {
+    serve: Serve,
+) -> Pin<Box<dyn Future<Output = Result<RunningNode, Failure>> + Send>> {
+    Box::pin(start_node(config, choices, serve))
+}
+
+async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> Result<RunningNode, Failure> {
     // 1. Open what is on the disk.
     let home = open_home(config.home.clone(), config.lock_wait).await?;
     let (db, recovered) =
@@ -101,8 +119,7 @@ pub async fn start_with<R: Requests>(
     }
     handle.with(Node::check_unread_ops).await?;
     let requests = TaskTracker::new();
-    let serving = control::serve::<R>(sockets.clone(), new_listeners, handle.clone(), requests.clone());
-    let serving = tokio::spawn(serving);
+    let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
     let central = tokio::spawn(central::run(handle.clone()));
     let lan = tokio::spawn(lan::run(handle.clone()));

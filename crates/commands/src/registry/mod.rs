@@ -153,23 +153,30 @@ impl Reply {
 
     /// The reply that a failure carries, if a part of the work was done.
     pub fn from_failure(failure: &Failure) -> Option<Self> {
-        serde_json::from_value(*failure.reply.clone()?).ok()
+        // By way of text, since each source of JSON costs a copy of the parsers of all replies.
+        serde_json::from_slice(&serde_json::to_vec(failure.reply.as_ref()?).ok()?).ok()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
+
     #[test]
     fn every_file_of_a_command_is_in_the_list() {
-        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+        let entries = |folder: PathBuf| {
+            std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path())
+        };
+        let folders = entries(concat!(env!("CARGO_MANIFEST_DIR"), "/src").into());
         let list = include_str!("mod.rs").split_once("\ncommands! {").unwrap().1;
         let mut command_files = 0;
-        for file in std::fs::read_dir(folder).unwrap() {
-            let path = file.unwrap().path();
+        for path in folders.flat_map(entries) {
             let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
-            let text = match path.is_file() && name != "registry" {
-                true => std::fs::read_to_string(&path).unwrap(),
-                false => continue,
+            let file = if path.is_dir() { path.join("mod.rs") } else { path };
+            // The macro of the list has such text too.
+            let Some(text) = std::fs::read_to_string(file).ok().filter(|_| name != "enums" && name != "mod")
+            else {
+                continue;
             };
             if text.contains("\nimpl Command for")
                 || text.contains("fn into_task(mut self")

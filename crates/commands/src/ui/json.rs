@@ -109,7 +109,7 @@ impl ReadReply for WrittenReply {
         let Some(keys_len) = keys.filter(|(_, keys)| keys.ends_with("}}}\n")).map(|(_, keys)| keys.len())
         else {
             // Any other line is parsed in the usual way.
-            return match serde_json::from_str::<Answer<Reply>>(&line)? {
+            return match Reply::read_answer(line.into_bytes())? {
                 Answer::Accepted => Ok(Answer::Accepted),
                 Answer::Progress(progress) => Ok(Answer::Progress(progress)),
                 Answer::Reply(reply) => Ok(Answer::Reply(WrittenReply(reply.json()))),

@@ -27,7 +27,8 @@ use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
 use crate::run::Handle;
-use sockets::{Listener, NewListeners};
+use sockets::Listener;
+pub(crate) use sockets::NewListeners;
 
 pub use sockets::Sockets;
 
