@@ -32,21 +32,21 @@ part stage 20 "equal screens|longest takeover|^SEEDS" \
   "STAGE_SEEDS=20000 cargo test --release -p proptests --test suite stage:: -- $SHOW"
 part exhaustive 120 "parts, .* beginnings" \
   "CRDT_EXHAUSTIVE=5 CRDT_EXHAUSTIVE_PARTS=22 CRDT_EXHAUSTIVE_MINUTES=110 cargo test --release -p crdt --test suite exhaustive -- $SHOW"
-part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test calls -- $SHOW"
-part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test torn -- $SHOW"
-part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test db flipped -- $SHOW"
+part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test suite calls:: -- $SHOW"
+part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test suite torn:: -- $SHOW"
+part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test suite db::a_flipped -- $SHOW"
 part heal 15 "flips, .* healed" "HEAL_FLIPS=100 cargo test -p calotype --test suite heal:: -- $SHOW"
 part read-back 40 "not run|test result: .* [1-9][0-9]* passed" \
-  "READ_BACK_TIMES=50 cargo test --workspace --test read_back --test suite read_back -- $SHOW"
+  "READ_BACK_TIMES=50 cargo test --workspace --test suite read_back -- $SHOW"
 part phones 15 "not run|byte for byte" "bash scripts/phone_folder.sh"
 part gallery 10 "not run|nothing on the console" "bash scripts/gallery_browser.sh"
 part lab-api 15 "not run|generated" "bash scripts/lab_api.sh 1000"
 part old-cpu 20 "not run|the same pixels" "bash scripts/old_cpu.sh"
 part disk-full 15 "skipped|acknowledged is there" "bash scripts/faults/disk_full.sh"
 part fsync 15 "skipped|acknowledged" "bash scripts/faults/fsync_error.sh"
-part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS=500 cargo test -p calotype --test faults killed -- $SHOW"
-part frozen 10 "test result" "PEER_FROZEN_S=60 cargo test -p calotype --test faults frozen -- $SHOW"
-part peer-floods 15 "KiB" "PEER_FLOOD=3000000 cargo test -p calotype --test faults floods -- $SHOW"
+part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS=500 cargo test -p calotype --test suite faults::kills -- $SHOW"
+part frozen 10 "test result" "PEER_FROZEN_S=60 cargo test -p calotype --test suite frozen -- $SHOW"
+part peer-floods 15 "KiB" "PEER_FLOOD=3000000 cargo test -p calotype --test suite faults::floods -- $SHOW"
 part floods 15 "p99|messages in|KiB more" \
   "NET_FLOOD_SECONDS=30 cargo test --release -p net --lib tests::processes -- $SHOW"
 part sessions 15 "sessions|p99" \

@@ -11,9 +11,9 @@ fi
 for cpu in qemu64 Nehalem Haswell; do
   # The first has SSE2 alone, the second SSE4.2, the third AVX2.
   export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER="qemu-x86_64 -cpu $cpu"
-  cargo test -p filters --test golden --test opencv --test laws
+  cargo test -p filters --test suite
   cargo test -p filters --lib golden::
   cargo test -p painting
-  cargo test -p codec --test files --test kinds
+  cargo test -p codec --test suite -- files:: kinds::
   echo "$cpu: the same pixels and files"
 done

@@ -34,6 +34,7 @@ def target(path, tree):
     package = next(folder for folder in path.parents if (folder / "Cargo.toml").exists())
     name = tomllib.loads((package / "Cargo.toml").read_text())["package"]["name"]
     kind, binary, *_ = path.relative_to(package).parts
+    binary = "suite" if name == "calotype" else binary
     return ("-p", name, "--lib") if kind == "src" else ("-p", name, "--test", Path(binary).stem)
 
 

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::redact::Redact;
+use crate::contract::redact::Redact;
 use crate::world::terminal::Person;
 use crate::world::{Run, World, bitmap, wait_for};
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::tour::is_code;
+use crate::contract::tour::is_code;
 
 /// Keys whose values no two runs share; `at` as well where it is a number, of milliseconds.
 const VARYING: [&str; 21] = [

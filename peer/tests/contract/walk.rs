@@ -11,8 +11,8 @@ use std::time::Instant;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::calls::{CALLS, Call, Good, LINES};
-use crate::redact::Redact;
+use crate::contract::calls::{CALLS, Call, Good, LINES};
+use crate::contract::redact::Redact;
 use crate::world::{Home, PATIENCE, Run, World, wait_for};
 
 /// Where the golden texts are, beside this file.

@@ -7,7 +7,7 @@ use commands::api::{Request, RequestLine};
 use crdt::id::{AlbumId, BlobHash};
 use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_call};
 
-use crate::liar::{Liar, device_of, forge, message};
+use crate::faults::liar::{Liar, device_of, forge, message};
 use crate::world::{Control, Home, Up, World, number, wait_for};
 
 /// What a flood may cost the one who is flooded.

@@ -5,7 +5,7 @@ use crdt::Author;
 use crdt::id::{AlbumId, Incarnation};
 use serde_json::{Value, json};
 
-use crate::liar::{Liar, certificate_of, device_of};
+use crate::faults::liar::{Liar, certificate_of, device_of};
 use crate::world::{World, wait_for};
 
 const USERS: [&str; 4] = ["alice", "bob", "carol", "dave"];

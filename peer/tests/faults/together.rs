@@ -3,7 +3,7 @@
 use crdt::id::{AlbumId, BlobHash};
 use serde_json::{Value, json};
 
-use crate::liar::{Liar, device_of};
+use crate::faults::liar::{Liar, device_of};
 use crate::world::{Up, World, bitmap, wait_for};
 
 fn album_of(world: &World) -> AlbumId {

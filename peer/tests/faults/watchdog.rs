@@ -51,7 +51,7 @@ fn a_hung_process_is_ended() {
     }
     let dir = tempfile::tempdir().unwrap();
     let mut child = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "watchdog::a_hung_process_is_ended", "--nocapture"])
+        .args(["--exact", "faults::watchdog::a_hung_process_is_ended", "--nocapture"])
         .env("CALOTYPE_TEST_HANG", dir.path())
         .env("XDG_RUNTIME_DIR", dir.path())
         .stdout(Stdio::null())

@@ -21,8 +21,8 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::answers::Answers;
-use crate::stage::{Run, Stage, run};
+use crate::released::answers::Answers;
+use crate::released::stage::{Run, Stage, run};
 
 /// How long anything may take before the test gives up.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod mutants;
 mod scenarios;
 mod seeds;
 mod stage;

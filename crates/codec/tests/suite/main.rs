@@ -1,0 +1,16 @@
+//! The codec from outside: files of every kind, read and written.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod common;
+mod corpus;
+mod files;
+mod kinds;
+mod mutations;
+mod phones;
+mod read_back;
+#[path = "../../../../proptests/readers/mod.rs"]
+mod readers;
+mod scans;
+#[path = "../../../../scripts/lib/skip.rs"]
+mod skip;

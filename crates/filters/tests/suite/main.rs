@@ -1,0 +1,7 @@
+//! The filters from outside: their golden hashes, their laws, and OpenCV beside them.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod golden;
+mod laws;
+mod opencv;

@@ -1,0 +1,11 @@
+//! Songs from outside: read, taken apart, written.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod read_back;
+#[path = "../../../../proptests/readers/mod.rs"]
+mod readers;
+mod reading;
+mod separating;
+#[path = "../../../../scripts/lib/skip.rs"]
+mod skip;

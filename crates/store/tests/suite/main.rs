@@ -1,0 +1,15 @@
+//! The store from outside: real files, killed processes, full and torn disks.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod blobs;
+mod calls;
+mod common;
+mod db;
+mod full;
+mod home;
+mod kill;
+mod lent;
+#[path = "../../../../scripts/lib/skip.rs"]
+mod skip;
+mod torn;

@@ -1,0 +1,11 @@
+//! What scripts rely on, sentence by sentence, against the real binaries: every command with its golden texts, bad input,
+//! the documents, and the tour of docs/first-album.md.
+
+mod bad;
+mod calls;
+mod docs;
+mod papers;
+mod promises;
+mod redact;
+mod tour;
+mod walk;

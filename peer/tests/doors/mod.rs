@@ -1,0 +1,8 @@
+//! The ways into the program: the shell, the prompt, the gallery, the demo and the control socket.
+
+mod cli;
+mod demo;
+mod everyday;
+mod gallery;
+mod prompt;
+mod sockets;

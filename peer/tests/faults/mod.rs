@@ -1,0 +1,13 @@
+//! The program under faults: real processes that are killed, stopped, moved, copied, flooded, lied to and left alone. The
+//! long forms are the same tests with the numbers of their environment variables (docs/internals/reliability.md).
+
+mod central;
+mod floods;
+mod full_disk;
+mod helpers;
+mod homes;
+mod kills;
+mod liar;
+mod stage;
+mod together;
+mod watchdog;

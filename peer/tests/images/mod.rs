@@ -1,0 +1,18 @@
+//! Images: adding, finding, filtering, checking and writing them.
+
+mod apply_in_rows;
+mod bring;
+pub mod clips;
+mod decoder;
+#[cfg(target_os = "linux")]
+mod exfat;
+mod finding;
+mod heal;
+mod history;
+mod imaging;
+mod many;
+mod open;
+pub mod read_back;
+mod restoring;
+mod stage;
+mod verify;

@@ -1,0 +1,12 @@
+//! Members and their machines: accounts, invitations, roles, and how they meet.
+
+mod delivery;
+mod devices;
+mod invite;
+mod lost_central;
+mod lying;
+mod meet;
+mod newer;
+pub mod passwords;
+mod peers;
+mod roles;
