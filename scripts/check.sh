@@ -37,24 +37,24 @@ RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --quiet
 CALOTYPE="${CARGO_TARGET_DIR:-target}/debug/calotype"
 export CALOTYPE
 step "packages"
-bash scripts/test_package.sh
+bash scripts/e2e/test_package.sh
 
-for demo in scripts/demo_*.sh; do
+for demo in scripts/e2e/demo_*.sh; do
   step "$demo"
   bash "$demo"
 done
 
 # These allow a join only seconds, so nothing runs beside them.
 for network in one_lan two_homes; do
-  step "scripts/$network.sh"
-  bash "scripts/$network.sh"
+  step "scripts/net/$network.sh"
+  bash "scripts/net/$network.sh"
 done
 
 # These mostly wait, each in a network of its own. The output of each is printed in one piece.
 step "networks, side by side"
 # shellcheck disable=SC2016 # expanded by the inner shell
 printf '%s\n' stay_in_touch narrow_lines lost_machine friends odd_networks silent_dht relayed told_relay |
-  xargs -P 3 -n 1 bash -c 'bash "scripts/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
+  xargs -P 3 -n 1 bash -c 'bash "scripts/net/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
 
 if [ -s "$CALOTYPE_SKIPS" ]; then
   printf '\nwhat ran has passed in %s s; %s skipped:\n' "$SECONDS" "$(sort -u "$CALOTYPE_SKIPS" | wc -l)"

@@ -38,10 +38,10 @@ part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --
 part heal 15 "flips, .* healed" "HEAL_FLIPS=100 cargo test -p calotype --test suite heal:: -- $SHOW"
 part read-back 40 "not run|test result: .* [1-9][0-9]* passed" \
   "READ_BACK_TIMES=50 cargo test --workspace --test suite read_back -- $SHOW"
-part phones 15 "not run|byte for byte" "bash scripts/phone_folder.sh"
-part gallery 10 "not run|nothing on the console" "bash scripts/gallery_browser.sh"
-part lab-api 15 "not run|generated" "bash scripts/lab_api.sh 1000"
-part old-cpu 20 "not run|the same pixels" "bash scripts/old_cpu.sh"
+part phones 15 "not run|byte for byte" "bash scripts/e2e/phone_folder.sh"
+part gallery 10 "not run|nothing on the console" "bash scripts/e2e/gallery_browser.sh"
+part lab-api 15 "not run|generated" "bash scripts/e2e/lab_api.sh 1000"
+part old-cpu 20 "not run|the same pixels" "bash scripts/e2e/old_cpu.sh"
 part disk-full 15 "skipped|acknowledged is there" "bash scripts/faults/disk_full.sh"
 part fsync 15 "skipped|acknowledged" "bash scripts/faults/fsync_error.sh"
 part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS=500 cargo test -p calotype --test suite faults::kills -- $SHOW"
@@ -51,14 +51,14 @@ part floods 15 "p99|messages in|KiB more" \
   "NET_FLOOD_SECONDS=30 cargo test --release -p net --lib tests::processes -- $SHOW"
 part sessions 15 "sessions|p99" \
   "cargo run --release -p central --example sessions -- 10000 30"
-part machines 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts/three_machines.sh"
+part machines 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts/net/three_machines.sh"
 part narrow 40 "skipped|kB were|whole" \
-  "cargo build -p calotype && bash scripts/narrow_lines.sh 12 5mbit 8 900 && bash scripts/narrow_lines.sh 2 300kbit 2 900"
-part released 60 "ok:|all held" "cargo build -p calotype && bash scripts/with_release.sh"
+  "cargo build -p calotype && bash scripts/net/narrow_lines.sh 12 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
+part released 60 "ok:|all held" "cargo build -p calotype && bash scripts/e2e/with_release.sh"
 part fuzz 130 "^[a-z_]+ +[0-9]" "bash scripts/fuzz.sh 600"
 part mutants 120 "mutants, .* caught|^SURVIVED" "bash scripts/mutants.sh kept"
 part generated 240 "^share|^MISSED|mutants tested" "bash scripts/mutants.sh share 20"
-part benches 60 "^\\|.*[0-9]" "bash scripts/bench_crdt.sh"
+part benches 60 "^\\|.*[0-9]" "bash scripts/bench/bench_crdt.sh"
 
 usage() {
   sed -n '2,9s/^# \{0,1\}//p' "$0"

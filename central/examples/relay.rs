@@ -1,4 +1,4 @@
-//! Measures how fast bytes go from one machine to another, directly and through a relay. `scripts/bench_relay.sh` runs
+//! Measures how fast bytes go from one machine to another, directly and through a relay. `scripts/bench/bench_relay.sh` runs
 //! it.
 //!
 //! Usage: `receive ADDRESS [TICKET]`, `send ADDRESS MEGABYTES [TICKET]`, `ticket CENTRAL`. With a ticket, ADDRESS is

@@ -1,4 +1,4 @@
-//! Measures the figures about the job service in docs/internals/performance.md. `scripts/bench_lab.sh` runs it.
+//! Measures the figures about the job service in docs/internals/performance.md. `scripts/bench/bench_lab.sh` runs it.
 //!
 //! The arguments are the two programs, `calotype-lab` and `calotype`, of the same build.
 

@@ -1,4 +1,4 @@
-//! The figures of docs/internals/performance.md, measured on real processes: `scripts/figures.sh`.
+//! The figures of docs/internals/performance.md, measured on real processes: `scripts/bench/figures.sh`.
 //!
 //! Homes are temporary, the central is their own, everything is on loopback. Figures vary with the machine and its load;
 //! what is judged is whether they stay below the limits that are printed beside them.

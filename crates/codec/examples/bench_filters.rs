@@ -1,4 +1,4 @@
-//! The part of `scripts/bench_filters.sh` that measures calotype: makes the picture, then reads commands line by line and measures each.
+//! The part of `scripts/bench/bench_filters.sh` that measures calotype: makes the picture, then reads commands line by line and measures each.
 //!
 //! `bench_filters DIR` writes the picture to `DIR/picture.rgb` and, as `encode_version` stores it, to
 //! `DIR/picture.jpg`. Lines on standard input: `alone RECIPE`, `segments N`, `encode`, `thumbnail`, `decode`,

@@ -1,6 +1,6 @@
 //! The picture at the top of README.md, but for the filters: `paint OUT.png` paints a landscape, `join OUT.png COLUMNS IN…` puts
 //! pictures of one size beside and below each other. Integers only, so the bytes are the same on every machine.
-//! `scripts/picture_strip.sh` runs it, with `calotype apply` in between.
+//! `scripts/assets/picture_strip.sh` runs it, with `calotype apply` in between.
 
 use std::error::Error;
 

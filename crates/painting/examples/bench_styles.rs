@@ -1,4 +1,4 @@
-//! Paints a picture on one thread and prints the processor time that it took. `scripts/bench_styles.sh` calls it.
+//! Paints a picture on one thread and prints the processor time that it took. `scripts/bench/bench_styles.sh` calls it.
 
 use std::io::{Read, Write};
 

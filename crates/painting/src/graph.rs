@@ -5,7 +5,7 @@
 //! multiplications and additions are not fused, and no function of the C library is used.
 //!
 //! A network is a list of operations on *tensors*: pictures with any number of channels. Tensor 0 is the picture, tensor n the
-//! result of the n-th operation. The list comes from a little-endian file that `scripts/painting_weights.py` writes. There an
+//! result of the n-th operation. The list comes from a little-endian file that `scripts/assets/painting_weights.py` writes. There an
 //! operation is a code and the numbers of the tensors that it reads (all u16); a [`Convolution`] is followed by its weights.
 
 use crate::convolution::Convolution;

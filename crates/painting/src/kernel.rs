@@ -20,7 +20,7 @@
 //! [`Kernel::add_up`] is the entry. It cuts the positions into *blocks* of a few, and has each computed by one of the two ways.
 //!
 //! Both ways give the same sums, because the order of adding integers does not matter. The weights of an output are so small
-//! that its sum fits 32 bits for any picture; `scripts/painting_weights.py` sees to that.
+//! that its sum fits 32 bits for any picture; `scripts/assets/painting_weights.py` sees to that.
 
 use multiversion::multiversion;
 use multiversion::target::match_target;

@@ -1,4 +1,4 @@
-//! Reads the files of weights in `weights/`, which are part of the program. `scripts/painting_weights.py` writes them.
+//! Reads the files of weights in `weights/`, which are part of the program. `scripts/assets/painting_weights.py` writes them.
 //!
 //! `styles.bin` has the network that paints the named styles. All styles share its weights. They differ in the mean and the
 //! standard deviation to which each channel that a layer makes (each *output*) is normalised. The file is little-endian and has

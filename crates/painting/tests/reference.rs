@@ -8,7 +8,7 @@ const SIZE: [u32; 2] = [61, 45];
 /// Bytes of a picture.
 const LEN: usize = 61 * 45 * 3;
 
-/// A pixel of the test picture. `scripts/painting_weights.py` makes the same one for the reference.
+/// A pixel of the test picture. `scripts/assets/painting_weights.py` makes the same one for the reference.
 fn color(x: u32, y: u32) -> [u16; 3] {
     let disc = if x.abs_diff(20).pow(2) + y.abs_diff(25).pow(2) < 200 { 120 } else { 0 };
     [x * 4, y * 5, disc + (x ^ y) % 100].map(|it| it as u16 * 257)

@@ -7,7 +7,7 @@ use crate::spectrum::{Bin, energy};
 pub(crate) const BANDS: usize = 128;
 
 /// The first bin of each band, and after them the end of the last band. Up to 700 Hz a band is one bin; above, an octave has
-/// about 13 bands. `scripts/train_sound.py` reads the numbers from here.
+/// about 13 bands. `scripts/assets/train_sound.py` reads the numbers from here.
 const EDGES: [u16; BANDS + 1] = [
     0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28,
     29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54,

@@ -1,4 +1,4 @@
-//! Compares the three ways to replicate on real processes: `scripts/compare_strategies.sh`.
+//! Compares the three ways to replicate on real processes: `scripts/bench/compare_strategies.sh`.
 //!
 //! For each strategy and size: fresh homes on loopback, one album. First so many images (classic entries, no bytes) are
 //! added as fast as they are acknowledged, then a few more, one by one, each when the one before is everywhere and nothing

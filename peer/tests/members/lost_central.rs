@@ -1,5 +1,5 @@
 //! The machine with the built-in central is lost, or only off. Each `World` is a machine with a built-in central of its own.
-//! There is no multicast here, so codes are told with an address; `scripts/lost_machine.sh` does without.
+//! There is no multicast here, so codes are told with an address; `scripts/net/lost_machine.sh` does without.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

@@ -1,5 +1,5 @@
 //! Measures all libraries in turn, in several rounds, and prints a Markdown table of the medians and their ratios to crdts:
-//! `scripts/bench_crdt.sh`. Memory is measured by another program, `heap`, as counting it would cost time here.
+//! `scripts/bench/bench_crdt.sh`. Memory is measured by another program, `heap`, as counting it would cost time here.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

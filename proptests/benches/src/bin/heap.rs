@@ -1,4 +1,4 @@
-//! Measures how much memory the state of each library takes, with an allocator that counts: `scripts/bench_crdt.sh`. The state is
+//! Measures how much memory the state of each library takes, with an allocator that counts: `scripts/bench/bench_crdt.sh`. The state is
 //! loaded from its stored form. Only the state counts, as the texts and the stored bytes exist before.
 
 use benches::ours::{self, AlbumWriter};

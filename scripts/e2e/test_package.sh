@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# Makes the packages of the built programs and tries them as their users would: the .deb installed by dpkg into an empty root
+# folder, the .tar.gz unpacked; in each the installed programs register somebody, make an album, add and filter a picture.
+# CALOTYPE names the program that is packed, calotype-central lies beside it; else both are those of the last dev build.
+set -euo pipefail
+source "$(dirname "$0")/../lib/skip.sh"
+for tool in dpkg dpkg-deb dpkg-shlibdeps strip; do
+  command -v "$tool" >/dev/null || skip "no $tool here (apt install dpkg-dev binutils)"
+done
+# Cargo's things lie in the home that peers.sh exchanges for an empty one.
+own_home="$HOME"
+source "$(dirname "$0")/../lib/peers.sh"
+cd "$(dirname "$0")/../.."
+
+# main_job FOLDER NAME: what docs/first-album.md begins with, done by the programs in FOLDER, in a home of that name.
+main_job() {
+  local programs="$1" name="$2"
+  CALOTYPE="$programs/calotype-central" started central --listen 127.0.0.1:0 --data "$WORLD/$name-central"
+  CENTRAL=(--central "$(text address <"$WORLD/central.ready")")
+  CALOTYPE="$programs/calotype"
+  # As the service does it: the peer runs, then the account is made.
+  up "$name"
+  does "$name" register alice --password-file "$WORLD/password"
+  does "$name" create-album trip
+  does "$name" add-image "$(picture red.bmp 200 40 40)"
+  does "$name" filter red.bmp sepia
+  down "$name"
+  up "$name"
+  [ "$(text user <"$WORLD/$name.ready")" = alice ] || fail "after a restart the account is gone"
+  [ "$(names "$name")" = "red.bmp red.sepia.webp " ] || fail "the album has: $(names "$name")"
+  down "$name"
+  down central
+  held "registered, an album, a picture and its sepia version; all there after a restart"
+}
+
+say "packages of $CALOTYPE"
+HOME="$own_home" scripts/package.sh --quick --programs "$(dirname "$CALOTYPE")" --out "$WORLD/packages"
+deb=("$WORLD"/packages/*.deb) archive=("$WORLD"/packages/*.tar.gz)
+
+say "the .deb in a root folder that has its dependencies and nothing else"
+root="$WORLD/root"
+mkdir -p "$root"/var/lib/dpkg/{info,updates}
+for package in $(dpkg-deb -f "${deb[0]}" Depends | sed 's/([^)]*)//g; s/,/ /g'); do
+  dpkg-query -s "$package"
+  echo
+  touch "$root/var/lib/dpkg/info/$package"{,":$(dpkg --print-architecture)"}.list
+done >"$root/var/lib/dpkg/status"
+# Works without root's rights and PATH, and installs manual pages also where this machine's dpkg is told to leave them out.
+dpkg_in_root() {
+  PATH="$PATH:/usr/sbin:/sbin" dpkg --root="$root" --force-not-root --path-include='*' "$@" >"$WORLD/dpkg.log" 2>&1
+}
+dpkg_in_root --install "${deb[0]}" || fail "dpkg: $(cat "$WORLD/dpkg.log")"
+dpkg_in_root --verify calotype && [ ! -s "$WORLD/dpkg.log" ] || fail "other files than packed: $(cat "$WORLD/dpkg.log")"
+main_job "$root/usr/bin" deb
+
+say "what comes with the programs"
+share="$root/usr/share"
+for page in calotype calotype-central calotype-add-image; do
+  gzip -t "$share/man/man1/$page.1.gz" || fail "no manual page $page"
+done
+bash --norc -c 'source "$0" && complete -p calotype' "$share/bash-completion/completions/calotype" >/dev/null || fail "bash completes nothing"
+[ -s "$share/zsh/vendor-completions/_calotype" ] && [ -s "$share/fish/vendor_completions.d/calotype.fish" ] || fail "completions are missing"
+for page in README first-album reference how-to/invite internals/glossary; do
+  [ -s "$share/doc/calotype/$page.md" ] || fail "the manual lacks $page.md"
+done
+unit="$root/usr/lib/systemd/user/calotype.service"
+if command -v systemd-analyze >/dev/null; then
+  # It wants to find the program as well, and does not look into ExecSearchPath.
+  sed "s|^ExecStart=|ExecStart=$root/usr/bin/|" "$unit" >"$WORLD/calotype.service"
+  said="$(systemd-analyze verify --user --man=no "$WORLD/calotype.service" 2>&1)" && [ -z "$said" ] || fail "the unit: $said"
+  held "manual pages, completions, a unit that systemd takes"
+else
+  held "manual pages, completions; the unit was not looked at, there is no systemd-analyze here"
+fi
+
+dpkg_in_root --remove calotype || fail "dpkg: $(cat "$WORLD/dpkg.log")"
+[ ! -e "$root/usr" ] || fail "left behind: $(find "$root/usr")"
+held "removed without a trace"
+
+say "the .tar.gz"
+mkdir "$WORLD/local"
+tar -C "$WORLD/local" --strip-components 1 -xzf "${archive[0]}"
+main_job "$WORLD/local/bin" tar

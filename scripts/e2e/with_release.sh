@@ -1,0 +1,73 @@
+#!/usr/bin/env bash
+# A released program and today's share an album: each once as its owner, with a central of the other's kind.
+#
+#   scripts/e2e/with_release.sh [COMMIT [PROGRAM]]
+#
+# COMMIT is the release, by default the newest. PROGRAM is its calotype; without it one is built, in target/released.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+commit="${1:-24355c52}"
+released="${2:-}"
+if [ -z "$released" ]; then
+  tree="${CARGO_TARGET_DIR:-target}/released/$commit"
+  if [ ! -e "$tree/Cargo.toml" ]; then
+    mkdir -p "$tree"
+    git archive "$commit" | tar -x -C "$tree"
+  fi
+  cargo build --locked --manifest-path "$tree/Cargo.toml" --target-dir "$tree/target" --bin calotype
+  released="$tree/target/debug/calotype"
+fi
+released="$(realpath "$released")"
+source scripts/lib/peers.sh
+today="$CALOTYPE"
+
+# old COMMAND…, new COMMAND…: a function of lib/peers.sh with that program.
+old() { CALOTYPE="$released" "$@"; }
+new() { CALOTYPE="$today" "$@"; }
+
+# Both have the same, says each one's `sync`.
+meet() {
+  "$1" does "$2" sync --timeout 60s
+  "$3" does "$4" sync --timeout 60s
+  [ "$("$1" digest "$2")" = "$("$3" digest "$4")" ] || fail "their digests differ"
+}
+
+# share OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST
+share() {
+  local a="$1" owner="$2" b="$3" guest="$4"
+  say "the owner runs the $a program; the guest and the central run the $b one"
+  "$b" central_up
+  "$a" join_world "$owner"
+  "$b" join_world "$guest"
+  "$a" does "$owner" create-album trip
+  "$a" does "$owner" add-user "$guest"
+  "$b" does "$guest" enter-album trip
+
+  "$a" does "$owner" add-image "$WORLD/photos/picture-00000.jpg" "$(picture red.bmp 255 0 0)"
+  "$b" does "$guest" add-image "$WORLD/photos/picture-00001.jpg" "$(picture blue.bmp 0 0 255)"
+  meet "$@"
+  "$a" does "$owner" filter blue.bmp sepia --as sepia.png
+  "$b" does "$guest" filter picture-00000.jpg invert --as inverted.jpg
+  "$a" does "$owner" rate-image picture-00001.jpg 5
+  "$b" does "$guest" say hello
+  "$a" does "$owner" remove-image red.bmp
+  "$b" does "$guest" remove-image blue.bmp
+  "$b" does "$guest" restore blue.bmp
+  meet "$@"
+  "$a" does "$owner" verify inverted.jpg
+  "$b" does "$guest" verify sepia.png
+  "$a" does "$owner" export "$WORLD/export-$owner"
+  "$b" does "$guest" export "$WORLD/export-$guest"
+  diff -r "$WORLD/export-$owner" "$WORLD/export-$guest" || fail "their files differ"
+  [ "$(find "$WORLD/export-$guest" -type f | wc -l)" = 5 ] || fail "they have not five images"
+  held "both have one digest and the same five files, and each verifies the other's version"
+  down "$owner"
+  down "$guest"
+  down central
+  rm -r "$WORLD/central"
+}
+
+# Each is larger than a chunk.
+python3 scripts/lib/small_jpegs.py "$WORLD/photos" 2 2000 1500
+share old alice new bob
+share new carol old dave
