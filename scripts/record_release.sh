@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Records what a released program takes, answers and leaves on a disk, for peer/tests/released: later programs are held to it.
+# Records what a released program takes, answers and leaves on a disk, for peer/tests/released and lab/tests/released: later
+# programs are held to it.
 #
 #   scripts/record_release.sh COMMIT [PROGRAM]
 #
-# PROGRAM is the release's own calotype; without it one is built from COMMIT. What is typed into it (calls.txt, looks.txt, files/)
-# is copied from the release before, where the new one has none. Needs python3.
+# PROGRAM is the release's own calotype, with its calotype-lab beside it; without it they are built from COMMIT. What is typed (calls.txt, looks.txt, files/)
+# is copied from the release before, where the new one has none. Needs python3, curl and PostgreSQL.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 commit="${1:?which commit?}"
@@ -15,7 +16,7 @@ if [ -z "$program" ]; then
   tree="$(mktemp -d)"
   trap 'git worktree remove --force "$tree"' EXIT
   git worktree add --detach "$tree" "$commit"
-  cargo build --manifest-path "$tree/Cargo.toml" --target-dir "$tree/target" --bin calotype
+  cargo build --manifest-path "$tree/Cargo.toml" --target-dir "$tree/target" -p calotype -p calotype-lab
   program="$tree/target/debug/calotype"
 fi
 program="$(realpath "$program")"
@@ -33,4 +34,11 @@ for test in every_call_ends_as_it_did_and_its_json_has_the_same_keys old_homes_o
   CALOTYPE_RECORD_RELEASE="$commit" CALOTYPE_RECORD_PROGRAM="$program" \
     cargo test --package calotype --test suite -- --exact "released::$test" --nocapture
 done
-du -sh "$releases/$commit"
+
+lab=lab/tests/released
+if [ ! -e "$lab/$commit" ]; then
+  mkdir "$lab/$commit"
+  find "$lab/$(basename "$last")" -maxdepth 1 -type f -exec cp {} "$lab/$commit/" \;
+fi
+CALOTYPE_RECORD_RELEASE="$commit" CALOTYPE_RECORD_LAB="$program-lab" cargo test --package calotype-lab --test suite released::
+du -sh "$releases/$commit" "$lab/$commit"

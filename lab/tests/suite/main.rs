@@ -18,6 +18,7 @@ mod proxy;
 mod read_back;
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;
+mod released;
 mod separate;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;

@@ -13,6 +13,11 @@ pub const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
 /// How long a test waits for anything.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Today's program, or that of a release while it is being recorded (`released.rs`).
+fn program() -> String {
+    std::env::var("CALOTYPE_RECORD_LAB").unwrap_or_else(|_| PROGRAM.to_owned())
+}
+
 /// A process that is killed when this is dropped.
 pub struct Running(pub Child);
 
@@ -66,7 +71,7 @@ impl Service {
         // `a_full_disk_refuses_and_loses_nothing` limits the size of files. The signal for that is ignored, so that the service
         // gets an error as on a full disk, and is not killed.
         let process = Command::new("sh")
-            .args(["-c", r#"trap '' XFSZ; exec "$0" "$@""#, PROGRAM])
+            .args(["-c", r#"trap '' XFSZ; exec "$0" "$@""#, &program()])
             .arg("serve")
             .args(http)
             .args(["--workers", &workers.to_string(), "--ready-file"])
@@ -102,7 +107,7 @@ impl Service {
 }
 
 pub fn worker(address: &str, name: &str, words: &[&str]) -> Running {
-    let process = Command::new(PROGRAM)
+    let process = Command::new(program())
         .args(["worker", "--controller", address, "--worker-name", name])
         .args(words)
         .stdout(Stdio::null())
