@@ -87,43 +87,68 @@ impl SelectFlags {
                 && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
                 && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
         };
-        let mut views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
-        // By age: by Lamport time, and then by id, so that every device has the same order. Views are large, so only their keys
-        // are sorted, and each view moves once.
-        views.sort_by_cached_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
-        self.sort(node, album, &mut views);
+        let views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
+        // Views are large, so their positions are sorted, and only the wanted ones move. First by age: by Lamport time, and then by
+        // id, so that every device has the same order.
+        let id_of = |position: usize| &views[position].id;
+        let mut by_age: Vec<(u64, usize)> = views.iter().map(|view| view.lamport).zip(0..).collect();
+        by_age.sort_unstable_by(|(lamport, position), (other_lamport, other)| {
+            lamport.cmp(other_lamport).then_with(|| {
+                let (id, other) = (id_of(*position), id_of(*other));
+                (&id.actor, &id.header, id.seq).cmp(&(&other.actor, &other.header, other.seq))
+            })
+        });
+        let order =
+            self.sort(node, album, &views, by_age.into_iter().map(|(_, position)| position).collect());
         let total = views.len() as u64;
-        let limit = self.limit.unwrap_or(usize::MAX);
-        let views = views.into_iter().skip(self.offset).take(limit).collect();
+        let wanted = order.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX));
+        let mut views: Vec<Option<ImageView>> = views.into_iter().map(Some).collect();
+        let views = wanted.filter_map(|position| views[position].take()).collect();
         Ok(SelectedImages { views, total, offset: self.offset as u64 })
     }
 
-    /// Brings images, which are sorted by age, into the wanted order. Equal ones stay in the order of age.
-    fn sort(&self, node: &Node, album: &Album, views: &mut [ImageView]) {
-        match self.sort {
-            None if self.reverse => views.reverse(),
-            None => {}
-            Some(Sort::Name) => sort_by_optional_key(views, self.reverse, |view| {
-                Some((view.name.to_lowercase(), view.name.clone()))
-            }),
-            Some(Sort::Date) => sort_by_optional_key(views, self.reverse, |view| Some(view.image.at)),
-            Some(Sort::Size) => {
-                sort_by_optional_key(views, self.reverse, |view| Some(Reverse(view.image.size)))
+    /// Brings the positions of images, which are sorted by age, into the wanted order. Equal ones stay in the order of age.
+    fn sort(&self, node: &Node, album: &Album, views: &[ImageView], mut by_age: Vec<usize>) -> Vec<usize> {
+        let Some(sort) = self.sort else {
+            if self.reverse {
+                by_age.reverse();
             }
-            Some(Sort::Taken) => sort_by_optional_key(views, self.reverse, |view| view.image.taken.clone()),
-            Some(Sort::Rating) => sort_by_optional_key(views, self.reverse, |view| {
-                let ratings = sum_ratings(album, view);
-                // In millionths of a star, since floating-point numbers have no total order.
-                let mean = (ratings.stars * 1_000_000).checked_div(ratings.count)?;
-                Some(Reverse((mean, ratings.count)))
-            }),
-            Some(Sort::Member) => {
-                let users: BTreeSet<UserId> = views.iter().map(|view| view.added_by).collect();
-                let with_name = |user: UserId| (user, node.name_of(&user).to_lowercase());
-                let names: BTreeMap<UserId, String> = users.into_iter().map(with_name).collect();
-                sort_by_optional_key(views, self.reverse, |view| names.get(&view.added_by));
-            }
+            return by_age;
+        };
+        let mut member_names = BTreeMap::new();
+        let mut keyed: Vec<(Option<SortKey<'_>>, usize)> = Vec::with_capacity(by_age.len());
+        for (age, position) in by_age.iter().enumerate() {
+            let view = &views[*position];
+            let key = match sort {
+                Sort::Name => Some(SortKey::Text(view.name.to_lowercase(), &view.name)),
+                Sort::Date => Some(SortKey::Rising(view.image.at)),
+                Sort::Size => Some(SortKey::Falling(Reverse((view.image.size, 0)))),
+                Sort::Taken => view.image.taken.as_deref().map(|taken| SortKey::Text(String::new(), taken)),
+                Sort::Rating => {
+                    let ratings = sum_ratings(album, view);
+                    // In millionths of a star, since floating-point numbers have no total order.
+                    let mean = (ratings.stars * 1_000_000).checked_div(ratings.count);
+                    mean.map(|mean| SortKey::Falling(Reverse((mean, ratings.count))))
+                }
+                Sort::Member => {
+                    let name = member_names
+                        .entry(view.added_by)
+                        .or_insert_with(|| node.name_of(&view.added_by).to_lowercase());
+                    Some(SortKey::Text(name.clone(), ""))
+                }
+            };
+            keyed.push((key, age));
         }
+        keyed.sort_unstable_by(|(key, age), (other, other_age)| {
+            let order = match (key, other) {
+                (Some(key), Some(other)) if self.reverse => other.cmp(key),
+                (Some(key), Some(other)) => key.cmp(other),
+                // Images without a key stay last, also in reverse.
+                _ => key.is_none().cmp(&other.is_none()),
+            };
+            order.then(age.cmp(other_age))
+        });
+        keyed.into_iter().map(|(_, age)| by_age[age]).collect()
     }
 }
 
@@ -176,21 +201,11 @@ fn sum_ratings(album: &Album, view: &ImageView) -> RatingView {
     sum
 }
 
-/// Sorts images; equal ones keep their order. Images without a key stay last, also in reverse.
-fn sort_by_optional_key<K: Ord>(
-    views: &mut [ImageView],
-    reverse: bool,
-    key: impl Fn(&ImageView) -> Option<K>,
-) {
-    if reverse {
-        views.sort_by_cached_key(|view| {
-            let key = key(view);
-            (key.is_none(), Reverse(key))
-        });
-    } else {
-        views.sort_by_cached_key(|view| {
-            let key = key(view);
-            (key.is_none(), key)
-        });
-    }
+/// What images are sorted by. It is one type for all orders, since the compiler writes a whole sorting algorithm for each type.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum SortKey<'a> {
+    Rising(u64),
+    Falling(Reverse<(u64, u64)>),
+    /// The second text decides where the first ones are equal.
+    Text(String, &'a str),
 }
