@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # How much quicker members who share work are than one alone, when they filter PICTURES by RECIPE. KIND is `small` (BMP files of 1.5
 # megapixels) or `camera` (JPEG files of 12 megapixels). As many members take part as there are processors, at most three.
-# lib/bench_together.py says what is compared. It needs Linux, and nothing else should run.
+# bench_together.py says what is compared. It needs Linux, and nothing else should run.
 #
 #   scripts/bench/bench_together.sh [PICTURES] [RECIPE] [ROUNDS] [KIND]
 set -euo pipefail

@@ -209,7 +209,30 @@ async fn send_notices(
 }
 
 async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
-    let mut line = serde_json::to_vec(answer).expect("plain data has a JSON text");
-    line.push(b'\n');
-    write_half.write_all(&line).await
+    let mut line = Line(Vec::new());
+    serde_json::to_writer(&mut line, answer).expect("plain data has a JSON text");
+    line.0.push(b'\n');
+    write_half.write_all(&line.0).await
+}
+
+/// Collects JSON. Most writes are a single quote, colon or comma, for which a `Vec` that is optimised for size would call `memcpy`.
+struct Line(Vec<u8>);
+
+impl io::Write for Line {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline(always)]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
