@@ -1,9 +1,12 @@
-//! The house's walls: how files open, how long they are, what the pure crates may stand on.
+//! The house's walls: how files open, how long they are, how full a folder is, what the pure crates may stand on.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Lines a source file may have.
 const LINES_MAX: usize = 800;
+/// Entries that a folder of sources may have.
+const ENTRIES_MAX: usize = 30;
 
 /// What each pure crate may depend on, and nothing else.
 const WALLS: [(&str, &[&str]); 6] = [
@@ -29,7 +32,7 @@ fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(dir).unwrap().map(Result::unwrap) {
         let (path, name) = (entry.path(), entry.file_name());
         let name = name.to_string_lossy();
-        if name.starts_with('.') || name.starts_with("target") {
+        if name.starts_with('.') || name.starts_with("target") || name == "node_modules" {
             continue;
         }
         if path.is_dir() {
@@ -85,10 +88,117 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
             }
         }
         // Its tests hold the database as another program does.
-        let holds = file.ends_with("disk_failure_tests.rs");
+        let holds = file.ends_with("node/src/run/disk_failure_tests.rs");
         let stores = ["crates/store", "crates/jobs", "central"];
         if !stores.into_iter().any(inside) && !file.ends_with("tidy.rs") && !holds {
             assert!(!text.contains("rusqlite::"), "{}: SQLite outside the stores", file.display());
         }
     }
+}
+
+/// The shipped code of the album program and its libraries: each file's path from the root, and its text without its tests.
+fn shipped_code() -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    for folder in ["central", "crates", "crdt", "peer"] {
+        sources(&root().join(folder), &mut files);
+    }
+    let read = |file: PathBuf| {
+        let path = file.strip_prefix(root()).unwrap().to_str().unwrap().to_owned();
+        let text = std::fs::read_to_string(file).unwrap();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap().lines();
+        let code: Vec<&str> = code.filter(|line| !line.trim_start().starts_with("//")).collect();
+        (path, code.join("\n"))
+    };
+    let is_shipped =
+        |path: &str| path.contains("/src/") && !path.contains("/tests/") && !path.ends_with("tests.rs");
+    files.into_iter().map(read).filter(|(path, _)| is_shipped(path)).collect()
+}
+
+#[test]
+fn no_source_folder_is_too_full_to_read() {
+    let mut files = Vec::new();
+    sources(&root(), &mut files);
+    let mut folders: BTreeSet<PathBuf> = files.iter().map(|file| file.parent().unwrap().to_owned()).collect();
+    folders.extend(std::fs::read_dir(root().join("scripts")).unwrap().map(|entry| entry.unwrap().path()));
+    folders.extend(["scripts", "docs", "crates"].map(|folder| root().join(folder)));
+    // It has a file for each filter.
+    assert!(folders.remove(&root().join("crates/filters/src/filter")));
+    for folder in folders.iter().filter(|folder| folder.is_dir()) {
+        let entries = std::fs::read_dir(folder).unwrap().count();
+        assert!(entries <= ENTRIES_MAX, "{} has {entries} entries; group them by feature", folder.display());
+    }
+}
+
+#[test]
+fn only_platform_calls_the_operating_system() {
+    const CALLS: [&str; 17] = [
+        "rustix", "libc::", "std::os", "::unix", "UnixStream", "UnixListener", "sd_notify", "target_os",
+        "cfg(unix", "cfg(windows", "/proc", "\"/sys/", "\"/etc/", "\"/dev/", "\"/run/", "\"XDG_", "\"HOME\"",
+    ];
+    let (platform, others): (Vec<_>, Vec<_>) =
+        shipped_code().into_iter().partition(|(path, _)| path.starts_with("crates/platform/"));
+    assert!(platform.iter().any(|(_, code)| code.contains(CALLS[0])) && others.len() > 500);
+    for (path, code) in others {
+        for call in CALLS {
+            assert!(!code.contains(call), "{path} has {call}, which belongs in crates/platform");
+        }
+    }
+}
+
+/// The names of the public fields of `Node`.
+fn public_fields_of_node() -> Vec<String> {
+    let state = std::fs::read_to_string(root().join("crates/node/src/run/state.rs")).unwrap();
+    let fields = state.split_once("pub struct Node {").unwrap().1.split_once("\n}").unwrap().0.lines();
+    fields.filter_map(|line| Some(line.strip_prefix("    pub ")?.split_once(':')?.0.to_owned())).collect()
+}
+
+/// New state is a type with private fields and its own methods. These counts may fall, and never rise.
+#[test]
+fn node_does_not_grow() {
+    let code = shipped_code();
+    let blocks = code.iter().flat_map(|(_, code)| code.split("\nimpl Node {").skip(1));
+    let blocks: Vec<&str> = blocks.map(|rest| rest.split_once("\n}").unwrap().0).collect();
+    let methods: usize = blocks.iter().map(|block| block.matches(" fn ").count()).sum();
+    let counts = (public_fields_of_node().len(), blocks.len(), methods);
+    assert_eq!(counts, (31, 37, 157), "public fields, `impl` blocks and methods of Node");
+}
+
+/// The fields are public because they were released so. Only `node` writes them.
+#[test]
+fn commands_do_not_write_the_fields_of_node() {
+    const WRITES: [&str; 13] = [
+        " = ", " += ", " -= ", ".insert(", ".remove(", ".take(", ".take_if(", ".clear(", ".retain(",
+        ".push(", ".extend(", ".entry(", ".get_mut(",
+    ];
+    let fields = public_fields_of_node();
+    for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands/")) {
+        // A chain of calls may go over several lines.
+        let code = code.split_whitespace().collect::<Vec<_>>().join(" ").replace(" .", ".");
+        for field in &fields {
+            let access = format!("node.{field}");
+            assert!(!code.contains(&format!("&mut {access}")), "{path} borrows {access} mutably");
+            for rest in code.split(&access).skip(1) {
+                // The write may be to a field of the field.
+                let end_of_names =
+                    rest.find(|c: char| !(c.is_alphanumeric() || "_.".contains(c))).unwrap_or(0);
+                let is_write = |at: usize| WRITES.iter().any(|write| rest[at..].starts_with(write));
+                assert!(!(0..=end_of_names).any(is_write), "{path} writes {access}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_profiles_are_few_and_a_release_is_optimised_throughout() {
+    let manifest: toml::Table = std::fs::read_to_string(root().join("Cargo.toml")).unwrap().parse().unwrap();
+    let mut table_count = 0;
+    for (name, profile) in manifest["profile"].as_table().unwrap() {
+        let packages =
+            profile.get("package").into_iter().flat_map(|packages| packages.as_table().unwrap().values());
+        for table in packages.chain([profile]) {
+            table_count += 1;
+            assert!(name == "dev" || table.get("opt-level") != Some(&0.into()), "{name}: {table:?}");
+        }
+    }
+    assert!(table_count <= 30, "{table_count} profile tables");
 }

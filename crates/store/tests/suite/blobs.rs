@@ -1,5 +1,7 @@
 //! Blobs: imported, served in chunks, fetched in chunks, checked.
 
+#![allow(clippy::single_range_in_vec_init, reason = "a list of missing ranges may have one")]
+
 use std::fs;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;

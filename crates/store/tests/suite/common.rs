@@ -2,9 +2,11 @@
 //! child.
 #![allow(dead_code, clippy::unwrap_used, reason = "each test binary uses a part of it")]
 
+use std::cell::Cell;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use store::{Hash, Home};
@@ -43,6 +45,26 @@ pub fn child_home() -> Option<PathBuf> {
     std::env::var_os(CHILD_HOME).map(PathBuf::from)
 }
 
+/// A child process has the open files of all tests until it becomes its program, and deleted files take up space as long as anybody
+/// has them open. So a test of a full disk holds this all the time, and other tests while they start a child.
+pub fn run_alone() -> Option<Alone> {
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let has_it = IS_ALONE.replace(true);
+    (!has_it).then(|| Alone { _lock: ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner) })
+}
+
+thread_local!(static IS_ALONE: Cell<bool> = const { Cell::new(false) });
+
+pub struct Alone {
+    _lock: MutexGuard<'static, ()>,
+}
+
+impl Drop for Alone {
+    fn drop(&mut self) {
+        IS_ALONE.set(false);
+    }
+}
+
 /// A process running one test of this binary as a child.
 pub struct ChildTest {
     pub child: Child,
@@ -52,6 +74,7 @@ pub struct ChildTest {
 impl ChildTest {
     /// Starts test `name` as a child process for a home. `shell` is run by a shell, which then becomes the child.
     pub fn start(name: &str, home: &Path, shell: &str) -> ChildTest {
+        let _alone = run_alone();
         let mut child = Command::new("sh")
             .args(["-c", &format!("{shell} exec \"$0\" \"$@\"")])
             .arg(std::env::current_exe().unwrap())

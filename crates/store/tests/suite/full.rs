@@ -5,22 +5,14 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use crate::common::{ChildTest, child_home, new_home, noise, reopen, test_hash};
+use crate::common::{ChildTest, child_home, new_home, noise, reopen, run_alone, test_hash};
 use store::{
     BlobError, Blobs, CHUNK_BYTES, CommitError, Db, Home, OpenError, PartError, PrivateError, Write,
     chunk_list_of,
 };
-
-/// The tests of this file run one after the other. When one of them starts a child process, the child has the open
-/// files of all tests until it becomes its program. Deleted files take up space as long as anybody has them open.
-static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-
-fn run_alone() -> MutexGuard<'static, ()> {
-    ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// A small file system, which is unmounted at the end.
 struct SmallDisk {

@@ -156,6 +156,7 @@ impl Drop for Mounted {
 }
 
 fn run(program: &str, args: &[&str]) -> bool {
+    let _alone = crate::common::run_alone();
     let output = match Command::new(program).args(args).output() {
         Ok(output) => output,
         Err(e) => {

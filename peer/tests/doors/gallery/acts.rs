@@ -6,7 +6,7 @@ use super::{Answer, Browser, Gallery, heard, sealed};
 use crate::world::{self, Home, World, wait_for};
 use serde_json::{Value, json};
 
-/// As in `doors/gallery/limits.rs`.
+/// As in `crates/web/src/limits.rs`.
 const UPLOADS_MAX: u64 = 256;
 const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The largest file that an import takes.

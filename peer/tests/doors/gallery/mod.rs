@@ -12,7 +12,7 @@ mod acts;
 mod moving;
 mod phone;
 
-/// As in `doors/gallery/limits.rs`.
+/// As in `crates/web/src/limits.rs`.
 const CONNECTIONS_MAX: usize = 64;
 const NEWS_STREAMS_MAX: usize = 16;
 const PAGE_IMAGES_MAX: usize = 200;
