@@ -3,9 +3,10 @@
 #
 #   scripts/lint.sh shell          shellcheck
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
-#   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml
+#   scripts/lint.sh javascript     ESLint, and tsc on the JSDoc types; after `npm ci --prefix scripts/lint`
+#   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs
 #
-# The files in scripts/lib/unlinted.txt are older than these checks and stay out of them.
+# The files in scripts/lint/unlinted.txt are older than these checks and stay out of them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=/dev/null
@@ -13,7 +14,7 @@ source scripts/lib/skip.sh
 
 needs() { command -v "$1" >/dev/null || skip "no $1 here"; }
 # files PATTERN: those that are to be checked, a line each.
-files() { find . -name 'target*' -prune -o -name "$1" -type f -print | cut -c 3- | { grep -vxFf scripts/lib/unlinted.txt || true; }; }
+files() { find . \( -name 'target*' -o -name node_modules \) -prune -o -name "$1" -type f -print | cut -c 3- | { grep -vxFf scripts/lint/unlinted.txt || true; }; }
 
 case "${1:-}" in
   shell)
@@ -27,12 +28,26 @@ case "${1:-}" in
     files '*.py' | { grep -v /tests/ || true; } |
       xargs -r mypy --cache-dir /dev/null --ignore-missing-imports --follow-imports silent
     ;;
+  javascript)
+    tools=scripts/lint/node_modules/.bin
+    needs "$tools/eslint"
+    files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
+    # tsc also reads the older files that new ones import; what it says of those is dropped.
+    complaints="$(files '*.js' | grep -v /tests/ |
+      xargs "$tools/tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module preserve |
+      grep -v '^ ' | grep -vFf scripts/lint/unlinted.txt || true)"
+    [ -z "$complaints" ] || { echo "$complaints"; exit 1; }
+    ;;
   dependencies)
+    # features PACKAGE: the crates that go into its program, each with its features.
+    features() { cargo tree --locked -p "$1" -e normal,no-proc-macro --prefix none -f '{p} {f}' | sed 's/ (\*)$//' | sort -u; }
+    unequal="$(sort -u <(features calotype) <(features calotype-lab) | awk '{ k = $1 " " $2 } k in seen { print seen[k]; print } { seen[k] = $0 }')"
+    [ -z "$unequal" ] || { printf 'these would be built twice; add their features to crates/features:\n%s\n' "$unequal"; exit 1; }
     needs cargo-deny
     cargo deny --workspace --locked --log-level error check licenses sources
     ;;
   *)
-    sed -n '4,6s/^# *//p' "$0" >&2
+    sed -n '4,7s/^# *//p' "$0" >&2
     exit 2
     ;;
 esac

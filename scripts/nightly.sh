@@ -36,7 +36,7 @@ part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test suite call
 part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test suite torn:: -- $SHOW"
 part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test suite db::a_flipped -- $SHOW"
 part heal 15 "flips, .* healed" "HEAL_FLIPS=100 cargo test -p calotype --test suite heal:: -- $SHOW"
-part read-back 40 "not run|test result: .* [1-9][0-9]* passed" \
+part read-back 40 "not run" \
   "READ_BACK_TIMES=50 cargo test --workspace --test suite read_back -- $SHOW"
 part phones 15 "not run|byte for byte" "bash scripts/e2e/phone_folder.sh"
 part gallery 10 "not run|nothing on the console" "bash scripts/e2e/gallery_browser.sh"
@@ -45,8 +45,8 @@ part old-cpu 20 "not run|the same pixels" "bash scripts/e2e/old_cpu.sh"
 part disk-full 15 "skipped|acknowledged is there" "bash scripts/faults/disk_full.sh"
 part fsync 15 "skipped|acknowledged" "bash scripts/faults/fsync_error.sh"
 part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS=500 cargo test -p calotype --test suite faults::kills -- $SHOW"
-part frozen 10 "test result" "PEER_FROZEN_S=60 cargo test -p calotype --test suite frozen -- $SHOW"
-part peer-floods 15 "KiB" "PEER_FLOOD=3000000 cargo test -p calotype --test suite faults::floods -- $SHOW"
+part frozen 10 "skipped" "PEER_FROZEN_S=60 cargo test -p calotype --test suite frozen -- $SHOW"
+part peer-floods 15 "(replays|do not read): .*KiB" "PEER_FLOOD=3000000 cargo test -p calotype --test suite faults::floods -- $SHOW"
 part floods 15 "p99|messages in|KiB more" \
   "NET_FLOOD_SECONDS=30 cargo test --release -p net --lib tests::processes -- $SHOW"
 part sessions 15 "sessions|p99" \
@@ -95,7 +95,7 @@ for name in "${chosen[@]}"; do
   wait "$child" || code=$?
   child=""
   took=$((SECONDS - began))
-  said="$(grep -E "${figure[$name]}" "$log" | tail -n 6 | tr '|\t' '/ ' | sed 's/  */ /g; s/^ //' | paste -sd ';' | sed 's/;/; /g' || true)"
+  said="$(grep -E "${figure[$name]}" "$log" | sed 's/^test [^ ]* \.\.\. //' | tail -n 6 | tr '|\t' '/ ' | sed 's/  */ /g; s/^ //' | paste -sd ';' | sed 's/;/; /g' || true)"
   case "$code" in
     0) result="${said:-passed}" ;;
     124 | 137) result="FAILED: not done after ${minutes[$name]} min" ;;
