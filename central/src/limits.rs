@@ -24,7 +24,7 @@ pub const ADDRESS_BYTES_MAX: usize = 64;
 /// How long an announcement of a device counts, in milliseconds.
 pub const PRESENCE_MS: u64 = 60_000;
 
-// The lists of albums' members: `lists`, `registry/albums.rs`.
+// The lists of albums' members: `lists`, `registry/albums/mod.rs`.
 
 /// Longest album list, in bytes of text.
 pub const LIST_BYTES_MAX: usize = 48 * 1024;
@@ -119,7 +119,7 @@ pub const REGISTRATIONS_BURST: u64 = 20;
 /// After this many milliseconds one more new account is allowed.
 pub const REGISTRATIONS_INTERVAL_MS: u64 = 10_000;
 
-// Mailboxes, through which people who share a code find each other: `registry/mailboxes.rs`. Somebody *knocks* at
+// Mailboxes, through which people who share a code find each other: `registry/mailboxes/mod.rs`. Somebody *knocks* at
 // the mailbox with a *guess* at the code's words, and then has an *exchange* of messages with a device of the inviters.
 
 /// How long a code may be valid, in milliseconds: a day.

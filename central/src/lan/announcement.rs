@@ -1,5 +1,5 @@
 //! The content of announcements in the local network (multicast DNS, docs/internals/protocol.md §13): [`Announcement`] is what this
-//! machine sends, and `parse_announcement` checks what others send. `lan.rs` does the sending and receiving.
+//! machine sends, and `parse_announcement` checks what others send. `lan/mod.rs` does the sending and receiving.
 //!
 //! An announcement is that of a peer, or of a *central*: the server that introduces peers to each other. Besides addresses and
 //! a port it has a TXT record of keys and values, in one of two forms:

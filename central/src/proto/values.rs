@@ -1,4 +1,4 @@
-//! The binary values in the messages between a client and the central server (`proto.rs`). In JSON they are unpadded base64url.
+//! The binary values in the messages between a client and the central server (`proto/mod.rs`). In JSON they are unpadded base64url.
 //! Those of a fixed length borrow the serde code of a type from `crdt` that has the same length.
 
 use base64::Engine as _;

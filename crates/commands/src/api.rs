@@ -15,7 +15,7 @@ pub use node::traffic_counters::Published;
 pub use node::version_audit::VersionCounts;
 pub use node::view::{ImageEntry, Rating};
 
-// The requests and replies of all commands (those of a new command too, once `registry.rs` lists it), and the parts
+// The requests and replies of all commands (those of a new command too, once `registry/mod.rs` lists it), and the parts
 // that several of them share.
 pub use crate::account::Session;
 pub use crate::account::new_device::RecoveredAccount;

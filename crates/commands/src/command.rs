@@ -27,7 +27,7 @@ pub trait Command: Into<Request> + Send + Sized {
 
     /// Whether the command changes an album, or enters one. A process that runs a node for this command alone then waits
     /// a moment before it ends the node, so that members who are online and this machine have the same album and images. A
-    /// command that the list in `registry.rs` marks with `changes` does not write this method.
+    /// command that the list in `registry/mod.rs` marks with `changes` does not write this method.
     fn changes(&self) -> bool {
         false
     }

@@ -4,13 +4,13 @@
 //! node is the part of calotype that keeps the albums and talks to other members. Commands reach it through doors
 //! (`peer/src/doors`): the shell, the prompt, scripts and others. A command goes this way:
 //!
-//! 1. The door parses the typed words (`parse.rs`, by the definitions in `cli.rs`). Parsing and `--help` need neither a node
+//! 1. The door parses the typed words (`cli/parse.rs`, by the definitions in `cli/mod.rs`). Parsing and `--help` need neither a node
 //!    nor a runtime, so they stay instant.
-//! 2. The parsed command becomes a [`DoorTask`], usually a request for the node. `registry.rs` lists all commands and requests.
+//! 2. The parsed command becomes a [`DoorTask`], usually a request for the node. `registry/mod.rs` lists all commands and requests.
 //! 3. The door sends the request over a local socket ([`control`]), and the node runs it (`command.rs`).
 //! 4. The door prints the reply ([`ui`]).
 //!
-//! `shared/` has what several commands use. `rate_image.rs` is a short command to read first.
+//! Each folder has the commands of one feature, and what they share. `images/rate_image.rs` is a short command to read first.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]

@@ -5,7 +5,7 @@
 //! emulator or a build that computes other pixels, the program would make versions that nobody else can reproduce, and would call
 //! the versions of others false. So each process runs this test ([`differs`]) once before it makes or checks versions.
 //!
-//! The test picture has odd sides, so that filters meet whole blocks of pixels as well as incomplete ones. `tests/golden.rs` is
+//! The test picture has odd sides, so that filters meet whole blocks of pixels as well as incomplete ones. `tests/suite/golden.rs` is
 //! the long form.
 
 use std::ops::ControlFlow;

@@ -5,8 +5,8 @@
 //! names the rules by which they are computed, and [`Raster::pixel_hash`] checks them.
 //!
 //! The crate is pure: it uses no file and no clock. It starts no thread, but spreads its work over the threads of the
-//! rayon pool that it is called in. Each filter has a file of its name (`filter.rs` has the trait, `step.rs` the list).
-//! `recipe.rs` applies a recipe, through `chain.rs`, `stripes.rs` (the threads) and `bands.rs` (one thread's rows).
+//! rayon pool that it is called in. Each filter has a file in `filter/` (its `mod.rs` has the trait, `step.rs` the list).
+//! `recipe.rs` applies a recipe, through `pipeline/`: `chain.rs`, `stripes.rs` (the threads) and `bands.rs` (one thread's rows).
 //!
 //! | term | meaning |
 //! |---|---|
@@ -63,9 +63,7 @@ mod step_macro;
 
 // Modules in the folders above go by their own names too.
 use filter::{
-    autolevels, backdrop, blur, box_mean, brightness, cartoon, clahe, contrast, crop, edges, equalize, flip,
-    gamma, grayscale, invert, kuwahara, levels, median, oil, pencil, pixelate, posterize, resize, rotate,
-    sepia, sharpen, style, threshold, transfer, vignette,
+    autolevels, backdrop, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate, style,
 };
 use kernels::{
     blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits, median_16_bits,

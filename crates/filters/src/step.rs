@@ -17,11 +17,6 @@ use std::fmt;
 
 use crate::filter::*;
 use crate::step_macro::filters;
-use crate::{
-    autolevels, backdrop, blur, box_mean, brightness, cartoon, clahe, contrast, crop, edges, equalize, flip,
-    gamma, grayscale, invert, kuwahara, levels, median, oil, pencil, pixelate, posterize, resize, rotate,
-    sepia, sharpen, style, threshold, transfer, vignette,
-};
 
 // The order is that in which the command `/filters` shows them. Those before the + can be inner filters of those behind it,
 // as in `backdrop:blur:8`.

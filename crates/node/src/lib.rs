@@ -4,15 +4,18 @@
 //!
 //! Where to read on:
 //!
-//! | | modules |
+//! | | folder or file |
 //! |---|---|
-//! | start and end | `startup` ([`start`]), `config`, `stored_state`, `signing_in` |
+//! | start and end | `startup` ([`start`]), `config` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
-//! | finding members | `central` (the server), [`lan`], [`internet`], [`address_book`], [`returning`] (after a lost machine) |
-//! | who may connect | [`gate`], [`reach`], [`code`] (invitations) |
-//! | the bytes of images | [`import`], [`blobs`] |
-//! | images made with filters | [`version_audit`], [`verify_version`] |
+//! | the user's keys, devices and login | [`account`] |
+//! | finding members | `discovery`: [`central`](mod@crate::central) (the server), [`lan`], [`internet`], [`address_book`] |
+//! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
+//! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
+//! | importing and listing images | `images`: [`import`], [`view`] |
+//! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
+//! | what `/doctor` and `/net` report | `health` |
 //!
 //! This file itself has only a few helpers that several modules share.
 

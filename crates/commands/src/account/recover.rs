@@ -2,7 +2,7 @@
 //!
 //! The words encode the account's root key, which certifies its devices. With that key the command certifies this machine,
 //! and sets a new password at the central, the server that keeps the accounts. The home, calotype's data folder here, must
-//! have no account yet. Albums that the central does not list are looked for at their members (`shared/returning.rs`).
+//! have no account yet. Albums that the central does not list are looked for at their members (`returning.rs`).
 
 use crdt::keys::KeyPair;
 use node::account::Account;

@@ -13,7 +13,7 @@ const DATE_COLUMNS: usize = 10;
   calotype members
   /members")]
 pub struct Members {
-    // Filled from the flag `--album`, which all commands take (`registry.rs`). `None`: the current album.
+    // Filled from the flag `--album`, which all commands take (`registry/mod.rs`). `None`: the current album.
     #[arg(skip)]
     pub album: Option<String>,
 }

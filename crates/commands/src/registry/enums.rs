@@ -1,4 +1,4 @@
-//! The macro `commands!`. `registry.rs` calls it once, with the list of all commands, and explains the words of that list.
+//! The macro `commands!`. `registry/mod.rs` calls it once, with the list of all commands, and explains the words of that list.
 //!
 //! The macro writes three enums: `CommonCommand` (what people type), `Request` (what the node is asked) and `Reply` (what it
 //! answers). It also writes their methods, each a `match` with one arm for every variant. For example, the line

@@ -12,7 +12,7 @@
 //! │    │            │        └ Reply::Why holds the struct `Story`
 //! │    │            └ Request::Why holds the struct `Why`
 //! │    └ CommonCommand::Why: people type `why`, and clap reads the arguments into the struct `Why`
-//! └ all these structs are in why.rs
+//! └ all these structs are in why/mod.rs
 //! ```
 //!
 //! A line has up to three parts, in this order.
@@ -58,7 +58,7 @@ use crate::{Context, DoorTask};
 
 // The help lists the commands in this order.
 commands! {
-    // Replies that several commands give. Their structs are in `shared/`.
+    // Replies that several commands give.
     several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership);
 
     // The account and its devices.
@@ -184,7 +184,7 @@ mod tests {
             {
                 assert!(
                     list.contains(&format!("\n    {name}: ")),
-                    "{name} is a command and not in the list of registry.rs"
+                    "{name} is a command and not in the list of registry/mod.rs"
                 );
                 command_files += 1;
             }

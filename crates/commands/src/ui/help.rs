@@ -13,7 +13,7 @@ const COLUMNS: usize = 80;
 const GROUP_COLUMNS: usize = 10;
 
 /// The groups of commands. Each has its name and its first command, and goes on until the next one begins: the commands are
-/// in the order of `registry.rs`, and the prompt's own come last. A test in `walk.rs` has a snapshot of the result.
+/// in the order of `registry/mod.rs`, and the prompt's own come last. A test in `walk.rs` has a snapshot of the result.
 const GROUPS: [(&str, &str); 7] = [
     ("account", "register"),
     ("albums", "list"),

@@ -27,16 +27,16 @@ fn every_kind_has_a_sample() {
     let replies: Vec<String> =
         replies().iter().map(|(_, it)| tag(serde_json::to_value(it).unwrap())).collect();
     for kind in variant_names::<Reply>(serde_json::json!({"?": {}})) {
-        assert!(replies.contains(&kind), "samples.rs has no reply {kind}");
+        assert!(replies.contains(&kind), "samples/mod.rs has no reply {kind}");
     }
     let news: Vec<Value> =
         notices().iter().map(|it| serde_json::to_value(&it.news).unwrap()["kind"].clone()).collect();
     for kind in variant_names::<News>(serde_json::json!({"kind": "?"})) {
-        assert!(news.contains(&Value::from(kind.as_str())), "samples.rs has no news {kind}");
+        assert!(news.contains(&Value::from(kind.as_str())), "samples/mod.rs has no news {kind}");
     }
     let codes: Vec<Value> = failures().iter().map(|it| serde_json::to_value(it.code).unwrap()).collect();
     for kind in variant_names::<Code>("?".into()) {
-        assert!(codes.contains(&Value::from(kind.as_str())), "samples.rs has no failure {kind}");
+        assert!(codes.contains(&Value::from(kind.as_str())), "samples/mod.rs has no failure {kind}");
     }
     assert!(variant_names::<Request>(serde_json::json!({"?": {}})).len() > 20, "the way to list kinds works");
 }

@@ -1,6 +1,6 @@
 //! `gallery`: shows an album in a browser. `peer/src/doors/gallery` serves the page. This file has the command's arguments,
 //! its reply with the link, and two requests by which the page reads one image: [`Details`] and [`PictureOf`]. The requests
-//! that change something are in `gallery_acts.rs`. A version is an image that a recipe of filters made of another one.
+//! that change something are in `gallery_acts/mod.rs`. A version is an image that a recipe of filters made of another one.
 
 use crdt::ImageView;
 

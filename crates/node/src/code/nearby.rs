@@ -3,7 +3,7 @@
 //!
 //! For each open code, the inviter's node (the *host*) announces a mark that follows from the code's number. A guest who hears it
 //! asks the host whether the code is open, which costs no guess. Then the four messages go over a connection to the host's own
-//! port, as they do across the internet (`hosting.rs`, `visiting.rs`).
+//! port, as they do across the internet (`hosting/mod.rs`, `visiting.rs`).
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! A code that works across the internet, on the side of the person who types it, the *guest* (docs/internals/protocol.md §16). The
-//! inviter's node is the *host*, and runs `hosting.rs`. The command `join` takes two steps:
+//! inviter's node is the *host*, and runs `hosting/mod.rs`. The command `join` takes two steps:
 //!
 //! 1. [`find_code_host`] looks for the code at a central server, and for the host's addresses in the public DHT. They are stored
 //!    under a key that follows from the code's number (a *meeting point*). If they are not there yet, [`wait_for_host`] goes on

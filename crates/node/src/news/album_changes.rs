@@ -151,8 +151,8 @@ mod tests {
     use crdt::fact::Role;
 
     use super::*;
-    use crate::run::disk_failure_tests::{say, start};
     use crate::run::Input;
+    use crate::run::disk_failure_tests::{say, start};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn of_too_many_changes_the_rest_is_counted_and_roles_are_told() {

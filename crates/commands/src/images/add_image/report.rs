@@ -1,4 +1,4 @@
-//! The reply of `add-image`: what became of each file. `add_image.rs` fills it in while it imports. This file decides whether the
+//! The reply of `add-image`: what became of each file. `add_image/mod.rs` fills it in while it imports. This file decides whether the
 //! command counts as failed, and how the reply reads as text.
 
 use node::import::{FailedFile, KnownFile};

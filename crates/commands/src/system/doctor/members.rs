@@ -1,4 +1,4 @@
-//! How `doctor` tries to reach the other members. `doctor.rs` calls these functions in the order in which they stand here:
+//! How `doctor` tries to reach the other members. `doctor/mod.rs` calls these functions in the order in which they stand here:
 //! 1. [`member_routes`] and [`possible_senders`] list the members, each with the known addresses of their devices.
 //! 2. [`try_members`] connects to these addresses, once each.
 //! 3. [`note_results`] writes the outcome into each member's `contact`, which the diagnosis reads.

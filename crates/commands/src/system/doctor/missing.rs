@@ -1,6 +1,6 @@
 //! What `doctor` finds out about missing albums: the user has entered them, but no member has sent enough of them yet.
 //!
-//! `doctor.rs` lists them, and tries to connect to the members. Then it waits a moment for the albums to arrive, and reports
+//! `doctor/mod.rs` lists them, and tries to connect to the members. Then it waits a moment for the albums to arrive, and reports
 //! those that are still missing by name.
 
 use node::diagnose::MissingAlbum;

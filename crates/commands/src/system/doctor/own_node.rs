@@ -1,4 +1,4 @@
-//! What `doctor` observes about this machine: its account, disk and network, and whether others could connect to it. `doctor.rs`
+//! What `doctor` observes about this machine: its account, disk and network, and whether others could connect to it. `doctor/mod.rs`
 //! calls [`collect_facts`] first, and then the three checks below it. The central is the server through which members find
 //! each other.
 

@@ -123,8 +123,8 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use super::*;
-    use crate::run::disk_failure_tests::start;
     use crate::run::Input;
+    use crate::run::disk_failure_tests::start;
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_node_that_may_not_be_in_the_network_stays_on_loopback_wherever_its_central_is() {

@@ -1,6 +1,6 @@
 //! Moves this *home* (the node's folder, with one account) to another central server, because a typed code is open there.
 //!
-//! `locate.rs` calls [`use_central`], and once it has found the code there, [`register_account`]. If anything fails, it goes back
+//! `locate/mod.rs` calls [`use_central`], and once it has found the code there, [`register_account`]. If anything fails, it goes back
 //! with [`FormerCentral::restore`]. A home has only one central of its own, so it may move only while nobody would miss it at the
 //! old one ([`may_change_central`]).
 

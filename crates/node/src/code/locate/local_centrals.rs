@@ -1,4 +1,4 @@
-//! Asks all central servers in the local network whether they have an invitation code with a certain number. `locate.rs` then
+//! Asks all central servers in the local network whether they have an invitation code with a certain number. `locate/mod.rs` then
 //! picks the one to use.
 //!
 //! Centrals announce their addresses and keys by mDNS. At a central, an open code has a *mailbox* under its number, of a kind

@@ -9,8 +9,8 @@ use crdt::{Album, Author, Draft, Receipt, Trust};
 
 use super::*;
 use crate::central::member_devices::has_arrived;
-use crate::run::disk_failure_tests::start;
 use crate::run::Input;
+use crate::run::disk_failure_tests::start;
 
 /// Bob was killed when only the first op of the album had reached the disk. At the next start every device that the
 /// central names may connect, not only the owner's.

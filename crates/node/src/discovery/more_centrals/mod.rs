@@ -238,8 +238,8 @@ mod tests {
     use crdt::keys::{Certificate, KeyPair};
 
     use super::*;
-    use crate::run::disk_failure_tests::start;
     use crate::run::Input;
+    use crate::run::disk_failure_tests::start;
 
     /// Bob's device calls this one at a relay again and again. Each call is a push.
     #[tokio::test(flavor = "multi_thread")]

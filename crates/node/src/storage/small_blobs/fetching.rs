@@ -1,5 +1,5 @@
 //! Fetches one group of small *blobs* (the bytes of previews and small images) from a peer, checks their hashes, and stores them.
-//! `small_blobs.rs` forms the groups, and passes each blob's [`Outcome`] to the engine.
+//! `small_blobs/mod.rs` forms the groups, and passes each blob's [`Outcome`] to the engine.
 //!
 //! The request lists the blobs' hashes. The answer is a series of frames, each with one or more blobs; numbers are little-endian:
 //!
