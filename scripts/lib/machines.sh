@@ -13,7 +13,7 @@ if [ "${CALOTYPE_INSIDE:-}" != "$SCRIPT" ]; then
     skip "no namespaces for this user here"
   fi
   export CALOTYPE_INSIDE="$SCRIPT"
-  exec unshare --user --map-root-user --net --mount --pid --mount-proc --fork --kill-child bash "scripts/$SCRIPT" "$@"
+  exec unshare --user --map-root-user --net --mount --pid --mount-proc --fork --kill-child bash "$(find scripts -name "$SCRIPT")" "$@"
 fi
 
 source scripts/lib/peers.sh
