@@ -54,7 +54,7 @@ pub mod undo;
 mod view;
 mod waiting;
 
-// Modules in the folders above go by their own names too.
+// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 pub use graph::clock;
 use graph::deps;
 use history::held;

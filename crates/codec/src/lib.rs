@@ -48,7 +48,7 @@ mod undecoded;
 mod version_metadata;
 mod xmp;
 
-// Modules in the folders above go by their own names too.
+// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use jpeg::{baseline_decoder, baseline_encoder, jpeg_markers, jpeg_metadata, jpeg_tables};
 use png_file::{png_late_metadata, png_rows, png_text, quick_png};
 

@@ -39,7 +39,7 @@ mod system;
 pub mod ui;
 mod web;
 
-// Modules in the folders above go by their own names too.
+// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use account::{
     approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
     revoke_device,

@@ -61,7 +61,7 @@ mod sample;
 mod step;
 mod step_macro;
 
-// Modules in the folders above go by their own names too.
+// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use filter::{
     autolevels, backdrop, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate, style,
 };

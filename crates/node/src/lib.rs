@@ -38,7 +38,7 @@ mod storage;
 pub mod together;
 mod verify;
 
-// Modules in the folders above go by their own names too.
+// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 pub use access::{gate, reach, refused};
 use account::signing_in;
 pub use account::{devices, display_names, name_keys, recovery, returning, safety_words};

@@ -104,15 +104,12 @@ async fn fetch_albums(handle: &Handle, peer: PublicKey) -> Option<()> {
 
 /// Enters the albums that `peer` has listed, and returns those that it has to bring.
 fn enter_albums(node: &mut Node, peer: PublicKey, mut albums: Vec<AlbumId>) -> Vec<AlbumId> {
-    let now = node.now();
     albums.retain(|id| {
         if !node.entered_albums.contains(id) {
             if node.entered_albums.len() >= ALBUMS_MAX || *id == NO_ALBUM {
                 return false;
             }
-            node.entered_albums.insert(*id);
-            node.put("entered", &id.0, Vec::new());
-            node.engine.open(now, *id);
+            crate::keep_album(node, *id);
         }
         // Until the history is here, nothing says that the device is a member's.
         node.gate.expect_device(peer, *id);
