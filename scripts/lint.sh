@@ -41,7 +41,8 @@ case "${1:-}" in
   dependencies)
     # features PACKAGE: the crates that go into its program, each with its features.
     features() { cargo tree --locked -p "$1" -e normal,no-proc-macro --prefix none -f '{p} {f}' | sed 's/ (\*)$//' | sort -u; }
-    unequal="$(sort -u <(features calotype) <(features calotype-lab) | awk '{ k = $1 " " $2 } k in seen { print seen[k]; print } { seen[k] = $0 }')"
+    of_both="$(features calotype && features calotype-lab)"
+    unequal="$(sort -u <<<"$of_both" | awk '{ k = $1 " " $2 } k in seen { print seen[k]; print } { seen[k] = $0 }')"
     [ -z "$unequal" ] || { printf 'these would be built twice; add their features to crates/features:\n%s\n' "$unequal"; exit 1; }
     needs cargo-deny
     cargo deny --workspace --locked --log-level error check licenses sources
