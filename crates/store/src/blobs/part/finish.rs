@@ -108,6 +108,15 @@ mod tests {
     }
 
     #[test]
+    fn a_chunk_of_a_download_is_read_until_it_rots() {
+        let (_dir, _, part) = complete_part();
+        assert_eq!((part.read_chunk(0).unwrap(), part.read_chunk(1)), (b"photo".to_vec(), None));
+        part.inner.file.write_all_at(b"x", 0).unwrap();
+        assert_eq!(part.read_chunk(0), None);
+        assert!(matches!(part.finish(), Err(PartError::Incomplete { missing: 1, .. })));
+    }
+
+    #[test]
     fn an_error_names_the_file_that_cannot_be_read() {
         let (_dir, blobs, _) = complete_part();
         let bytes = vec![7_u8; CHUNK_BYTES + 5];

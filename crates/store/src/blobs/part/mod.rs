@@ -123,6 +123,25 @@ impl Part {
         ranges
     }
 
+    /// The chunk list, for a peer that fetches chunks of this download; `None` until there is one.
+    pub fn list(&self) -> Option<Arc<[Hash]>> {
+        self.inner.lock().list.clone()
+    }
+
+    /// A chunk that is here, verified. One that cannot be read rightly counts as missing from then on.
+    pub fn read_chunk(&self, index: u32) -> Option<Vec<u8>> {
+        let inner = &self.inner;
+        let is_here = inner.lock().is_here.get(index as usize) == Some(&true);
+        let list = self.list().filter(|_| is_here)?;
+        let mut bytes = vec![0; chunk_len(inner.size, index)];
+        let is_read = platform::disk::read_exact_at(&inner.file, &mut bytes, chunk_begin(index)).is_ok();
+        if !is_read || inner.verify(&list, index, &bytes).is_err() {
+            inner.lock().is_here[index as usize] = false;
+            return None;
+        }
+        Some(bytes)
+    }
+
     /// How far the download is.
     pub fn progress(&self) -> Progress {
         self.inner.progress(&self.inner.lock())
