@@ -24,11 +24,19 @@ pub(crate) struct Hello {
     /// even if TCP has not noticed that yet.
     #[serde(rename = "run")]
     pub(crate) run_id: u32,
+    /// To how many albums each side may subscribe, if both say so. Older programs do not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) topics: Option<usize>,
 }
 
 impl Hello {
     pub(crate) fn new(cert: Certificate, extra: &[u8], run_id: u32) -> Self {
-        Self { v: VERSION, cert, extra: URL_SAFE_NO_PAD.encode(extra), run_id }
+        Self { v: VERSION, cert, extra: URL_SAFE_NO_PAD.encode(extra), run_id, topics: None }
+    }
+
+    /// To how many albums each side of a link with this peer may subscribe.
+    pub(crate) fn topics_max(&self) -> usize {
+        self.topics.unwrap_or(0).clamp(limits::SUBSCRIPTIONS_MAX, limits::TOPICS_MAX)
     }
 
     /// Checks the form of the whole hello, and returns its extra bytes. `None` if it is of another version, or the bytes are too
@@ -47,6 +55,8 @@ pub(crate) enum ControlMessage {
     Beat(u64),
     /// The link ends, for this reason.
     Bye(String),
+    /// A report (`transport/pacer.rs`): so many bytes of the link had come at this millisecond of the sender's clock.
+    Got(u64, u64),
 }
 
 /// What may come as the first message: a hello, or a goodbye instead. A heartbeat parses too, but the handshake refuses it.

@@ -63,6 +63,7 @@ mod request;
 mod state;
 #[cfg(test)]
 mod tests;
+mod throttle;
 mod transport;
 mod ways;
 mod zmtp;
@@ -90,6 +91,7 @@ pub use api::{
 };
 pub use guests::{GUEST_FIRST_BYTE, Guest};
 pub use relay::{GREETING as RELAY_GREETING, Meeting, Relays};
+pub use throttle::RateLimits;
 pub use ways::{Linker, ReachFuture, Way};
 
 /// The names of the counters of refusals ([`Net::counters`]): first for connections that did not become links, then for linked
@@ -170,6 +172,8 @@ impl Net {
             dial_permits: Semaphore::new(limits::DIALS_AT_ONCE_MAX),
             relays: watch::Sender::new(None),
             relay_answer_permits: Arc::new(Semaphore::new(limits::RELAYED_AT_ONCE_MAX)),
+            upload: Arc::default(),
+            download: Arc::default(),
             counters: Counters::new(),
             stop: stop.clone(),
             tasks: TaskTracker::new(),
@@ -261,7 +265,7 @@ impl Net {
     /// until an earlier one's [`Replies`] has ended or is dropped.
     pub async fn request(&self, peer: PublicKey, body: Vec<u8>) -> Result<Replies, RequestError> {
         let link = self.shared.peers.link(&peer).ok_or(RequestError::NotLinked)?;
-        request::send_request(link, &body, self.shared.times.progress).await
+        request::send_request(link, &body, self.shared.times.progress, self.shared.download.clone()).await
     }
 
     /// The live links, by peer key. A link is listed from hello on, a moment before its [`Event::LinkUp`].
@@ -293,7 +297,7 @@ impl Net {
     }
 }
 
-/// Raises the soft limit of open files. A link needs five file descriptors, so a hundred links need more than many
+/// Raises the soft limit of open files. A link needs five file descriptors, so a few hundred links need more than many
 /// systems allow by default.
 fn raise_file_limit() {
     if let Err(error) = platform::process::allow_open_files(limits::FILES_WANTED) {

@@ -23,6 +23,10 @@ pub const REQUESTS_AT_ONCE_MAX: usize = 8;
 pub(crate) const BUSY_LINK_BYTES: u64 = 4 * 1024;
 /// Bytes that may arrive on a link before the next frame of an answer. More cannot have been ahead of it.
 pub(crate) const AHEAD_BYTES_MAX: u64 = (STREAMS_MAX * WINDOW_BYTES) as u64;
+/// A longer frame of an answer waits for the line and for the limits of rates. Shorter ones do not, as they may carry chat.
+pub(crate) const PROMPT_FRAME_BYTES_MAX: usize = 8 * 1024;
+/// Shortest time between two reports of what a link has brought.
+pub(crate) const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Payload of one gossip message.
 pub const GOSSIP_PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
@@ -34,9 +38,11 @@ pub const GOSSIP_MESSAGES_PER_S: u32 = 5_000;
 /// Messages of a peer that may be dropped for coming too fast; one more closes the link. Each second,
 /// [`GOSSIP_MESSAGES_PER_S`] dropped messages are forgiven.
 pub const GOSSIP_DROPPED_BURST: u32 = 20_000;
-/// Topics to which a peer may subscribe at our PUB, and we at a peer's.
+/// Topics to which a peer may subscribe at our PUB, and we at a peer's, if its hello allows as many.
+pub const TOPICS_MAX: usize = 1024;
+/// The same with older programs.
 pub const SUBSCRIPTIONS_MAX: usize = 64;
-/// Subscription frames a peer may send at once; see [`SUBSCRIPTION_FRAMES_PER_S`].
+/// Subscription frames a peer may send at once, for each [`SUBSCRIPTIONS_MAX`] topics that it may have; see [`SUBSCRIPTION_FRAMES_PER_S`].
 pub const SUBSCRIPTION_FRAMES_BURST: u32 = 256;
 /// Subscription frames a peer may send per second once the burst is used.
 pub const SUBSCRIPTION_FRAMES_PER_S: u32 = 4;
@@ -45,7 +51,7 @@ pub const READY_BYTES_MAX: usize = 255;
 /// Bytes from our PUB that may wait for one link; one more closes the link.
 pub const GOSSIP_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Bytes towards a peer's PUB (subscriptions only) that may wait; one more closes the link.
-pub const UPSTREAM_WAITING_BYTES_MAX: usize = 64 * 1024;
+pub const UPSTREAM_WAITING_BYTES_MAX: usize = 128 * 1024;
 
 /// Published messages that may wait for the PUB's task. At this limit [`crate::Net::publish`] waits.
 pub const PUBLISH_QUEUE_MAX: usize = 256;
@@ -65,8 +71,10 @@ pub const HALF_OPEN_PER_ADDRESS_MAX: usize = 4;
 pub const HALF_OPEN_ON_LOOPBACK_MAX: usize = 16;
 /// Guests (people with an invitation code) whose connection waits for the caller; one more is refused.
 pub const GUESTS_WAITING_MAX: usize = 4;
-/// Live links.
-pub const LINKS_MAX: usize = 100;
+/// Live links. Each has three streams for good, of the 1,024 that [`WINDOWS_BYTES_MAX`] allows.
+pub const LINKS_MAX: usize = 250;
+/// While further peers want a link, the oldest one makes room this often. So all have their turns.
+pub const TURN: Duration = Duration::from_secs(10);
 /// Open streams of one link, whichever side has opened them.
 pub const STREAMS_MAX: usize = 64;
 /// Open streams of one link that the peer has opened; one more is reset. The other half is for our own.

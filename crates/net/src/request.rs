@@ -11,13 +11,17 @@ use std::time::Duration;
 
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::frame::{self, FrameError};
 use crate::link::STREAM_REQUEST;
 use crate::peers::LinkHandle;
+use crate::throttle::Throttle;
 use crate::transport::{Meter, Stream};
 use crate::{ReplyError, RequestError, limits};
+
+/// Most bytes that are written at a time under a limit of the rate, so that all answers keep moving.
+const LIMITED_PIECE_BYTES: usize = 8 * 1024;
 
 /// Sends the answer to a request. If this is dropped unfinished, the asker gets [`RequestError::BrokenOff`].
 #[derive(Debug)]
@@ -27,11 +31,19 @@ pub struct Responder {
     progress: Duration,
     /// Counts this request among those answered at the same time.
     _permit: OwnedSemaphorePermit,
+    meter: Arc<Meter>,
+    throttle: Arc<Throttle>,
 }
 
 impl Responder {
-    pub(crate) fn new(stream: Stream, progress: Duration, permit: OwnedSemaphorePermit) -> Self {
-        Self { stream, progress, _permit: permit }
+    pub(crate) fn new(
+        stream: Stream,
+        progress: Duration,
+        permit: OwnedSemaphorePermit,
+        meter: Arc<Meter>,
+        throttle: Arc<Throttle>,
+    ) -> Self {
+        Self { stream, progress, _permit: permit, meter, throttle }
     }
 
     /// Lets the answer wait for the asker as long as the link lasts. An asker reports what it has read only every 128 KiB,
@@ -48,7 +60,28 @@ impl Responder {
         if bytes > limits::REQUEST_FRAME_BYTES_MAX {
             return Err(ReplyError::TooLong { bytes });
         }
-        Ok(frame::write(&mut self.stream, frame, self.progress).await?)
+        if bytes <= limits::PROMPT_FRAME_BYTES_MAX {
+            self.throttle.count(bytes);
+            return Ok(frame::write(&mut self.stream, frame, self.progress).await?);
+        }
+        frame::write_all(&mut self.stream, &(bytes as u32).to_be_bytes(), self.progress).await?;
+        let (mut rest, mut moved_at) = (frame, Instant::now());
+        while !rest.is_empty() {
+            let most = if self.throttle.is_set() { LIMITED_PIECE_BYTES } else { usize::MAX };
+            let (piece, later) = rest.split_at(self.meter.admit(rest.len().min(most)).await);
+            if piece.is_empty() && moved_at.elapsed() >= self.progress {
+                return Err(ReplyError::Stalled);
+            }
+            if self.meter.has_ended() {
+                return Err(ReplyError::Gone);
+            }
+            if !piece.is_empty() {
+                frame::write_all(&mut self.stream, piece, self.progress).await?;
+                self.throttle.pay(piece.len()).await;
+                (rest, moved_at) = (later, Instant::now());
+            }
+        }
+        Ok(())
     }
 
     /// Ends the answer. `Ok` means that all of it is on its way.
@@ -78,6 +111,9 @@ pub struct Replies {
     progress: Duration,
     /// Counts the bytes of the whole link.
     meter: Arc<Meter>,
+    throttle: Arc<Throttle>,
+    /// When the last long frame is paid for. The next one is not read before.
+    paid_at: Option<Instant>,
 }
 
 impl Replies {
@@ -88,6 +124,9 @@ impl Replies {
     /// Not cancel-safe: a frame given up half-way spoils the rest.
     pub async fn next(&mut self) -> Option<Result<Vec<u8>, RequestError>> {
         let (stream, _) = self.stream.as_mut()?;
+        if let Some(paid_at) = self.paid_at.take().filter(|at| *at > Instant::now()) {
+            sleep_until(paid_at).await;
+        }
         let meter = &self.meter;
         let first_count = meter.bytes_in();
         let mut last_count = first_count;
@@ -99,7 +138,11 @@ impl Replies {
         match frame::read_while(stream, limits::REQUEST_FRAME_BYTES_MAX, self.progress, is_behind_others)
             .await
         {
-            Ok(frame::ReadItem::Frame(frame)) => Some(Ok(frame)),
+            Ok(frame::ReadItem::Frame(frame)) => {
+                let paid_at = self.throttle.count(frame.len());
+                self.paid_at = paid_at.filter(|_| frame.len() > limits::PROMPT_FRAME_BYTES_MAX);
+                Some(Ok(frame))
+            }
             Ok(frame::ReadItem::EndMark) => {
                 let (mut stream, _) = self.stream.take()?;
                 // The peer has sent everything. This ends our direction of the stream.
@@ -128,6 +171,7 @@ pub(crate) async fn send_request(
     link: LinkHandle,
     body: &[u8],
     progress: Duration,
+    throttle: Arc<Throttle>,
 ) -> Result<Replies, RequestError> {
     let bytes = body.len();
     if bytes > limits::REQUEST_FRAME_BYTES_MAX {
@@ -139,5 +183,11 @@ pub(crate) async fn send_request(
     let mut stream = stream.ok_or(RequestError::NotLinked)?;
     frame::write_all(&mut stream, &[STREAM_REQUEST], progress).await?;
     frame::write(&mut stream, body, progress).await?;
-    Ok(Replies { stream: Some((stream, permit)), progress, meter: link.meter().clone() })
+    Ok(Replies {
+        stream: Some((stream, permit)),
+        progress,
+        meter: link.meter().clone(),
+        throttle,
+        paid_at: None,
+    })
 }

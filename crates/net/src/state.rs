@@ -20,6 +20,7 @@ use crate::limits::{self, Times};
 use crate::peers::Peers;
 use crate::rate::Bucket;
 use crate::relay::Relays;
+use crate::throttle::Throttle;
 use crate::transport::{TlsEndpoint, WindowBudget};
 use crate::ways::Way;
 use crate::{Event, ORDINARY_KINDS, Policy, REFUSED_KINDS};
@@ -52,6 +53,8 @@ pub(crate) struct Shared {
     pub(crate) relays: watch::Sender<Option<Arc<dyn Relays>>>,
     /// Permits for answering calls to relays ([`limits::RELAYED_AT_ONCE_MAX`]).
     pub(crate) relay_answer_permits: Arc<Semaphore>,
+    pub(crate) upload: Arc<Throttle>,
+    pub(crate) download: Arc<Throttle>,
     pub(crate) counters: Counters,
     pub(crate) stop: CancellationToken,
     pub(crate) tasks: TaskTracker,

@@ -49,7 +49,7 @@ pub fn control(json: &[u8]) -> Option<Vec<u8>> {
             assert!(shown.len() <= limits::BYE_REASON_BYTES_MAX && !shown.contains(char::is_control));
             None
         }
-        FirstMessage::Other(hello::ControlMessage::Beat(_)) => None,
+        FirstMessage::Other(hello::ControlMessage::Beat(_) | hello::ControlMessage::Got(..)) => None,
     }
 }
 

@@ -38,13 +38,14 @@ pub(crate) async fn follow(
     shared: &Shared,
     peer: PublicKey,
     stream: Stream,
+    topics_max: usize,
     gossip_active: &watch::Sender<bool>,
 ) -> Result<Infallible, GossipEnd> {
     let (mut sub_read, mut sub_write) = shared.bus.connect_sub().await.map_err(local_error)?.into_split();
     let (mut peer_read, mut peer_write) = tokio::io::split(stream);
     let (mut sub_buffer, mut peer_buffer) = (vec![0; READ_BUFFER_BYTES], vec![0; READ_BUFFER_BYTES]);
     let mut rights_changes = shared.rights_changes.subscribe();
-    let mut follower = Follower::new(shared, peer, gossip_active);
+    let mut follower = Follower::new(shared, peer, topics_max, gossip_active);
 
     loop {
         let stall_time = follower.to_peer.last_progress + shared.times.progress;
@@ -91,6 +92,7 @@ struct Follower<'a> {
     to_sub: Outbox,
     /// The albums to which we are subscribed at the peer.
     subscriptions: BTreeSet<AlbumId>,
+    topics_max: usize,
     has_subscribed: bool,
     /// The number of our probe.
     own_probe: u64,
@@ -99,7 +101,12 @@ struct Follower<'a> {
 }
 
 impl<'a> Follower<'a> {
-    fn new(shared: &'a Shared, peer: PublicKey, gossip_active: &'a watch::Sender<bool>) -> Self {
+    fn new(
+        shared: &'a Shared,
+        peer: PublicKey,
+        topics_max: usize,
+        gossip_active: &'a watch::Sender<bool>,
+    ) -> Self {
         Self {
             shared,
             peer,
@@ -109,6 +116,7 @@ impl<'a> Follower<'a> {
             to_peer: Outbox::new(limits::UPSTREAM_WAITING_BYTES_MAX),
             to_sub: Outbox::new(usize::MAX),
             subscriptions: BTreeSet::new(),
+            topics_max,
             has_subscribed: false,
             own_probe: shared.peers.new_number(),
             gossip_active,
@@ -160,7 +168,7 @@ impl<'a> Follower<'a> {
         let topics = shared.topics.borrow().clone();
         let mut wanted: BTreeSet<AlbumId> =
             topics.iter().filter(|topic| shared.policy.may_read(peer, topic)).copied().collect();
-        while wanted.len() > limits::SUBSCRIPTIONS_MAX {
+        while wanted.len() > self.topics_max {
             shared.counters.add("subscriptions_over");
             wanted.pop_last();
         }

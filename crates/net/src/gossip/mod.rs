@@ -17,7 +17,6 @@ mod subscriptions;
 
 use std::io;
 
-use crate::limits;
 use crate::zmtp::Violation;
 
 pub(crate) use follow::follow;
@@ -31,8 +30,8 @@ const READ_BUFFER_BYTES: usize = 16 * 1024;
 pub(crate) enum GossipEnd {
     #[error("{0}")]
     Violation(#[from] Violation),
-    #[error("more than {} subscriptions", limits::SUBSCRIPTIONS_MAX)]
-    Subscriptions,
+    #[error("more than {0} subscriptions")]
+    Subscriptions(usize),
     #[error("too many subscriptions a second")]
     SubscriptionFlood,
     #[error("too many messages a second")]
@@ -53,7 +52,7 @@ impl GossipEnd {
         match self {
             GossipEnd::Violation(Violation::Forged) => Some("forged_from"),
             GossipEnd::Flood => Some("gossip_flood"),
-            GossipEnd::Violation(_) | GossipEnd::Subscriptions | GossipEnd::SubscriptionFlood => {
+            GossipEnd::Violation(_) | GossipEnd::Subscriptions(_) | GossipEnd::SubscriptionFlood => {
                 Some("gossip_frame")
             }
             GossipEnd::Slow(_) | GossipEnd::Stalled | GossipEnd::Peer | GossipEnd::Local(_) => None,

@@ -41,10 +41,11 @@ pub(crate) async fn serve(
     shared: &Shared,
     peer: PublicKey,
     link_id: u64,
+    topics_max: usize,
     stream: Stream,
 ) -> Result<Infallible, GossipEnd> {
     let (mut pub_read, mut pub_write) = shared.bus.connect_pub().await.map_err(local_error)?.into_split();
-    let mut server = Server::new(shared, peer, link_id);
+    let mut server = Server::new(shared, peer, link_id, topics_max);
     let (mut peer_read, mut peer_write) = tokio::io::split(stream);
     let (mut pub_buffer, mut peer_buffer) = (vec![0; READ_BUFFER_BYTES], vec![0; READ_BUFFER_BYTES]);
     let mut rights_changes = shared.rights_changes.subscribe();
@@ -109,14 +110,14 @@ struct PassingMarker {
 }
 
 impl<'a> Server<'a> {
-    fn new(shared: &'a Shared, peer: PublicKey, link_id: u64) -> Self {
+    fn new(shared: &'a Shared, peer: PublicKey, link_id: u64, topics_max: usize) -> Self {
         Self {
             shared,
             upstream: Upstream::new(),
             downstream: Downstream::new(shared.own_key.0),
             to_peer: Outbox::new(limits::GOSSIP_WAITING_BYTES_MAX),
             to_pub: Outbox::new(usize::MAX),
-            subscriptions: PeerSubscriptions::new(peer),
+            subscriptions: PeerSubscriptions::new(peer, topics_max),
             paced_link: shared.bus.pace.add_link(link_id),
             has_subscribed_to_markers: false,
             markers: VecDeque::new(),

@@ -29,6 +29,7 @@ pub(super) struct PeerSubscriptions {
     wanted: BTreeSet<AlbumId>,
     /// Those of `wanted` that the peer may read. Our PUB was told of these only.
     active: BTreeSet<AlbumId>,
+    topics_max: usize,
     probe: Option<ProbePair>,
     /// How fast subscriptions may come.
     change_rate: Bucket,
@@ -41,13 +42,15 @@ struct ProbePair {
 }
 
 impl PeerSubscriptions {
-    pub(super) fn new(peer: PublicKey) -> Self {
+    pub(super) fn new(peer: PublicKey, topics_max: usize) -> Self {
+        let burst = limits::SUBSCRIPTION_FRAMES_BURST * (topics_max / limits::SUBSCRIPTIONS_MAX) as u32;
         Self {
             peer,
             wanted: BTreeSet::new(),
             active: BTreeSet::new(),
+            topics_max,
             probe: None,
-            change_rate: Bucket::new(limits::SUBSCRIPTION_FRAMES_BURST, limits::SUBSCRIPTION_FRAMES_PER_S),
+            change_rate: Bucket::new(burst, limits::SUBSCRIPTION_FRAMES_PER_S),
         }
     }
 
@@ -88,8 +91,8 @@ impl PeerSubscriptions {
     }
 
     fn subscribe(&mut self, shared: &Shared, topic: AlbumId, out: &mut Vec<u8>) -> Result<(), GossipEnd> {
-        if !self.wanted.contains(&topic) && self.wanted.len() >= limits::SUBSCRIPTIONS_MAX {
-            return Err(GossipEnd::Subscriptions);
+        if !self.wanted.contains(&topic) && self.wanted.len() >= self.topics_max {
+            return Err(GossipEnd::Subscriptions(self.topics_max));
         }
         if self.wanted.insert(topic) {
             if shared.policy.may_read(&self.peer, &topic) {
@@ -150,7 +153,8 @@ mod tests {
     /// Takes as many subscriptions as the burst allows, and refuses the next.
     #[tokio::test(start_paused = true)]
     async fn subscriptions_have_a_rate() {
-        let mut change_rate = PeerSubscriptions::new(PublicKey([1; 32])).change_rate;
+        let mut change_rate =
+            PeerSubscriptions::new(PublicKey([1; 32]), limits::SUBSCRIPTIONS_MAX).change_rate;
         let burst = limits::SUBSCRIPTION_FRAMES_BURST as usize;
         assert_eq!((0..=burst).filter(|_| change_rate.take()).count(), burst);
         tokio::time::advance(Duration::from_secs(1)).await;

@@ -44,7 +44,7 @@ pub(crate) async fn greet_peer(
         FirstMessage::Other(ControlMessage::Bye(reason)) => {
             return Err(HelloError::Bye(hello::clean_reason(&reason)));
         }
-        FirstMessage::Other(ControlMessage::Beat(_)) => Err(HelloError::Form),
+        FirstMessage::Other(ControlMessage::Beat(_) | ControlMessage::Got(..)) => Err(HelloError::Form),
     };
     match accepted {
         Ok(peer) => Ok(EstablishedLink { link, control, peer, route, dialled }),
@@ -89,7 +89,9 @@ pub(crate) async fn answer_peer(
 }
 
 fn own_hello(shared: &Shared) -> Hello {
-    Hello::new(shared.certificate.clone(), &shared.hello, shared.run_id)
+    let mut hello = Hello::new(shared.certificate.clone(), &shared.hello, shared.run_id);
+    hello.topics = Some(limits::TOPICS_MAX);
+    hello
 }
 
 async fn read_first_message(control: &mut Stream, shared: &Shared) -> Result<FirstMessage, HelloError> {
@@ -125,7 +127,7 @@ fn accept_peer(
         meter: link.meter.clone(),
     };
     let registration = shared.peers.register(details).map_err(HelloError::Refused)?;
-    Ok(AcceptedPeer { certificate: hello.cert, extra, registration })
+    Ok(AcceptedPeer { topics_max: hello.topics_max(), certificate: hello.cert, extra, registration })
 }
 
 /// Says goodbye to a peer that may not stay, and ends the connection. Returns the error.
@@ -161,8 +163,16 @@ pub(crate) enum HelloError {
 impl HelloError {
     /// The name under which [`crate::Net::counters`] counts this error.
     pub(crate) fn kind(&self) -> &'static str {
+        use std::io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
         match self {
-            HelloError::Transport(_) | HelloError::Ended => "handshake",
+            // The other side has hung up: it was ended, or has found another link meanwhile.
+            HelloError::Ended | HelloError::Frame(FrameError::Ended) => "refused_by_peer",
+            HelloError::Transport(TransportError::Io(error))
+                if matches!(error.kind(), BrokenPipe | ConnectionReset | UnexpectedEof) =>
+            {
+                "refused_by_peer"
+            }
+            HelloError::Transport(_) => "handshake",
             HelloError::Refused(refusal) => refusal.kind(),
             HelloError::Policy => "unknown_key",
             HelloError::Certificate => "certificate",

@@ -43,6 +43,8 @@ struct AcceptedPeer {
     certificate: Certificate,
     /// What the peer's program passed as [`crate::Config::hello`].
     extra: Vec<u8>,
+    /// To how many albums each side may subscribe.
+    topics_max: usize,
     /// Keeps the link in the table of live links.
     registration: Registration,
 }

@@ -13,7 +13,7 @@ use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, interval_at, sleep, timeout};
+use tokio::time::{Instant, interval_at, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::streams::{accept_streams, follow_gossip, serve_gossip};
@@ -27,7 +27,7 @@ use crate::{Event, limits};
 /// Runs a link until one of its parts ends. Then it says goodbye and reports the end.
 pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) {
     let EstablishedLink { mut link, control, peer: accepted, route, dialled } = established;
-    let AcceptedPeer { certificate, extra, mut registration } = accepted;
+    let AcceptedPeer { certificate, extra, topics_max, mut registration } = accepted;
     let peer = link.remote;
     let (control_read, mut control_write) = tokio::io::split(control);
     // Whether our subscriptions are active at the peer.
@@ -40,6 +40,8 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
     let (gossip_stream_sender, gossip_streams) = mpsc::channel(1);
     let meter = link.meter.clone();
     let opener = link.opener.clone();
+    // Within one machine there is no line to share.
+    let is_paced = !route.address.ip().to_canonical().is_loopback() || route.relayed;
     let mut close_reason = registration.close_reason.clone();
 
     let up_event = Event::LinkUp {
@@ -59,13 +61,13 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
             Ok(reason) => reason.clone().unwrap_or_default(),
             Err(_) => "closed".to_owned(),
         },
-        reason = read_control_stream(&shared, control_read, &got_goodbye) => reason,
+        reason = read_control_stream(&shared, control_read, &meter, &got_goodbye) => reason,
         reason = report_link_up(&shared, peer, up_event, &gossip_active, predecessor_ended, &link_up) => reason,
-        reason = send_heartbeats(&shared, &mut control_write) => reason,
+        reason = send_heartbeats(&shared, &mut control_write, &meter, is_paced) => reason,
         reason = watch_silence(&shared, &meter) => reason,
         reason = watch_policy(&shared, &peer, &certificate) => reason,
-        reason = follow_gossip(&shared, peer, &opener, &gossip_active) => reason,
-        reason = serve_gossip(&shared, peer, registration.id, gossip_streams) => reason,
+        reason = follow_gossip(&shared, peer, &opener, topics_max, &gossip_active) => reason,
+        reason = serve_gossip(&shared, peer, registration.id, topics_max, gossip_streams) => reason,
         reason = accept_streams(&shared, &mut link, gossip_stream_sender, link_up.subscribe()) => reason,
     };
     tracing::debug!(%peer, reason, "link ends");
@@ -124,10 +126,11 @@ async fn say_goodbye(
     }
 }
 
-/// Reads the control stream: heartbeats until a goodbye.
+/// Reads the control stream: heartbeats and reports until a goodbye.
 async fn read_control_stream(
     shared: &Shared,
     mut control: ReadHalf<Stream>,
+    meter: &Meter,
     got_goodbye: &AtomicBool,
 ) -> String {
     // Silence is noticed by `watch_silence`, which counts any byte. So a pause on this stream is no fault, and the wait for
@@ -142,6 +145,7 @@ async fn read_control_stream(
         };
         match serde_json::from_slice(&json) {
             Ok(ControlMessage::Beat(_)) => {}
+            Ok(ControlMessage::Got(bytes, at)) => meter.on_report(bytes, at),
             Ok(ControlMessage::Bye(reason)) => {
                 got_goodbye.store(true, Ordering::Relaxed);
                 return format!("the peer said: {}", hello::clean_reason(&reason));
@@ -152,13 +156,30 @@ async fn read_control_stream(
     }
 }
 
-async fn send_heartbeats(shared: &Shared, control: &mut WriteHalf<Stream>) -> String {
+/// Sends heartbeats, and if the link `is_paced` reports of what has come. A first report at once says that this side knows them.
+async fn send_heartbeats(
+    shared: &Shared,
+    control: &mut WriteHalf<Stream>,
+    meter: &Meter,
+    is_paced: bool,
+) -> String {
     let mut ticks = interval_at(Instant::now() + shared.times.heartbeat, shared.times.heartbeat);
-    let mut number = 0;
+    let (mut number, mut last_report) = (0, None);
     loop {
-        ticks.tick().await;
-        number += 1;
-        let json = hello::encode(&ControlMessage::Beat(number));
+        let report = async {
+            let Some((bytes, sent_at)) = last_report else { return (0, 0) };
+            sleep_until(sent_at + limits::REPORT_INTERVAL).await;
+            meter.next_report(bytes).await
+        };
+        let message = tokio::select! {
+            _ = ticks.tick() => ControlMessage::Beat(number + 1),
+            (bytes, at) = report, if is_paced => ControlMessage::Got(bytes, at),
+        };
+        match message {
+            ControlMessage::Got(bytes, _) => last_report = Some((bytes, Instant::now())),
+            _ => number += 1,
+        }
+        let json = hello::encode(&message);
         if let Err(error) = frame::write(control, &json, shared.times.dead).await {
             return format!("heartbeat: {error}");
         }

@@ -19,7 +19,7 @@ use super::{STREAM_GOSSIP, STREAM_REQUEST};
 use crate::frame::{self, FrameError};
 use crate::request::Responder;
 use crate::state::Shared;
-use crate::transport::{self, Link, Stream};
+use crate::transport::{self, Link, Meter, Stream};
 use crate::{Event, gossip, limits};
 
 /// Handles each stream that the peer opens in a task of its own.
@@ -32,6 +32,7 @@ pub(super) async fn accept_streams(
     let handler = StreamHandler {
         shared: shared.clone(),
         peer: link.remote,
+        meter: link.meter.clone(),
         gossip_stream_sender,
         request_permits: Arc::new(Semaphore::new(limits::REQUESTS_AT_ONCE_MAX)),
         link_up,
@@ -54,6 +55,7 @@ pub(super) async fn accept_streams(
 struct StreamHandler {
     shared: Arc<Shared>,
     peer: PublicKey,
+    meter: Arc<Meter>,
     gossip_stream_sender: mpsc::Sender<Stream>,
     /// Permits for requests that are answered at the same time.
     request_permits: Arc<Semaphore>,
@@ -65,6 +67,8 @@ impl StreamHandler {
     async fn handle_stream(self, mut stream: Stream) {
         let kind = match timeout(self.shared.times.stream_kind, stream.read_u8()).await {
             Ok(Ok(kind)) => kind,
+            // The link has ended, or the request was given up before it began.
+            Ok(Err(_)) => return,
             _ => {
                 return self.shared.report_refusal("stream_kind", Some(self.peer), "a stream without a kind");
             }
@@ -106,7 +110,7 @@ impl StreamHandler {
         if self.link_up.wait_for(|is_up| *is_up).await.is_err() {
             return;
         }
-        let reply = Responder::new(stream, progress, permit);
+        let reply = Responder::new(stream, progress, permit, self.meter, self.shared.upload.clone());
         self.shared.send_event(Event::Request { peer: self.peer, body, reply }).await;
     }
 }
@@ -116,13 +120,14 @@ pub(super) async fn follow_gossip(
     shared: &Shared,
     peer: PublicKey,
     opener: &transport::Opener,
+    topics_max: usize,
     gossip_active: &watch::Sender<bool>,
 ) -> String {
     let Some(mut stream) = opener.open().await else { return "the connection was lost".to_owned() };
     if let Err(error) = frame::write_all(&mut stream, &[STREAM_GOSSIP], shared.times.progress).await {
         return format!("gossip: {error}");
     }
-    let Err(end) = gossip::follow(shared, peer, stream, gossip_active).await;
+    let Err(end) = gossip::follow(shared, peer, stream, topics_max, gossip_active).await;
     on_gossip_end(shared, peer, end).await
 }
 
@@ -131,13 +136,14 @@ pub(super) async fn serve_gossip(
     shared: &Shared,
     peer: PublicKey,
     link_id: u64,
+    topics_max: usize,
     mut gossip_streams: mpsc::Receiver<Stream>,
 ) -> String {
     match timeout(shared.times.gossip_setup, gossip_streams.recv()).await {
         Ok(Some(stream)) => {
             // One per link: from now on the channel takes no other.
             gossip_streams.close();
-            let Err(end) = gossip::serve(shared, peer, link_id, stream).await;
+            let Err(end) = gossip::serve(shared, peer, link_id, topics_max, stream).await;
             on_gossip_end(shared, peer, end).await
         }
         _ => "the peer did not ask for gossip".to_owned(),

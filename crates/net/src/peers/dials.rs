@@ -143,11 +143,16 @@ impl Peers {
 impl Net {
     /// Stops dialling this peer and closes its link. The peer may dial us again.
     pub fn forget(&self, peer: PublicKey) {
+        self.stop_dialling(peer);
+        self.shared.peers.close_link(&peer, "no longer wanted");
+    }
+
+    /// Takes [`Net::dial`] back. A link with the peer stays.
+    pub fn stop_dialling(&self, peer: PublicKey) {
         self.shared.peers.change_table(|table| {
             if let Some(dial) = table.dials.remove(&peer) {
                 dial.cancel.cancel();
             }
-            table.close_link(&peer, "no longer wanted");
         });
     }
 

@@ -14,9 +14,10 @@ use std::time::SystemTime;
 
 use crdt::id::PublicKey;
 use tokio::sync::{Semaphore, watch};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::{Peers, Refusal};
+use super::{Peers, Refusal, Table};
 use crate::relay::Route;
 use crate::transport::{Meter, Opener};
 use crate::{LinkInfo, Net, limits};
@@ -93,6 +94,9 @@ impl Peers {
         let peer = new.peer;
         let id = self.new_number();
         self.change_table(|table| {
+            if !table.links.contains_key(&peer) && !table.find_room() {
+                return Err(Refusal::Full);
+            }
             let predecessor_ended = match table.links.get(&peer) {
                 Some(old) if keeps_old_link(self.0.own_key, &old.details, &new) => {
                     return Err(Refusal::Duplicate);
@@ -101,7 +105,6 @@ impl Peers {
                     old.close("replaced by another link");
                     Some(old.ended.clone())
                 }
-                None if table.links.len() >= limits::LINKS_MAX => return Err(Refusal::Full),
                 None => table.ending_links.get(&peer).map(|link| link.ended.clone()),
             };
             let (close_reason_sender, close_reason) = watch::channel(None);
@@ -145,6 +148,22 @@ impl Peers {
     /// Whether a link with a peer is allowed, but there is none. It may not be wanted.
     pub(crate) fn is_allowed_and_unlinked(&self, peer: &PublicKey) -> bool {
         self.refusal(peer).is_none() && self.read_table(|table| !table.links.contains_key(peer))
+    }
+}
+
+impl Table {
+    /// Whether there may be one more link. If that takes the place of the oldest, this closes it.
+    fn find_room(&mut self) -> bool {
+        if self.links.len() < limits::LINKS_MAX {
+            return true;
+        }
+        let now = Instant::now();
+        let has_turn = now >= *self.next_turn.get_or_insert(now + limits::TURN);
+        if let Some(oldest) = self.links.values().min_by_key(|link| link.id).filter(|_| has_turn) {
+            oldest.close("another device's turn");
+            self.next_turn = Some(now + limits::TURN);
+        }
+        has_turn
     }
 }
 

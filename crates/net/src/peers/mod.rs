@@ -53,6 +53,8 @@ struct Table {
     /// Until when each banned peer is refused.
     banned: BTreeMap<PublicKey, Instant>,
     dials: BTreeMap<PublicKey, DialState>,
+    /// While there are as many links as allowed: from when on the oldest may make room for another.
+    next_turn: Option<Instant>,
 }
 
 impl Peers {

@@ -91,9 +91,9 @@ async fn a_link_waits_for_the_end_of_the_one_before_it() {
     assert!(predecessor_ended.is_cancelled() && peers.link_infos().len() == 1);
 }
 
-#[tokio::test]
-async fn there_are_a_hundred_links_and_not_one_more() {
-    let peers = Peers::new(key(200));
+#[tokio::test(start_paused = true)]
+async fn links_have_a_limit_and_further_peers_take_turns() {
+    let peers = Peers::new(key(255));
     let most = limits::LINKS_MAX as u8;
     let mut links: Vec<Registration> =
         (0..most).map(|n| peers.register(link_details(key(n), true, 1)).ok().unwrap()).collect();
@@ -103,7 +103,14 @@ async fn there_are_a_hundred_links_and_not_one_more() {
     links.push(register(key(0)).ok().unwrap());
     links.remove(1);
     assert!(register(key(most)).is_ok());
-    assert_eq!(register(key(200)).err(), Some(Refusal::Myself));
+    assert_eq!(register(key(255)).err(), Some(Refusal::Myself));
+    links.push(register(key(most)).ok().unwrap());
+    tokio::time::advance(limits::TURN).await;
+    links.push(register(key(most + 1)).ok().unwrap());
+    let closed: Vec<_> = links.iter().map(|link| link.close_reason.borrow().clone()).collect();
+    assert_eq!(closed[1].as_deref(), Some("another device's turn"), "the oldest");
+    assert_eq!(closed[2..].iter().flatten().count(), 0);
+    assert_eq!(register(key(most + 2)).err(), Some(Refusal::Full));
 }
 
 /// A peer that was away before it was blocked is tried at once, not after the wait from before.

@@ -2,31 +2,104 @@
 //!
 //! [`Metered`] passes all bytes through unchanged. On the way it counts them in a [`Meter`], which other tasks read, and has
 //! [`FrameCheck`] check the peer's yamux frames. Small frames cost yamux far more memory than they carry, so reading pauses while
-//! they come too fast.
+//! they come too fast. The meter also has the link's [`Pacer`], which goes by these counts.
 
 use std::io;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
+use std::time::{Duration, SystemTime};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::Sleep;
+use tokio::sync::Notify;
+use tokio::time::{Instant, Sleep, timeout};
 
 use super::frame_check::FrameCheck;
+use super::pacer::{Pacer, REPORT_BYTES};
 use crate::limits;
 use crate::rate::Bucket;
+use crate::state::lock;
+
+/// After this long without a report, a sender looks again whether it may go on.
+const REPORT_WAIT: Duration = Duration::from_millis(500);
+/// At the start of each minute, all links of all devices let their queues run empty for this many milliseconds.
+const DRAIN_MS: u128 = 600;
 
 /// How many bytes a link has carried.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Meter {
     bytes_in: AtomicU64,
     bytes_out: AtomicU64,
     /// Streams that we have opened since the last read. [`FrameCheck`] must learn of them, as the peer may end each once.
     opened_streams: AtomicU32,
+    start: Instant,
+    /// When the last bytes came, in milliseconds since `start`.
+    last_read_ms: AtomicU64,
+    bytes_came: Notify,
+    /// `None` until the peer's first report. Older programs send none.
+    pacer: Mutex<Option<Pacer>>,
+    report_came: Notify,
+    has_ended: AtomicBool,
+}
+
+impl Default for Meter {
+    fn default() -> Self {
+        Meter {
+            bytes_in: AtomicU64::default(),
+            bytes_out: AtomicU64::default(),
+            opened_streams: AtomicU32::default(),
+            start: Instant::now(),
+            last_read_ms: AtomicU64::default(),
+            bytes_came: Notify::new(),
+            pacer: Mutex::default(),
+            report_came: Notify::new(),
+            has_ended: AtomicBool::default(),
+        }
+    }
 }
 
 impl Meter {
+    fn now(&self) -> u64 {
+        self.start.elapsed().as_millis() as u64
+    }
+
+    /// Waits until there is something to report after `reported` bytes to a peer that reports too. Returns the bytes that have
+    /// come, and when.
+    pub(crate) async fn next_report(&self, reported: u64) -> (u64, u64) {
+        while self.bytes_in() < reported + REPORT_BYTES || lock(&self.pacer).is_none() {
+            self.bytes_came.notified().await;
+        }
+        (self.bytes_in(), self.last_read_ms.load(Ordering::Relaxed))
+    }
+
+    /// Takes in the peer's report.
+    pub(crate) fn on_report(&self, got: u64, at: u64) {
+        lock(&self.pacer).get_or_insert_with(Pacer::new).on_report(self.now(), self.bytes_out(), got, at);
+        self.report_came.notify_waiters();
+        self.bytes_came.notify_one();
+    }
+
+    /// How many of `length` bytes of a long answer may be written now. After a wait in vain that is 0.
+    pub(crate) async fn admit(&self, length: usize) -> usize {
+        let report_came = self.report_came.notified();
+        let is_draining =
+            SystemTime::UNIX_EPOCH.elapsed().is_ok_and(|time| time.as_millis() % 60_000 < DRAIN_MS);
+        let piece = match lock(&self.pacer).as_mut() {
+            Some(pacer) => pacer.admit(self.now(), self.bytes_out(), length, is_draining),
+            None => Some(length),
+        };
+        if piece.is_none() && timeout(REPORT_WAIT, report_came).await.is_err() {
+            lock(&self.pacer).iter_mut().for_each(|pacer| pacer.on_silence(self.bytes_out()));
+        }
+        piece.unwrap_or(0)
+    }
+
+    /// Whether the connection is gone, so that no report will come.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.has_ended.load(Ordering::Relaxed)
+    }
+
     /// Bytes received inside TLS.
     pub(crate) fn bytes_in(&self) -> u64 {
         self.bytes_in.load(Ordering::Relaxed)
@@ -69,6 +142,8 @@ impl<T> Metered<T> {
     /// Counts and checks bytes that were read.
     fn on_read(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.meter.bytes_in.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+        self.meter.last_read_ms.store(self.meter.now(), Ordering::Relaxed);
+        self.meter.bytes_came.notify_one();
         self.frame_check.on_streams_opened(self.meter.opened_streams.swap(0, Ordering::Relaxed));
         self.frame_check.push(bytes).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))?;
         let small_frames = std::mem::take(&mut self.frame_check.small_frames);
@@ -78,6 +153,12 @@ impl<T> Metered<T> {
             self.pause = paid_at.map(|moment| Box::pin(tokio::time::sleep_until(moment)));
         }
         Ok(())
+    }
+}
+
+impl<T> Drop for Metered<T> {
+    fn drop(&mut self) {
+        self.meter.has_ended.store(true, Ordering::Relaxed);
     }
 }
 
@@ -115,8 +196,6 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Metered<T> {
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::Instant;
-
     use super::*;
 
     #[tokio::test(start_paused = true)]

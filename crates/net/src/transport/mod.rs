@@ -6,6 +6,7 @@
 mod frame_check;
 mod meter;
 mod mux;
+mod pacer;
 mod tls;
 
 use std::net::SocketAddr;
