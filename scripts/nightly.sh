@@ -26,6 +26,8 @@ part() {
 
 part sim 30 "seeds, .* converged|^SEED" \
   "cargo run --release -p proptests --bin sim -- --peers 7 --seeds 10000 --jobs 2"
+part crowd 30 "members|links|reach all|converged" \
+  "cargo run --release -p proptests --bin sim -- --crowd 1000"
 part sim-200 30 "seeds, .* converged|^SEED" \
   "cargo run --release -p proptests --bin sim -- --peers 200 --seeds 5"
 part stage 20 "equal screens|longest takeover|^SEEDS" \

@@ -4,6 +4,7 @@
 // This crate is only for tests: names need no docs, and a panic is how it reports a failure.
 #![allow(missing_docs, clippy::unwrap_used)]
 
+pub mod crowd;
 pub mod generate;
 pub mod model;
 pub mod op_builder;

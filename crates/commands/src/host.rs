@@ -41,6 +41,7 @@ impl Host {
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
             match crate::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
                 Ok(running) => {
+                    running.limit_rates(settings.rate_limits());
                     warn_other_central(&running, settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),

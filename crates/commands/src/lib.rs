@@ -56,7 +56,8 @@ use images::{
 };
 use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
 use system::{
-    block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, unblock, unsent, watch,
+    block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,
+    watch,
 };
 pub use system::{central, completions, demo, fsck, man, up};
 pub use web::gallery;

@@ -31,7 +31,7 @@ impl Engine {
         let Some(replica) = self.albums.get_mut(&id) else { return };
         let changes = replica.album.drain_changes();
         for change in &changes {
-            update_wanted_blobs(&mut self.transfer, now, &replica.album, change);
+            update_wanted_blobs(&mut self.transfer, now, &replica.album, change, edited_by);
         }
         let may_change_members = last_ops.iter().any(|op| op.facts.iter().any(|fact| fact.fact.is_member()));
         if may_change_members {
@@ -45,21 +45,34 @@ impl Engine {
     }
 
     /// A blob was lost from this disk. It is fetched again for each album that has it.
-    pub(crate) fn on_blob_gone(&mut self, now: u64, blob: BlobHash) {
+    pub(crate) fn on_blob_gone(&mut self, blob: BlobHash) {
         self.transfer.note_gone(blob);
         for (id, replica) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&blob)) {
             let named_blobs = transfer::blobs_of_album(&replica.album).into_iter();
-            self.transfer.want_blobs(now, *id, named_blobs.filter(|named| named.blob == blob));
+            self.transfer.want_blobs(*id, named_blobs.filter(|named| named.blob == blob));
+            self.transfer.tell_of(*id, blob);
         }
     }
 }
 
 /// Wants the blobs of an image that came. Gives up those of one that went, unless another image of the album has them
 /// too.
-fn update_wanted_blobs(transfer: &mut Transfer, now: u64, album: &Album, change: &Change) {
+fn update_wanted_blobs(
+    transfer: &mut Transfer,
+    now: u64,
+    album: &Album,
+    change: &Change,
+    edited_by: EditedBy,
+) {
     match change {
         Change::Live { id: fact } => {
-            transfer.want_blobs(now, album.id(), transfer::blobs_of_fact(album, fact))
+            for named in transfer::blobs_of_fact(album, fact) {
+                // A peer may have asked for it before this edit was here, and was told no.
+                if edited_by == EditedBy::Peer && transfer.is_here(&named.blob) {
+                    transfer.tell_of(album.id(), named.blob);
+                }
+                transfer.want_blobs(album.id(), [named]);
+            }
         }
         Change::Dead { id: fact } => {
             for named in transfer::blobs_of_fact(album, fact) {

@@ -16,6 +16,8 @@ use crdt::keys::Certificate;
 use crdt::op::Op;
 use crdt::{Album, Author, Change};
 
+use crate::wire::Bits;
+
 /// Who this device writes as.
 #[derive(Clone)]
 pub struct Me {
@@ -41,6 +43,24 @@ pub struct FetchId(pub u64);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Token(pub u64);
 
+/// What the shell knows of a link besides its peer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LinkTraits {
+    /// Whether this device dialled it.
+    pub is_dialled: bool,
+    /// Whether the peer knows the requests `stock` and `tell`, and keeps few links in a large album. Older programs do not.
+    pub is_swarming: bool,
+}
+
+/// How much of a blob is on the disk.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Held {
+    /// All of it, durably.
+    Whole,
+    /// These chunks.
+    Chunks(Bits),
+}
+
 /// What happened.
 pub enum Event {
     /// An album's ops as the store has them, in the order of receipt. Given at start, and after a failed write.
@@ -63,6 +83,15 @@ pub enum Event {
         peer: PublicKey,
         /// Its certificate, checked.
         certificate: Certificate,
+    },
+    /// As `LinkUp`, from a shell that also does [`Action::FetchChunks`].
+    Linked {
+        /// The device.
+        peer: PublicKey,
+        /// Its certificate, checked.
+        certificate: Certificate,
+        /// What else is known.
+        traits: LinkTraits,
     },
     /// That link ended.
     LinkDown {
@@ -130,6 +159,22 @@ pub enum Event {
         fetch: FetchId,
         /// How. Success comes after the bytes are durable.
         outcome: Outcome,
+    },
+    /// A fetch of chunks ended.
+    ChunksFetched {
+        /// The fetch.
+        fetch: FetchId,
+        /// How. `Done` says that the chunks are here.
+        outcome: Outcome,
+        /// How much of the blob is here now.
+        here: Held,
+    },
+    /// An earlier run has left these chunks of a blob.
+    ChunksHere {
+        /// The blob.
+        blob: BlobHash,
+        /// The chunks.
+        chunks: Bits,
     },
     /// A peer took the last chunk of a blob from us.
     Served {
@@ -221,7 +266,7 @@ pub enum Action {
         /// The blob.
         blob: BlobHash,
     },
-    /// Answer with a blob's chunks.
+    /// Answer with a blob's chunks. Here and in `ServeList`, the blob may be one of which only some chunks are here.
     ServeChunks {
         /// The request.
         call: CallId,
@@ -245,6 +290,22 @@ pub enum Action {
         /// Its size in bytes, as a fact states it. That may be false. Up to [`crate::limits::SMALL_BYTES`] the blob may be
         /// asked for together with others; the peer leaves it out if it is longer. Above that it is fetched by itself.
         size: u64,
+    },
+    /// Bring chunks of a blob from a peer, store the blob if that completes it, then hand back [`Event::ChunksFetched`]. Several
+    /// such fetches of one blob may run at once.
+    FetchChunks {
+        /// Comes back with the outcome.
+        fetch: FetchId,
+        /// The peer that holds them.
+        peer: PublicKey,
+        /// An album that names the blob.
+        album: AlbumId,
+        /// The blob.
+        blob: BlobHash,
+        /// Its size in bytes, as a fact states it. If the peer states another, the outcome is `NotThere`.
+        size: u64,
+        /// At most [`crate::limits::CHUNKS_PER_FETCH_MAX`].
+        chunks: Bits,
     },
     /// Tell people (and indices) what changed. The ops behind it are durable by then.
     Changed {

@@ -18,7 +18,8 @@
 //! | own edits, and the disk | `edit`, `storage`, `changes` |
 //! | *gossip*: sending new ops to the linked members at once | `publish`, `gossip`, `receive` |
 //! | *anti-entropy*: comparing an album with a peer, and getting the ops that were missed | `sync` |
-//! | fetching blobs | `transfer` |
+//! | fetching blobs, and telling peers which have arrived | `transfer`, `tell` |
+//! | with whom to keep links, and who is online | `neighbours` |
 //! | peers, requests and answers | `links`, `membership`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
 //!
@@ -35,6 +36,7 @@ mod gossip;
 pub mod limits;
 mod links;
 mod membership;
+mod neighbours;
 mod outbox;
 mod publish;
 mod receive;
@@ -45,6 +47,7 @@ mod small_set;
 mod status;
 mod storage;
 mod sync;
+mod tell;
 mod traffic;
 mod transfer;
 pub mod wire;
@@ -57,11 +60,14 @@ use rand::{Rng as _, SeedableRng as _};
 
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
-pub use event::{Access, Action, AskId, CallId, Event, FetchId, Me, Outcome, Token};
+pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
 use links::Links;
+use neighbours::Neighbours;
+pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
 use replica::Replica;
 pub use sync::{Lag, Standing};
+use tell::Followers;
 pub use traffic::{Flow, Kind, Traffic};
 use transfer::Transfer;
 
@@ -76,6 +82,8 @@ pub struct Engine {
     /// See [`Engine::pause_receiving`].
     is_receiving_paused: bool,
     links: Links,
+    neighbours: Neighbours,
+    followers: Followers,
     transfer: Transfer,
     outbox: Outbox,
     /// Number of refused messages and ops, by kind.
@@ -127,7 +135,9 @@ impl Engine {
             failed_albums: BTreeSet::new(),
             is_receiving_paused: false,
             links: Links::default(),
-            transfer: Transfer::default(),
+            neighbours: Neighbours::default(),
+            followers: Followers::default(),
+            transfer: Transfer::new(u16::from_le_bytes([seed[0], seed[1]])),
             outbox: Outbox::default(),
             refused: BTreeMap::new(),
             fresh_refusals: BTreeMap::new(),
@@ -141,8 +151,11 @@ impl Engine {
         match event {
             Event::Loaded { album, ops } => self.on_loaded(now, Album::empty(album), ops),
             Event::Resumed { start, ops } => self.on_loaded(now, *start, ops),
-            Event::LinkUp { peer, certificate } => self.on_link_up(now, peer, &certificate),
-            Event::LinkDown { peer } => self.on_link_down(peer),
+            Event::LinkUp { peer, certificate } => self.on_link_up(now, peer, &certificate, None),
+            Event::Linked { peer, certificate, traits } => {
+                self.on_link_up(now, peer, &certificate, Some(traits))
+            }
+            Event::LinkDown { peer } => self.on_link_down(now, peer),
             Event::Gossip { album, from, payload } => self.on_gossip(now, album, from, &payload),
             Event::Called { call, peer, body } => self.on_called(now, call, peer, &body),
             Event::Frame { ask, frame } => self.on_frame(now, ask, &frame),
@@ -150,8 +163,12 @@ impl Engine {
             Event::Persisted { token } => self.on_persisted(token),
             Event::NotPersisted { token, album } => self.on_not_persisted(now, token, album),
             Event::BlobsHere { blobs } => self.transfer.note_here(blobs),
-            Event::BlobGone { blob } => self.on_blob_gone(now, blob),
+            Event::BlobGone { blob } => self.on_blob_gone(blob),
             Event::Fetched { fetch, outcome } => self.on_fetched(now, fetch, outcome),
+            Event::ChunksFetched { fetch, outcome, here } => {
+                self.on_chunks_fetched(now, fetch, outcome, here)
+            }
+            Event::ChunksHere { blob, chunks } => self.transfer.note_chunks(blob, chunks),
             Event::Served { peer, blob } => self.transfer.on_served(peer, blob),
             Event::Tick => {}
         }
@@ -159,6 +176,7 @@ impl Engine {
         self.flush_due(now);
         self.sync_due(now);
         self.fetch_due(now);
+        self.tell_due(now);
     }
 
     /// The next action, if it may be done now.
@@ -169,7 +187,9 @@ impl Engine {
     /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
     pub fn next_timer(&self) -> Option<u64> {
         let next_gossip = self.albums.values().filter_map(|replica| replica.flush_at).min();
-        [next_gossip, self.links.next_due(), self.transfer.next_due()].into_iter().flatten().min()
+        let timers =
+            [next_gossip, self.links.next_due(), self.transfer.next_due(), self.followers.next_due()];
+        timers.into_iter().flatten().min()
     }
 
     /// Makes this author the writer of all edits from now on. `None` signs out; the albums stay.
@@ -195,9 +215,16 @@ impl Engine {
     pub fn close(&mut self, now: u64, album: AlbumId) {
         self.albums.remove(&album);
         self.failed_albums.remove(&album);
-        self.links.forget_album(album);
-        self.transfer.forget_album(now, album);
+        self.forget_work_on(now, album);
+        self.neighbours.forget_album(&album);
         self.outbox.push(Action::Access);
+    }
+
+    /// Gives up the requests and wanted blobs of an album.
+    fn forget_work_on(&mut self, now: u64, album: AlbumId) {
+        self.links.forget_album(album);
+        self.followers.on_requests_lost(album);
+        self.transfer.forget_album(now, album);
     }
 
     /// This device's copy of an album, to be read.

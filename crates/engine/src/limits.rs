@@ -77,6 +77,76 @@ pub const HAVE_RETRY_MAX_MS: u64 = 60_000;
 /// when this disk is full.
 pub const FETCH_RETRY_MS: u64 = 10_000;
 
+/// Bytes of a chunk of a blob.
+pub const CHUNK_BYTES: u64 = 256 * 1024;
+/// Most chunks of a blob that is fetched from several peers.
+pub const CHUNKS_MAX: u32 = 1_024;
+/// Most chunks that one fetch asks for. Each may be a run of its own.
+pub const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
+/// The rarest chunks are chosen among about this many, those of the next blobs in the queue.
+pub(crate) const CHOICE_CHUNKS: usize = 128;
+/// Of chunks that only one peer has, so many for each other linked device are enough to choose from.
+pub(crate) const CHOICE_CHUNKS_PER_RIVAL: usize = 6;
+/// Milliseconds in which a peer should deliver all that is asked of it at a time.
+pub(crate) const WINDOW_MS: u64 = 1_500;
+/// Bytes that may always be asked of a peer. A fetch may begin while fewer are under way, however large it is.
+pub(crate) const WINDOW_BYTES_MIN: u64 = 64 * 1024;
+/// Most blobs of which single chunks are remembered: those that a peer has told of, and those given out from here.
+pub const PARTS_MAX: usize = 1_024;
+/// Most devices that are remembered to hold one blob, besides the linked ones.
+pub(crate) const UNLINKED_COPIES_MAX: usize = 4;
+/// Most buckets of a `stock` request.
+pub const BUCKETS_MAX: usize = 128;
+/// Blobs in a bucket, as long as the buckets suffice.
+pub(crate) const BUCKET_BLOBS: usize = 32;
+/// Most blobs in one `tell` request.
+pub const TELL_BLOBS_MAX: usize = 128;
+/// Most marks in one `tell` request.
+pub const TELL_MARKS_MAX: usize = 1_024;
+/// Milliseconds between two `tell` requests to a peer about an album, unless more blobs wait than one takes.
+pub const TELL_MS: u64 = 250;
+
+/// Most links that a device needs for an album. An album with more other devices or members than this is *large*.
+pub const LINKS_GOAL: usize = 12;
+/// Links that others want and this device does not: so many are kept even beyond [`LINKS_GOAL`].
+pub(crate) const SPARE_LINKS_MIN: usize = 4;
+/// The link with a device that has no more links than this is not closed for want of room.
+pub(crate) const FEW_LINKS: usize = 2;
+/// Milliseconds between two plans of links while there is a large album.
+pub const PLAN_MS: u64 = 500;
+/// Milliseconds after which the search for a neighbour tries twice as many devices.
+pub(crate) const REACH_MS: u64 = 3_000;
+/// The same while no linked device answers.
+pub(crate) const ALONE_REACH_MS: u64 = 1_000;
+/// Milliseconds after which the last ring has another order.
+pub const RING_MS: u64 = 10 * 60_000;
+/// Milliseconds for which a new link counts as a neighbour without having answered.
+pub const ANSWER_GRACE_MS: u64 = 15_000;
+/// Milliseconds for which a device of a large album is not dialled after its link has ended. They double up to [`REST_MAX_MS`].
+pub const REST_MS: u64 = 1_000;
+/// Most milliseconds of that.
+pub const REST_MAX_MS: u64 = 2 * 60_000;
+/// Most links over which a mark is heard. Among 1,000 devices with six neighbours, no two are more than seven apart.
+pub const HOPS_MAX: u8 = 12;
+/// Most marks that are taken from one peer in one album.
+pub const MARKS_MAX: usize = 4_096;
+/// Milliseconds between two looks whether an album's blobs have stopped arriving, at least.
+pub(crate) const VISIT_CHECK_MS: u64 = 5_000;
+/// For each device that is online, up to so many milliseconds are added at random.
+pub(crate) const VISIT_CHECK_MS_PER_DEVICE: u64 = 2_000;
+/// Most looks between two visits for blobs that nobody seems to have.
+pub(crate) const VISIT_SKIPS_MAX: u32 = 32;
+/// Milliseconds for which a device is dialled for a visit.
+pub(crate) const VISIT_DIAL_MS: u64 = 60_000;
+/// Milliseconds after which a device that is dialled in vain is called through the neighbours.
+pub(crate) const CALL_AFTER_MS: u64 = 5_000;
+/// Most calls that a device follows at a time.
+pub(crate) const CALLS_MAX: usize = 2;
+/// Devices that share work with which links are made, for a command that wants help.
+pub const HELPERS_CALLED: usize = 4;
+/// Most devices that take part in the stage of a large album. Each has a link with each other.
+pub const STAGE_DEVICES_MAX: usize = 100;
+
 /// Most publishers per album of whom the last message's number is remembered, so that a lost one is noticed.
 pub const HEARD_MAX: usize = 1024;
 /// Most peers whose messages and bytes are counted one by one. All others share one count.

@@ -2,14 +2,14 @@
 //! keeps the books: `membership` adds and removes links, and `requests` adds and ends requests.
 //!
 //! For each album a link may have a [`Round`]: the state of the recurring comparison by which this device finds the
-//! edits that it has missed (`sync`). A round waits for one request at most. Beside it, one question about image files
-//! may be under way.
+//! edits that it has missed (`sync`). A round waits for one request at most. Beside it, one request of each
+//! other [`Purpose`] may be under way.
 
 use std::collections::BTreeMap;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 
-use crate::event::AskId;
+use crate::event::{AskId, LinkTraits};
 use crate::replica::Replica;
 use crate::sync::Round;
 use crate::traffic::Kind;
@@ -22,8 +22,11 @@ pub(crate) struct Links {
     last_ask: u64,
 }
 
-struct Link {
+pub(crate) struct Link {
     user: UserId,
+    /// When it began.
+    pub(crate) since: u64,
+    pub(crate) traits: Option<LinkTraits>,
     rounds: BTreeMap<AlbumId, Round>,
 }
 
@@ -43,9 +46,21 @@ pub(crate) enum Purpose {
     Round,
     /// A question which image files a peer holds.
     Have,
+    /// The same about all files of an album.
+    Stock,
+    /// News for a peer that follows an album.
+    Tell,
 }
 
 impl Links {
+    pub(crate) fn link(&self, peer: &PublicKey) -> Option<&Link> {
+        self.by_device.get(peer)
+    }
+
+    pub(crate) fn is_swarming(&self, peer: &PublicKey) -> bool {
+        self.link(peer).and_then(|link| link.traits).is_some_and(|traits| traits.is_swarming)
+    }
+
     pub(crate) fn user(&self, peer: &PublicKey) -> Option<UserId> {
         self.by_device.get(peer).map(|link| link.user)
     }
@@ -69,8 +84,8 @@ impl Links {
         self.by_device.iter().map(|(peer, link)| (*peer, link.user))
     }
 
-    pub(crate) fn insert(&mut self, peer: PublicKey, user: UserId) {
-        self.by_device.insert(peer, Link { user, rounds: BTreeMap::new() });
+    pub(crate) fn insert(&mut self, now: u64, peer: PublicKey, user: UserId, traits: Option<LinkTraits>) {
+        self.by_device.insert(peer, Link { user, since: now, traits, rounds: BTreeMap::new() });
     }
 
     pub(crate) fn remove(&mut self, peer: &PublicKey) {
@@ -90,10 +105,12 @@ impl Links {
         if let Some(link) = self.by_device.get_mut(peer) {
             link.rounds.remove(&album);
         }
-        self.requests.retain(|_, request| {
-            let is_of_round = request.peer == *peer && request.album == album;
-            !(is_of_round && request.purpose == Purpose::Round)
-        });
+        self.end_requests(peer, album, Purpose::Round);
+    }
+
+    /// Further frames of their answers are ignored.
+    pub(crate) fn end_requests(&mut self, peer: &PublicKey, album: AlbumId, purpose: Purpose) {
+        self.requests.retain(|_, it| (it.peer, it.album, it.purpose) != (*peer, album, purpose));
     }
 
     /// Notes a new request and gives it a number.
@@ -145,7 +162,7 @@ impl Links {
                 assert!(is_sent, "the round with {peer:?} waits for nothing");
             }
         }
-        // There is at most one round and one question per link and album.
-        assert!(self.requests.len() <= 2 * self.by_device.len() * albums.len());
+        // There is at most one request of each purpose per link and album.
+        assert!(self.requests.len() <= 4 * self.by_device.len() * albums.len());
     }
 }

@@ -10,8 +10,8 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 
-use crate::Engine;
 use crate::transfer::blobs_of_album;
+use crate::{Engine, LinkTraits};
 
 /// What a linked device is to an album.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,22 +41,32 @@ pub(crate) fn membership(album: &Album, user: &UserId, device: &PublicKey) -> Me
 }
 
 impl Engine {
-    pub(crate) fn on_link_up(&mut self, now: u64, peer: PublicKey, certificate: &Certificate) {
+    pub(crate) fn on_link_up(
+        &mut self,
+        now: u64,
+        peer: PublicKey,
+        certificate: &Certificate,
+        traits: Option<LinkTraits>,
+    ) {
         // The new link may replace an old one. Requests sent over the old link will not be answered.
-        self.on_link_down(peer);
-        self.links.insert(peer, certificate.user());
+        self.on_link_down(now, peer);
+        self.links.insert(now, peer, certificate.user(), traits);
         let albums: Vec<AlbumId> = self.albums.keys().copied().collect();
         for album in albums {
             if self.keeps_syncing(&peer, &album) {
                 self.sync_by(now, album, peer);
             }
             if self.membership(&peer, &album) == Some(Membership::Member) {
-                self.start_sharing(now, peer, album);
+                self.start_sharing(peer, album);
             }
         }
     }
 
-    pub(crate) fn on_link_down(&mut self, peer: PublicKey) {
+    pub(crate) fn on_link_down(&mut self, now: u64, peer: PublicKey) {
+        if self.links.user(&peer).is_some() {
+            self.neighbours.on_link_down(now, peer);
+        }
+        self.followers.on_link_down(&peer);
         self.links.remove(&peer);
         self.transfer.on_link_down(peer);
     }
@@ -66,7 +76,7 @@ impl Engine {
         for (peer, _) in self.links.devices().collect::<Vec<_>>() {
             match self.membership(&peer, &album) {
                 Some(Membership::Member) => {
-                    if self.start_sharing(now, peer, album) {
+                    if self.start_sharing(peer, album) {
                         self.sync_by(now, album, peer);
                     }
                 }
@@ -110,9 +120,11 @@ impl Engine {
 
     /// Starts to ask a linked member for the album's files that are missing here, and which of those that are here it
     /// has too. Returns false if that was started before.
-    pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
-        let is_new = self.transfer.start_sharing(now, peer, album);
-        if let Some(replica) = self.albums.get(&album).filter(|_| is_new) {
+    pub(crate) fn start_sharing(&mut self, peer: PublicKey, album: AlbumId) -> bool {
+        let traits = self.links.link(&peer).and_then(|link| link.traits);
+        let is_new = self.transfer.start_sharing(peer, album, traits);
+        let has_stock = traits.is_some_and(|traits| traits.is_swarming);
+        if let Some(replica) = self.albums.get(&album).filter(|_| is_new && !has_stock) {
             let named_blobs = blobs_of_album(&replica.album);
             self.transfer.check_copies(peer, album, named_blobs);
         }

@@ -1,9 +1,9 @@
 //! Sends this engine's requests to peers, and hands the answers to whoever asked.
 //!
 //! The shell (the node) sends a request, then reports each *frame* (one JSON message) of the answer, and at last that
-//! the answer has ended. Two parts of the engine ask. `sync` does so in its *rounds*, in which it compares an album
-//! with a peer. `transfer` asks which image files a peer holds (`have`). Frames of a request that is no longer known
-//! are ignored.
+//! the answer has ended. Three parts of the engine ask. `sync` does so in its *rounds*, in which it compares an album
+//! with a peer. `transfer` asks which image files a peer holds, and `tell` says what has changed here.
+//! Frames of a request that is no longer known are ignored.
 
 use crdt::id::PublicKey;
 
@@ -46,6 +46,15 @@ impl Engine {
                 self.on_have_frame(now, peer, album, frame);
                 self.transfer.on_have_ended(now, peer, album);
             }
+            Purpose::Stock => {
+                self.links.end_request(ask);
+                self.on_stock_frame(peer, album, frame);
+                self.transfer.on_stock_ended(now, &peer, &album);
+            }
+            Purpose::Tell => {
+                self.links.end_request(ask);
+                self.on_tell_ended(now, peer, album, Some(frame));
+            }
         }
     }
 
@@ -55,6 +64,8 @@ impl Engine {
         match purpose {
             Purpose::Round => self.on_round_answer_ended(now, peer, album, is_whole),
             Purpose::Have => self.transfer.on_have_ended(now, peer, album),
+            Purpose::Stock => self.transfer.on_stock_ended(now, &peer, &album),
+            Purpose::Tell => self.on_tell_ended(now, peer, album, None),
         }
     }
 }

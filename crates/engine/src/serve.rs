@@ -79,7 +79,20 @@ impl Engine {
             }
             Call::Have { blobs, .. } => {
                 let are_here: Vec<bool> = blobs.iter().map(|blob| self.serves(album, blob)).collect();
+                let more = blobs
+                    .into_iter()
+                    .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
+                self.followers.add_blobs(id, peer, more);
                 self.answer(call, peer, kind, vec![encode_answer::have(&are_here)]);
+            }
+            Call::Stock { buckets, .. } => {
+                let (stock, to_tell) = self.stock(album, &buckets);
+                self.answer(call, peer, kind, vec![encode_answer::stock(&stock)]);
+                self.add_follower(id, peer, to_tell);
+            }
+            Call::Tell { blobs, marks, .. } => {
+                self.on_told(now, (peer, id), blobs, marks);
+                self.answer(call, peer, kind, vec![encode_answer::end(false)]);
             }
             Call::Blobs { blobs, .. } => {
                 // Each with its index in the request.
@@ -91,11 +104,12 @@ impl Engine {
                 self.outbox.push_fenced(Action::ServeBlobs { call, peer, blobs: served_blobs });
             }
             // A large blob takes two requests: `Chunks` for the list of its chunks, then `Blob` for some of them.
-            Call::Chunks { blob, .. } | Call::Blob { blob, .. } if !self.serves(album, &blob) => {
+            Call::Chunks { blob, .. } | Call::Blob { blob, .. } if !self.serves_chunks(album, &blob) => {
                 self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
             }
             Call::Chunks { blob, .. } => self.outbox.push_fenced(Action::ServeList { call, peer, blob }),
             Call::Blob { blob, chunks, .. } => {
+                self.transfer.note_given(id, blob, &chunks);
                 self.outbox.push_fenced(Action::ServeChunks { call, peer, blob, chunks });
             }
         }
@@ -104,6 +118,11 @@ impl Engine {
     /// Whether a blob is served under this album: the album names it, and it is here.
     fn serves(&self, album: &Album, blob: &crdt::id::BlobHash) -> bool {
         album.names_blob(blob) && self.transfer.is_here(blob)
+    }
+
+    /// As [`Engine::serves`], also if only some of its chunks are here.
+    fn serves_chunks(&self, album: &Album, blob: &crdt::id::BlobHash) -> bool {
+        self.serves(album, blob) || (self.transfer.has_part(blob) && album.names_blob(blob))
     }
 
     fn may_read(&self, peer: PublicKey, id: &AlbumId) -> bool {

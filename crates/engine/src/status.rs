@@ -54,10 +54,26 @@ impl Engine {
         self.transfer.pending()
     }
 
+    /// Bytes of a wanted blob that are not here yet; 0 if it is not wanted.
+    pub fn missing_bytes(&self, blob: &BlobHash) -> u64 {
+        self.transfer.missing_bytes(blob)
+    }
+
+    /// Bytes of a blob that is here, of this size, that no linked peer is known to hold. At 0 the linked peers have a whole copy
+    /// among them, even if none has all of it.
+    pub fn bytes_only_here(&self, blob: &BlobHash, size: u64) -> u64 {
+        self.transfer.bytes_only_here(blob, size)
+    }
+
+    /// As [`Engine::pending_obtainable`], without previews.
+    pub fn images_coming(&self) -> u64 {
+        self.transfer.coming().filter(|want| want.is_original).count() as u64
+    }
+
     /// Number of wanted blobs that are on their way or that a linked peer is known to hold. [`Engine::obtainable`] also
     /// counts those about which a peer has not answered yet.
     pub fn pending_obtainable(&self) -> u64 {
-        self.transfer.count_coming()
+        self.transfer.coming().count() as u64
     }
 
     /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.

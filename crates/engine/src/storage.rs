@@ -44,11 +44,10 @@ impl Engine {
         // What was stored is no news.
         replica.album.drain_changes();
         self.failed_albums.remove(&id);
-        self.links.forget_album(id);
-        self.transfer.forget_album(now, id);
+        self.forget_work_on(now, id);
         let named_blobs = transfer::blobs_of_album(&replica.album);
         self.albums.insert(id, replica);
-        self.transfer.want_blobs(now, id, named_blobs);
+        self.transfer.want_blobs(id, named_blobs);
         // The album brings its members, so the shell must check again who may be linked and who may read what.
         self.outbox.push(Action::Access);
         self.sync_with_members(now, id);
@@ -72,8 +71,7 @@ impl Engine {
     pub(crate) fn on_not_persisted(&mut self, now: u64, token: Token, album: AlbumId) {
         self.outbox.on_write_failed(token, album);
         if self.albums.remove(&album).is_some() {
-            self.links.forget_album(album);
-            self.transfer.forget_album(now, album);
+            self.forget_work_on(now, album);
             self.failed_albums.insert(album);
         }
         self.reload_if_settled(album);

@@ -19,7 +19,7 @@ pub enum Kind {
     Compare,
     /// `ops`, `refs`: requests for the ops that one side lacks.
     Pull,
-    /// `have`: requests that find out who holds which blobs.
+    /// `have`, `stock`, `tell`: who holds which blobs, and who is online.
     Have,
     /// `blobs`, `chunks`, `blob`: image bytes.
     Blobs,
@@ -51,7 +51,7 @@ impl From<&Call> for Kind {
         match call {
             Call::Hello { .. } | Call::Tree { .. } | Call::Heads { .. } => Kind::Compare,
             Call::Ops { .. } | Call::Refs { .. } => Kind::Pull,
-            Call::Have { .. } => Kind::Have,
+            Call::Have { .. } | Call::Stock { .. } | Call::Tell { .. } => Kind::Have,
             Call::Blobs { .. } | Call::Chunks { .. } | Call::Blob { .. } => Kind::Blobs,
         }
     }

@@ -12,6 +12,7 @@
 //! | the user's keys, devices and login | [`account`] |
 //! | finding members | `discovery`: [`central`](mod@crate::central) (the server), [`lan`], [`internet`], [`address_book`] |
 //! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
+//! | with whom to keep links in a large album | [`swarm`] |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | importing and listing images | `images`: [`import`], [`view`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
@@ -35,6 +36,7 @@ pub mod run;
 pub mod stage;
 mod startup;
 mod storage;
+pub mod swarm;
 pub mod together;
 mod verify;
 

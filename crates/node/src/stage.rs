@@ -11,8 +11,8 @@ use crdt::id::{AlbumId, PublicKey, UserId};
 use net::Policy as _;
 use tokio::sync::oneshot;
 
-use super::news;
 use super::run::{Node, clock_ms};
+use super::{news, swarm};
 use ::stage::{Action, Event, EventKind, Stage, StageEvent};
 use messages::News;
 
@@ -67,7 +67,10 @@ impl Node {
         let is_album_here = self.engine.album(&id).is_some_and(crdt::Album::has_genesis);
         let user = self.known_devices.get(&from).map(|known| known.certificate.user());
         match user.filter(|_| is_album_here && self.gate.may_read(&from, &id)) {
-            Some(user) => self.feed_stage(id, Event::Message { from, user, payload }),
+            Some(user) if swarm::on_stage_message(self, id) => {
+                self.feed_stage(id, Event::Message { from, user, payload })
+            }
+            Some(_) => {}
             None => self.note_refusal("gossip_denied", Some(from), 1, ""),
         }
     }

@@ -118,6 +118,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         sign_in(&handle).await?;
     }
     handle.with(Node::check_unread_ops).await?;
+    let parts = tokio::spawn(blobs::find_parts(handle.clone()));
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
@@ -137,7 +138,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks],
+        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts],
         loop_beat,
         _watchdog: watchdog,
     })
@@ -179,7 +180,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 6],
+    input_tasks: [JoinHandle<()>; 7],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,
@@ -188,6 +189,14 @@ pub struct RunningNode {
 impl RunningNode {
     pub fn handle(&self) -> &Handle {
         &self.handle
+    }
+
+    /// Limits the rates of uploads and downloads from now on, also after another login.
+    pub fn limit_rates(&self, limits: net::RateLimits) {
+        self.handle.enqueue(move |node| {
+            node.rate_limits = limits;
+            node.net.iter().for_each(|net| net.limit_rates(limits));
+        });
     }
 
     /// The path of the control socket as it was when the node started.

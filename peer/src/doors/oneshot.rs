@@ -81,7 +81,7 @@ pub fn sync_request(task: &DoorTask) -> Option<Request> {
         DoorTask::Join(_) => None,
         _ => return None,
     };
-    let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true };
+    let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true, one_copy: false };
     Some(sync.into())
 }
 

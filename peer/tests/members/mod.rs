@@ -10,3 +10,4 @@ mod newer;
 pub mod passwords;
 mod peers;
 mod roles;
+mod swarm;

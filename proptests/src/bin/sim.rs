@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use anyhow::Context as _;
 use clap::Parser;
+use proptests::crowd::Crowd;
 use proptests::run::{Report, run};
 use proptests::scenario::Scenario;
 use proptests::{generate, shrink};
@@ -18,7 +19,8 @@ use proptests::{generate, shrink};
   sim --peers 7 --seeds 1 --seed 42          seed 42 alone, with the hash of its trace
   sim --peers 7 --seeds 1 --seed 42 --print  its steps, to be kept as a file
   sim --scenario proptests/scenarios/removal.txt
-  sim --scenario FILE --seeds 100            one scenario under 100 seeds of latency and loss")]
+  sim --scenario FILE --seeds 100            one scenario under 100 seeds of latency and loss
+  sim --crowd 300                            one album whose members choose their links")]
 struct Args {
     /// Peers in each world, 1 to 200. Some scenarios let more come later.
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..=200))]
@@ -32,6 +34,9 @@ struct Args {
     /// A scenario to run instead of random ones.
     #[arg(long)]
     scenario: Option<PathBuf>,
+    /// One album with this many members instead: edits, photos, and half of them leaving.
+    #[arg(long, value_parser = clap::value_parser!(u16).range(2..=2000))]
+    crowd: Option<u16>,
     /// Print the hash of each world's trace.
     #[arg(long)]
     trace: bool,
@@ -59,6 +64,10 @@ impl Args {
 
 fn main() -> anyhow::Result<ExitCode> {
     let args = Args::parse();
+    if let Some(members) = args.crowd {
+        run_crowd(args.seed.unwrap_or(1), members.into());
+        return Ok(ExitCode::SUCCESS);
+    }
     let file = match &args.scenario {
         Some(path) => {
             let text =
@@ -100,6 +109,29 @@ fn main() -> anyhow::Result<ExitCode> {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     })
+}
+
+/// Prints the figures of a crowd. Panics if it does not converge.
+fn run_crowd(seed: u64, members: usize) {
+    const EDITS: usize = 100;
+    let mut crowd = Crowd::new(seed, members);
+    crowd.start_all();
+    (crowd.loss, crowd.counts.gossip) = (0.05, 0);
+    let times = crowd.time_edits(EDITS);
+    let (median, p99, messages) =
+        (times[EDITS / 2], times[EDITS * 99 / 100 - 1], crowd.counts.gossip / EDITS as u64);
+    println!(
+        "{members} members, 50 ms, 5 % loss: an edit reaches all in {median} ms, p99 {p99} ms, by {messages} messages"
+    );
+    println!("most links of a device: {}", crowd.counts.links_max);
+    crowd.add_photos(0, 8, 3_200_000);
+    let seconds = crowd.run_until(3_600_000, Crowd::has_converged) / 1000;
+    let copies = crowd.members[0].uploaded as f64 / 26e6;
+    println!("26 MB at 5 Mbit/s reach all in {seconds} s; the author sends {copies:.2} copies");
+    (members / 2..members).for_each(|at| crowd.stop(at));
+    crowd.add_photos(0, 1, 3_200_000);
+    let seconds = crowd.run_until(3_600_000, Crowd::has_converged) / 1000;
+    println!("half leave at once; with another photo the others have converged in {seconds} s");
 }
 
 /// Runs all seeds, `args.jobs` of them at a time.

@@ -25,6 +25,8 @@ pub struct Disk {
     /// Albums that the peer has opened.
     pub entered: BTreeSet<AlbumId>,
     pub blobs: BTreeSet<BlobHash>,
+    /// The chunks that have come of blobs.
+    pub(super) parts: BTreeMap<BlobHash, engine::wire::Bits>,
     pub incarnation: Incarnation,
     /// The disk is full: writes of ops fail.
     pub is_full: bool,
@@ -53,6 +55,7 @@ impl Disk {
             hashes: BTreeSet::new(),
             entered: BTreeSet::new(),
             blobs: BTreeSet::new(),
+            parts: BTreeMap::new(),
             incarnation,
             is_full: false,
             room_for: None,

@@ -23,9 +23,9 @@ use std::sync::Arc;
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, Digest, HeaderHash, PublicKey};
 use crdt::op::Op;
-use engine::limits::SMALL_BYTES;
-use engine::wire::decode_message;
-use engine::{Action, AskId, CallId, Config, Engine, Event, FetchId, Outcome, Strategy, Token};
+use engine::limits::{CHUNK_BYTES, SMALL_BYTES};
+use engine::wire::{Bits, decode_message};
+use engine::{Action, AskId, CallId, Config, Engine, Event, FetchId, Held, Outcome, Strategy, Token};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha12Rng;
 use serde_json::value::RawValue;
@@ -100,8 +100,10 @@ enum Input {
         link: u64,
         fetch: FetchId,
         blob: BlobHash,
-        /// The blob was asked for among small ones and is longer, so the answer has the others only.
+        /// The blob was asked for among small ones and is longer, or by chunks and has another size. So it does not come.
         left_out: bool,
+        /// If only some chunks are fetched: these.
+        chunks: Option<Bits>,
     },
     /// Bring links up and down, as guards and partitions say.
     Links,
@@ -254,9 +256,14 @@ impl World {
             Action::Publish { album, payload } => self.on_publish(at, album, &payload),
             Action::Ask { ask, peer, body } => self.call(at, peer, ask, body),
             Action::Answer { call, frames } => self.answer(at, call, frames),
-            // This world has no chunks: blobs travel whole, by [`Action::Fetch`].
+            // Bytes travel by the fetches alone.
             Action::ServeBlobs { .. } | Action::ServeList { .. } | Action::ServeChunks { .. } => {}
-            Action::Fetch { fetch, peer, blob, size, .. } => self.begin_fetch(at, peer, fetch, blob, size),
+            Action::Fetch { fetch, peer, blob, size, .. } => {
+                self.begin_fetch(at, peer, fetch, (blob, size), None)
+            }
+            Action::FetchChunks { fetch, peer, blob, size, chunks, .. } => {
+                self.begin_fetch(at, peer, fetch, (blob, size), Some(chunks))
+            }
             Action::Changed { album, changes, .. } => {
                 for change in changes {
                     if let crdt::Change::Live { id } = change {
@@ -328,15 +335,23 @@ impl World {
         }
     }
 
-    fn begin_fetch(&mut self, at: PeerIndex, peer: PublicKey, fetch: FetchId, blob: BlobHash, size: u64) {
+    fn begin_fetch(
+        &mut self,
+        at: PeerIndex,
+        peer: PublicKey,
+        fetch: FetchId,
+        (blob, size): (BlobHash, u64),
+        chunks: Option<Bits>,
+    ) {
         let from = self.peer_of(peer);
         let link = self.net.link(at, from).unwrap_or(0);
         let life = self.peers[at].life;
         let true_size = self.blob_sizes.get(&blob).copied().unwrap_or(size);
-        let left_out = size <= SMALL_BYTES && true_size > SMALL_BYTES;
+        let left_out =
+            (size <= SMALL_BYTES && true_size > SMALL_BYTES) || (chunks.is_some() && size != true_size);
         // Blobs travel at 10,000 bytes a millisecond.
         let time = self.now + self.net.latency(&mut self.rng) + true_size / 10_000;
-        self.schedule(time, Input::Fetched { at, life, from, link, fetch, blob, left_out });
+        self.schedule(time, Input::Fetched { at, life, from, link, fetch, blob, left_out, chunks });
     }
 
     fn on_fetched(
@@ -345,11 +360,15 @@ impl World {
         from: PeerIndex,
         link: u64,
         fetch: FetchId,
-        blob: BlobHash,
+        (blob, chunks): (BlobHash, Option<Bits>),
         left_out: bool,
     ) {
         let broken = self.net.link(at, from) != Some(link) || self.rng.gen_bool(self.net.broken_fetches);
-        let there = self.peers[from].disk.blobs.contains(&blob) && !left_out;
+        let source = &self.peers[from].disk;
+        let has_chunks = chunks.as_ref().zip(source.parts.get(&blob));
+        let has_chunks =
+            has_chunks.is_some_and(|(chunks, part)| chunks.iter().all(|chunk| part.contains(chunk)));
+        let there = (source.blobs.contains(&blob) || has_chunks) && !left_out;
         let outcome = match (broken, self.peers[from].mood()) {
             (true, _) => Outcome::Broken,
             (false, Some(mood)) => self.fetch_outcome(mood, there),
@@ -357,6 +376,15 @@ impl World {
             (false, None) if self.peers[at].disk.is_full => Outcome::NoRoom,
             (false, None) => Outcome::Done,
         };
+        if let Some(chunks) = chunks {
+            let count = self.blob_sizes.get(&blob).map(|size| size.div_ceil(CHUNK_BYTES) as usize);
+            let disk = &mut self.peers[at].disk;
+            let part = disk.parts.entry(blob).or_default();
+            part.extend(chunks.iter().filter(|_| outcome == Outcome::Done));
+            disk.blobs.extend((Some(part.iter().count()) == count).then_some(blob));
+            let here = if disk.blobs.contains(&blob) { Held::Whole } else { Held::Chunks(part.clone()) };
+            return self.feed(at, Event::ChunksFetched { fetch, outcome, here });
+        }
         if outcome == Outcome::Done {
             self.peers[at].disk.blobs.insert(blob);
             let peer = self.peers[at].key();
@@ -425,9 +453,9 @@ impl World {
             }
             // Its link has ended, so the message is lost.
             Input::Gossip { .. } | Input::Call { .. } | Input::Frame { .. } | Input::Ended { .. } => {}
-            Input::Fetched { at, life, from, link, fetch, blob, left_out } => {
+            Input::Fetched { at, life, from, link, fetch, blob, left_out, chunks } => {
                 if self.peers[at].life == life {
-                    self.on_fetched(at, from, link, fetch, blob, left_out);
+                    self.on_fetched(at, from, link, fetch, (blob, chunks), left_out);
                 }
             }
             Input::Links => self.update_links(),

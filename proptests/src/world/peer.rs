@@ -32,6 +32,8 @@ pub struct Peer {
     pub crash_in: Option<u32>,
     /// It has gone for good.
     pub has_left: bool,
+    /// Whether it runs an older program, which fetches whole blobs and tells nothing by itself.
+    pub is_older: bool,
     pub(super) certificate: Certificate,
     pub(super) user: UserId,
     pub(super) access: Access,
@@ -107,6 +109,7 @@ impl World {
             villain: None,
             crash_in: None,
             has_left: false,
+            is_older: false,
             user: certificate.user(),
             certificate,
             access: Access::default(),
@@ -140,6 +143,9 @@ impl World {
         for album in entered {
             let ops = self.peers[at].disk.ops(album);
             self.feed(at, Event::Loaded { album, ops });
+        }
+        for (blob, chunks) in self.peers[at].disk.parts.clone() {
+            self.feed(at, Event::ChunksHere { blob, chunks });
         }
         self.recheck_links_of(at);
     }

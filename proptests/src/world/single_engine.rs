@@ -182,6 +182,8 @@ fn kind(call: &Call) -> &'static str {
         Call::Ops { .. } => "ops",
         Call::Refs { .. } => "refs",
         Call::Have { .. } => "have",
+        Call::Stock { .. } => "stock",
+        Call::Tell { .. } => "tell",
         Call::Blobs { .. } | Call::Chunks { .. } | Call::Blob { .. } => "blob",
     }
 }

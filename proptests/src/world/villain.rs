@@ -11,7 +11,9 @@ use crdt::op::Op;
 use crdt::{Album, Author};
 use engine::Outcome;
 use engine::limits::{FRAME_BYTES_MAX, GOSSIP_BYTES_MAX};
-use engine::wire::{Call, Epoch, RefusalCode, decode_call, decode_message, encode_answer, encode_message};
+use engine::wire::{
+    BucketStock, Call, Epoch, RefusalCode, decode_call, decode_message, encode_answer, encode_message,
+};
 use rand::Rng as _;
 
 use super::impostor::Impostor;
@@ -144,6 +146,10 @@ impl World {
             }
             (Mood::Withhold, Call::Have { blobs, .. }) => {
                 Reply::Frames(vec![encode_answer::have(&vec![false; blobs.len()])])
+            }
+            (Mood::Withhold | Mood::Lie, Call::Stock { buckets, .. }) => {
+                let stock = vec![Some(BucketStock::Each(mood == Mood::Lie)); buckets.len()];
+                Reply::Frames(vec![encode_answer::stock(&stock)])
             }
             (Mood::Withhold, _) => Reply::AsItIs,
             (Mood::Lie, Call::Have { blobs, .. }) => {

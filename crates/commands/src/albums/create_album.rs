@@ -39,6 +39,7 @@ impl Command for CreateAlbum {
                 let hint = format!("/enterAlbum {}, or choose another name", as_argument(&name));
                 return Err(Failure::new(Code::Exists, message, hint));
             }
+            node::swarm::require_room_for_album(node, None)?;
             let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;
             node.enter_album(album);
             Ok((album, node.durable(token)))

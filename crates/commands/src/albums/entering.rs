@@ -83,14 +83,16 @@ pub fn knows_own_role(node: &Node, album: &Album) -> bool {
 /// album's name, for the failure.
 pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instant) -> Result<EnteredAlbum> {
     let start_sync = move |node: &mut Node| {
+        node::swarm::require_room_for_album(node, Some(id))?;
         // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
         node::keep_album(node, id);
         // The engine, which keeps the albums in sync, only queues its questions to the members. This sends them.
         node.carry_out();
         // The engine does not report a new album as a change of access, but the node has to subscribe to it.
         node.access_changed();
+        Ok::<_, Failure>(())
     };
-    node.with(start_sync).await?;
+    node.with(start_sync).await??;
     let has_arrived =
         move |node: &mut Node| node.engine.album(&id).is_some_and(|album| knows_own_role(node, album));
     while !node.with(has_arrived).await? {

@@ -24,22 +24,23 @@ pub struct LocalImage {
 }
 
 /// Finds an image of an album by its name.
-/// Errors: `not_found` also if the image is not downloaded yet.
+/// One that a connected member has is downloaded first. Errors: `not_found` also if the image is not downloaded yet.
 pub async fn find_local_image(
     node: &Handle,
     album_label: Option<String>,
     name: String,
+    progress_sender: &ProgressSender,
 ) -> Result<LocalImage> {
     let find_image = move |node: &mut Node| {
         let view = image_named(node.album(album_label.as_deref())?, &name)?;
-        if !node.engine.is_here(&view.image.hash) {
-            let message = format!("{} is not downloaded yet", view.name);
-            let hint = "/sync fetches what online members have";
-            return Err(Failure::new(Code::NotFound, message, hint));
-        }
-        Ok(LocalImage { name: view.name, file_name: view.image.name, hash: view.image.hash })
+        Ok::<_, Failure>(LocalImage { name: view.name, file_name: view.image.name, hash: view.image.hash })
     };
-    node.with(find_image).await?
+    let image = node.with(find_image).await??;
+    crate::transfers::download(node, image.hash, &image.name, progress_sender).await?;
+    match node.with(move |node| node.engine.is_here(&image.hash)).await? {
+        true => Ok(image),
+        false => Err(not_downloaded(&image.name)),
+    }
 }
 
 /// Makes a read-only copy of an image's bytes, and returns its path.

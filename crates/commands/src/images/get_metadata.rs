@@ -70,13 +70,12 @@ impl Command for GetMetadata {
         let read_metadata = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let mut selected = self.select.find(node, album)?;
-            let linked: Vec<_> = node.engine.linked().map(|(_, user)| user).collect();
             let me = node.user();
             let members = album.members().filter(|member| member.role > Role::None);
             let members = members.map(|member| MemberEntry {
                 user: node.name_of(&member.user),
                 role: member.role.to_string(),
-                online: Some(member.user) == me || linked.contains(&member.user),
+                online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),
             });
             let owner = album.owner().map(|owner| node.name_of(&owner));
             Ok(Reply::Metadata(Metadata {

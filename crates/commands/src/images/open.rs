@@ -28,8 +28,8 @@ impl Locate {
 }
 
 impl Command for Locate {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let image = find_local_image(node, self.album, self.name).await?;
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let image = find_local_image(node, self.album, self.name, progress_sender).await?;
         let path = lend_copy(node, &image.file_name, image.hash).await?;
         Ok(Reply::Saved(SavedFile {
             name: image.name,

@@ -106,7 +106,8 @@ impl Command for Save {
             let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
             return request.run(node, progress_sender).await;
         }
-        let LocalImage { name, file_name, hash } = find_local_image(node, self.album, self.name).await?;
+        let LocalImage { name, file_name, hash } =
+            find_local_image(node, self.album, self.name, progress_sender).await?;
         let mut path = self.path;
         if ends_with_slash(&path) || path.is_dir() {
             create_folder(&path)?;

@@ -7,6 +7,7 @@ use node::blobs::discard_if_damaged;
 use crate::editing::versions::read_recipe;
 use crate::images::files::lend_copy;
 use crate::prelude::*;
+use crate::transfers;
 
 /// Show an image in the terminal
 ///
@@ -86,7 +87,7 @@ pub struct PictureFile {
 }
 
 impl Command for Picture {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let file_choice = FileChoice { whole: self.whole, copy: self.copy };
         let recipe = match &self.recipe {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
@@ -107,6 +108,12 @@ impl Command for Picture {
             Ok::<_, Failure>((album.name().to_owned(), view, second_image))
         };
         let (album, view, second_image) = node.with(find_images).await??;
+        for view in std::iter::once(&view).chain(&second_image) {
+            let preview =
+                view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));
+            let blob = preview.map_or(view.image.hash, |preview| preview.hash);
+            transfers::download(node, blob, &view.name, progress_sender).await?;
+        }
         let image = picture_file(node, &view, file_choice).await?;
         let source = match second_image {
             Some(second_image) => Some(picture_file(node, &second_image, file_choice).await?),
@@ -151,6 +158,7 @@ pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -
     if choice.whole {
         files.reverse();
     }
+    transfers::hurry(node, files[0].0);
     for (hash, is_preview) in files {
         if let Some(mut path) = intact_path(node, hash).await {
             if choice.copy {

@@ -35,7 +35,7 @@ pub struct Member {
     /// Whether safety words were compared (`verify-user`).
     #[serde(default)]
     pub verified: bool,
-    /// Whether one of their devices is connected with this node; for this user always true.
+    /// Whether one of their devices is connected with this node, or in a large album with other members; for this user always true.
     pub online: bool,
     /// Name of the member who let them in; `null` for the owner.
     pub added_by: Option<String>,
@@ -54,7 +54,6 @@ impl Command for Members {
 
 fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
     let album = node.album(label)?;
-    let linked: BTreeSet<UserId> = node.engine.linked().map(|(_, user)| user).collect();
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
     let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();
     for view in album.images() {
@@ -72,7 +71,7 @@ fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
                 user_id: member.user.hex(),
                 role: member.role.to_string(),
                 verified: verified.contains(&member.user),
-                online: Some(member.user) == me || linked.contains(&member.user),
+                online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),
                 added_by: admitted_by.filter(|_| !is_owner).map(|admitted_by| node.name_of(&admitted_by)),
                 added: admitted_at.map(rfc3339),
                 images: image_counts.get(&member.user).copied().unwrap_or(0),

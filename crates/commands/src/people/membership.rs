@@ -69,6 +69,7 @@ impl RoleChange {
             Ordering::Equal => None,
             Ordering::Less => Some(Fact::Role { user, role, at: now }),
             Ordering::Greater => {
+                node::swarm::require_room_for_member(album, Some((user, &name)))?;
                 // Fails if this node knows another user by this name.
                 node.claim_name(&name, user)?;
                 Some(Fact::Grant { user, role, name, at: now, invite: None })

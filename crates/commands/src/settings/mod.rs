@@ -7,9 +7,11 @@
 mod checks;
 mod file;
 mod origin;
+mod rates;
 mod read;
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -55,6 +57,10 @@ pub struct Settings {
     pub verify: WithOrigin<bool>,
     /// Whether members who may add images use this machine in its spare time.
     pub share_work: WithOrigin<bool>,
+    /// Most bytes a second that go to other members.
+    pub upload_limit: WithOrigin<Option<NonZeroU64>>,
+    /// Most bytes a second that come from them.
+    pub download_limit: WithOrigin<Option<NonZeroU64>>,
     pub color: WithOrigin<Color>,
     pub strip_gps: WithOrigin<bool>,
     /// A folder whose pictures `up` adds to the current album.
@@ -105,7 +111,13 @@ impl Settings {
                 &self.watch_folder.origin,
             ),
             line("device_name", self.device_name.value.clone(), &self.device_name.origin),
+            line("upload_limit", rates::rate_text(self.upload_limit.value), &self.upload_limit.origin),
+            line("download_limit", rates::rate_text(self.download_limit.value), &self.download_limit.origin),
         ]
+    }
+
+    pub fn rate_limits(&self) -> net::RateLimits {
+        net::RateLimits { upload: self.upload_limit.value, download: self.download_limit.value }
     }
 
     /// Two choices that `node_config` does not carry: whether the user named a central, and whether guests in the local
@@ -323,6 +335,8 @@ mod tests {
         strip_gps=false (default)
         watch_folder=none (default)
         device_name=laptop (environment CALOTYPE_DEVICE_NAME)
+        upload_limit=none (default)
+        download_limit=none (default)
         ");
     }
 }

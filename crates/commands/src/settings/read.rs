@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::checks::{check_device_name, check_dht_nodes, parse_centrals};
 use super::file::{ConfigFile, OneOrSeveral};
+use super::rates::parse_rate;
 use super::{Origin, Settings, WithOrigin};
 use crate::api::Result;
 use crate::{NodeFlags, ProcessFlags};
@@ -54,6 +55,8 @@ impl Settings {
             .or(in_file.attach(file.central.map(OneOrSeveral::joined)));
         let centrals = centrals.map(|names| names.checked(parse_centrals)).transpose()?.unwrap_or_default();
         let dht = in_file.attach(file.dht).map(|nodes| nodes.checked(check_dht_nodes)).transpose()?;
+        let rate = |value| in_file.attach(value).map(|rate| rate.checked(parse_rate)).transpose();
+        let (upload_limit, download_limit) = (rate(file.upload_limit)?, rate(file.download_limit)?);
         let device_name = flag("--device-name")
             .attach(process.device_name.clone())
             .or(env.text("CALOTYPE_DEVICE_NAME"))
@@ -85,6 +88,8 @@ impl Settings {
             dht: dht.unwrap_or_else(|| DHT_ENTRY_NODES.map(str::to_owned).to_vec().into()),
             verify: in_file.attach(file.verify).unwrap_or(true.into()),
             share_work: in_file.attach(file.share_work).unwrap_or_default(),
+            upload_limit: upload_limit.unwrap_or_default(),
+            download_limit: download_limit.unwrap_or_default(),
             color: color.or(in_file.attach(file.color)).unwrap_or_default(),
             strip_gps: in_file.attach(file.strip_gps).unwrap_or_default(),
             watch_folder: in_file.attach(watch_folder).unwrap_or_default(),

@@ -16,6 +16,7 @@ pub(crate) mod prompt;
 pub(crate) mod shutdown;
 pub(crate) mod status;
 pub(crate) mod sync;
+pub(crate) mod transfers;
 pub(crate) mod unblock;
 pub(crate) mod unsent;
 pub mod up;

@@ -41,7 +41,8 @@ pub struct PeerEntry {
     /// For a connected device, how it is reached: `lan`, `direct` (across the internet) or `relayed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub way: Option<String>,
-    /// `linked`, `connecting` (an address is being tried right now), `away`, `blocked`.
+    /// `linked`, `connecting` (an address is being tried right now), `online` (in a large album: linked with other members),
+    /// `away`, `blocked`.
     pub state: String,
     /// Whether the connection goes through a relay; the address is then the relay's.
     #[serde(default)]
@@ -116,6 +117,7 @@ fn peer_entries(node: &Node) -> Vec<PeerEntry> {
             (true, _) => "blocked",
             (false, Some(_)) => "linked",
             (false, None) if connecting.contains(device) => "connecting",
+            (false, None) if node.engine.is_device_online(device) => "online",
             (false, None) => "away",
         };
         let shared_albums = || node.engine.albums().filter(|album| album.role_of(&user) > Role::None);
@@ -223,6 +225,9 @@ fn peer_name(peer: &PeerEntry) -> String {
 /// For a connected peer: `up to date`, or how many changes are still to be received and sent. For others: when they
 /// were connected last.
 fn sync_text(peer: &PeerEntry) -> String {
+    if peer.state == "online" {
+        return "through other members".to_owned();
+    }
     if peer.state != "linked" {
         return match &peer.last_seen {
             Some(seen) => format!("last seen {}", clean(&terminal::time::date_and_time(seen))),

@@ -11,7 +11,7 @@ pub struct PromptFacts {
     pub album: Option<String>,
     /// Connected devices of the album's members.
     pub peers: u64,
-    /// Files that are missing here and can come now: they are being downloaded, or a connected device has them.
+    /// Images that are missing here and can come now: they are being downloaded, or a connected device has them.
     pub fetching: u64,
     /// While members filter an image together, in the style that won a vote (`/stage`): how much is made, in percent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -31,7 +31,7 @@ impl Command for Prompt {
                 user: account.map(|account| account.name.clone()),
                 album: album.map(|album| album.name().to_owned()),
                 peers: node.engine.linked().filter(|(_, user)| is_member(user)).count() as u64,
-                fetching: node.engine.pending_obtainable(),
+                fetching: node.engine.images_coming(),
                 making: stage_result_percent.filter(|percent| *percent < 100),
                 central: node.central.state_name(node.signed_in).into(),
             }

@@ -1,11 +1,12 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
 use node::disk_room::{NoRoomFor, no_room_for};
-use node::refused::RefusedFrom;
+use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::version_audit::VersionCounts;
 
 use crate::prelude::*;
+use crate::transfers::{Amount, Transfers};
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
@@ -15,7 +16,7 @@ const REFUSED_KINDS_SHOWN: usize = 4;
 
 /// Show how things stand: account, album, downloads, connections
 ///
-/// Also tells how much disk is used, which images only you have, whether filtered versions are what they say, and what
+/// Also tells when you may switch off after adding images, how much disk is used, which images only you have, whether filtered versions are what they say, and what
 /// was refused from others (docs/errors.md explains the words).
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -33,11 +34,21 @@ pub struct NodeState {
     /// Bytes of images in the albums here that are not downloaded yet.
     pub pending_bytes: u64,
     pub pending_images: u64,
+    /// Bytes a second that have come lately. Left out while nothing comes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub download_rate: Option<u64>,
+    /// How long it takes at that rate until all is here that can come now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seconds_left: Option<u64>,
+    /// What has to go until a whole copy of this user's images is out among the other members. Left out if that is nothing and no
+    /// image was added since the node started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_send: Option<Amount>,
     pub disk_bytes: u64,
     /// What the disk has no room for: `images` or `changes`. Left out while it is not full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk_full: Option<NoRoomFor>,
-    /// Images that no connected member is known to have. One that is in two albums counts twice.
+    /// Images that the connected members are not known to have, whole or in parts. One that is in two albums counts twice.
     pub only_copies: u64,
     /// The filtered versions here, counted by whether they are what their recipes give.
     #[serde(default)]
@@ -84,13 +95,17 @@ impl Command for Status {
         let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let read_state = move |node: &mut Node| {
-            let (pending_images, pending_bytes) = node.engine.pending();
+            let Transfers { missing, coming, unsent, has_new_images } =
+                Transfers::of(node, node.engine.albums());
+            let download_rate =
+                Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
             let only_copies = node.engine.albums().flat_map(|album| {
                 album.images().filter(|view| {
-                    node.engine.is_here(&view.image.hash) && !node.engine.held_elsewhere(&view.image.hash)
+                    node.engine.is_here(&view.image.hash)
+                        && node.engine.bytes_only_here(&view.image.hash, view.image.size) > 0
                 })
             });
-            let counters = node.net.as_ref().map(net::Net::counters).unwrap_or_default();
+            let (refused, refused_from) = refused::refusals(node);
             let account = node.account.as_ref().filter(|_| node.signed_in);
             let album = node.current_album.and_then(|id| node.engine.album(&id));
             let address = node.net.as_ref().map(|net| net.local_addr().to_string());
@@ -99,8 +114,11 @@ impl Command for Status {
                 album: album.map(|album| album.name().to_owned()),
                 role: album.map(|album| node.my_role(album).to_string()),
                 peers: node.engine.linked().count() as u64,
-                pending_bytes,
-                pending_images,
+                pending_bytes: missing.bytes,
+                pending_images: missing.images,
+                download_rate,
+                seconds_left: download_rate.map(|rate| coming.bytes.div_ceil(rate)),
+                to_send: (has_new_images || unsent.bytes > 0).then_some(unsent),
                 disk_bytes,
                 disk_full: no_room_for(node, room),
                 only_copies: only_copies.count() as u64,
@@ -114,8 +132,8 @@ impl Command for Status {
                 home: node.home.path().display().to_string(),
                 pid: std::process::id(),
                 replication: strategy_name(node.config.replication).into(),
-                refused: node.refusals.totals(&counters),
-                refused_from: node.refused_from(),
+                refused,
+                refused_from,
             }
         };
         Ok(Reply::Status(node.with(read_state).await?))
@@ -130,10 +148,16 @@ impl Show for NodeState {
             (Some(album), Some(role)) => format!("{album}, {role}"),
             _ => or_word(&self.album, "none"),
         };
-        let to_download = match self.pending_images {
-            0 => "nothing".to_owned(),
-            n => format!("{}, {}", human::count(n, "image", "images"), human::bytes(self.pending_bytes)),
+        let mut to_download = match (self.pending_images, self.pending_bytes) {
+            (0, 0) => "nothing".to_owned(),
+            (0, bytes) => format!("previews, {}", human::bytes(bytes)),
+            (images, bytes) => Amount { images, bytes }.text(),
         };
+        if let Some((rate, seconds)) = self.download_rate.zip(self.seconds_left) {
+            to_download.push_str(&format!(", {}/s, {} left", human::bytes(rate), human::duration(seconds)));
+        }
+        // While nobody is there, the line of the copies says enough.
+        let to_send = self.to_send.filter(|it| it.bytes == 0 || self.peers > 0).map(|it| to_send_text(&it));
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
@@ -152,6 +176,7 @@ impl Show for NodeState {
             ("album", album),
             ("peers", format!("{} linked", self.peers)),
             ("to download", to_download),
+            ("to send", to_send.unwrap_or_default()),
             ("on disk", human::bytes(self.disk_bytes)),
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("copies", only_copies),
@@ -183,6 +208,13 @@ impl Show for NodeState {
     }
 }
 
+pub(crate) fn to_send_text(unsent: &Amount) -> String {
+    match unsent.bytes {
+        0 => "a whole copy of your images is out; you may switch off".to_owned(),
+        _ => format!("{} until a whole copy is out; stay on", unsent.text()),
+    }
+}
+
 /// `12 verified, 1 FALSE, 3 not checked yet, 4 made again here`.
 fn versions_text(versions: &VersionCounts) -> String {
     let counts = [
@@ -199,9 +231,10 @@ fn versions_text(versions: &VersionCounts) -> String {
         .join(", ")
 }
 
-/// `12 op_signature, 3 hello (most from bob)`; `None` if nothing was refused.
+/// `12 op_signature, 3 hello (most from bob)`; `None` if nothing was refused that people need to see.
 fn refused_text(state: &NodeState) -> Option<String> {
-    let mut kinds: Vec<_> = state.refused.iter().filter(|(_, count)| **count > 0).collect();
+    let mut kinds: Vec<_> =
+        state.refused.iter().filter(|(kind, count)| **count > 0 && !refused::is_harmless(kind)).collect();
     if kinds.is_empty() {
         return None;
     }

@@ -9,6 +9,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::api::Progress;
 use crate::prelude::*;
+use crate::status::to_send_text;
+use crate::transfers::{Amount, Transfers};
 use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
@@ -20,10 +22,12 @@ const LINGER: Duration = Duration::from_millis(500);
 /// Wait until all members who are online have the same album and all its images
 ///
 /// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
-/// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online.
+/// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online. In an album of
+/// more than 13 it waits for the few members that this machine is connected with, who pass all on.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype sync --timeout 10s
+  calotype sync --one-copy --timeout 2h
   /sync")]
 pub struct Sync {
     #[arg(skip)]
@@ -31,6 +35,10 @@ pub struct Sync {
     /// How long to wait
     #[arg(long = "timeout", value_name = "TIME", default_value = "30s", value_parser = parse_duration_ms)]
     pub timeout_ms: u64,
+    /// End as soon as a whole copy of your images is out among the members, who pass it on by themselves
+    #[arg(long)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub one_copy: bool,
     /// Whether it is fine if nobody is online or there is no album. Commands that sync after a change set this. Of the files here, it
     /// then waits only for those that were just added.
     #[arg(skip)]
@@ -58,6 +66,9 @@ pub struct SyncReport {
     /// The members' devices that lack files which are here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<MemberBehind>,
+    /// While members lack files: what has to go until a whole copy of this user's images is out among them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_send: Option<Amount>,
 }
 
 /// A member's device that has `images` out of the `of` images here.
@@ -79,7 +90,7 @@ impl MemberBehind {
 
 impl Command for Sync {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album: album_label, timeout_ms, quiet } = self;
+        let Self { album: album_label, timeout_ms, one_copy, quiet } = self;
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);
         let start_comparing = move |node: &mut Node| {
             let id = node.album(album_label.as_deref())?.id();
@@ -98,36 +109,58 @@ impl Command for Sync {
         };
         let filter: ImageFilter = if quiet { delivery::is_new } else { |_, _| true };
         let mut delivery = Delivery::new(node, id, filter);
-        // The most bytes that were missing, here and at the others together.
-        let mut total_bytes = 0;
+        // The most that had to come and to go, and the most bytes that the others lacked.
+        let (mut most_coming, mut most_unsent, mut most_behind) = (Amount::default(), Amount::default(), 0);
         loop {
             let mut state = node.with(move |node| read_state(node, id)).await?;
             delivery.update().await?;
+            let is_copy_out = state.report.awaited.is_empty()
+                && state.is_anybody_online
+                && state.transfers.unsent.bytes == 0;
             state.report.add_delivery(&delivery);
+            let Transfers { coming, unsent, .. } = state.transfers;
+            state.report.to_send =
+                (!state.report.behind.is_empty() || (one_copy && !state.report.synced)).then_some(unsent);
             let is_late = Instant::now() >= deadline;
             let is_nobody_online = state.has_other_members && !state.is_anybody_online;
             let is_done = state.report.synced && !is_nobody_online;
             let gives_up_quietly = quiet && (is_late || !state.is_anybody_reachable);
-            if is_done && !quiet && total_bytes > 0 {
+            if is_done && !quiet && most_coming.bytes.max(most_behind) > 0 {
                 sleep(LINGER).await;
             }
-            if is_done || gives_up_quietly {
+            if is_done || gives_up_quietly || (one_copy && is_copy_out) {
                 return Ok(Reply::Synced(state.report));
             }
             if is_late {
                 return Err(timeout_failure(state.report, is_nobody_online, timeout_ms));
             }
             let behind = &state.report.behind;
-            let bytes_left =
-                behind.iter().fold(state.coming_bytes, |sum, it| sum.saturating_add(it.missing_bytes));
-            total_bytes = total_bytes.max(bytes_left);
-            let unit = if total_bytes == 0 { "nothing" } else { "bytes" };
-            let helpers = behind.iter().map(MemberBehind::line).collect();
-            let progress = Progress::new("syncing", total_bytes - bytes_left, total_bytes, unit);
+            let behind_bytes = behind.iter().fold(0, |sum: u64, it| sum.saturating_add(it.missing_bytes));
+            most_behind = most_behind.max(behind_bytes);
+            let phases = [
+                progress_of("downloading", coming, &mut most_coming),
+                progress_of("sending", unsent, &mut most_unsent),
+            ];
+            let progress = phases.into_iter().flatten().next().unwrap_or_else(|| match behind_bytes {
+                0 => Progress::new("syncing", 0, 0, "nothing"),
+                _ => {
+                    Progress::new("members are downloading", most_behind - behind_bytes, most_behind, "bytes")
+                }
+            });
+            let is_out = state.report.to_send.filter(|it| it.bytes == 0).map(|it| to_send_text(&it));
+            let helpers = is_out.into_iter().chain(behind.iter().map(MemberBehind::line)).collect();
             let _ = progress_sender.try_send(Progress { helpers, ..progress });
             sleep(POLL_INTERVAL).await;
         }
     }
+}
+
+/// The line `downloading 3 of 40 images, 9.1 MB of 120 MB …`, unless nothing is `left`. `most` is the most that was left so far.
+fn progress_of(doing: &str, left: Amount, most: &mut Amount) -> Option<Progress> {
+    *most = Amount { images: most.images.max(left.images), bytes: most.bytes.max(left.bytes) };
+    let doing =
+        format!("{doing} {} of {},", most.images - left.images, human::count(most.images, "image", "images"));
+    (left.bytes > 0).then(|| Progress::new(doing, most.bytes - left.bytes, most.bytes, "bytes"))
 }
 
 impl SyncReport {
@@ -165,8 +198,7 @@ struct SyncState {
     is_anybody_online: bool,
     /// Whether another member is online, or has an address that can be tried.
     is_anybody_reachable: bool,
-    /// Bytes of the images that are missing here and can come now.
-    coming_bytes: u64,
+    transfers: Transfers,
 }
 
 pub(crate) fn has_other_members(node: &Node, album: &Album) -> bool {
@@ -194,13 +226,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         names.dedup();
         names
     };
-    let (mut pending_images, mut coming_bytes) = (0, 0u64);
-    for view in album.images().filter(|view| !node.engine.is_here(&view.image.hash)) {
-        pending_images += 1;
-        if node.engine.may_come(&view.image.hash) {
-            coming_bytes = coming_bytes.saturating_add(view.image.size);
-        }
-    }
+    let pending_images = album.images().filter(|view| !node.engine.is_here(&view.image.hash)).count() as u64;
     let report = SyncReport {
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,
@@ -209,6 +235,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         awaited: names_of_users(false),
         pending_images,
         behind: Vec::new(),
+        to_send: None,
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -217,7 +244,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         has_other_members,
         is_anybody_online,
         is_anybody_reachable: has_other_members && (is_anybody_online || has_address),
-        coming_bytes,
+        transfers: Transfers::of(node, std::iter::once(album)),
     }
 }
 
@@ -239,12 +266,15 @@ impl Show for SyncReport {
             n => format!("; {} to download", human::count(n, "image", "images")),
         };
         let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
-        format!("{out}{images}\n{behind}").into()
+        let to_send = self.to_send.map(|it| format!("{}\n", to_send_text(&it))).unwrap_or_default();
+        format!("{out}{images}\n{behind}{to_send}").into()
     }
 
     fn shortfall(&self) -> Option<Failure> {
         let hint = "wait longer with --timeout, or see /peers";
-        (!self.synced).then(|| Failure::new(Code::Partial, "not everything is in sync yet", hint))
+        // With `--one-copy` the command has done its job before all are in sync.
+        (!self.synced && self.to_send.is_none_or(|it| it.bytes > 0))
+            .then(|| Failure::new(Code::Partial, "not everything is in sync yet", hint))
     }
 }
 

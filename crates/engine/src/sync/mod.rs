@@ -74,6 +74,11 @@ impl Round {
         if self.request.is_some() { None } else { self.due_at }
     }
 
+    /// Whether the peer has told its roots, and the last round has not failed.
+    pub(crate) fn is_answered(&self) -> bool {
+        self.their_roots.is_some() && self.failures == 0
+    }
+
     /// The request for whose answer the running round waits.
     pub(crate) fn pending_ask(&self) -> Option<AskId> {
         self.request.as_ref().map(|(ask, _)| *ask)

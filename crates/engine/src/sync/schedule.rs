@@ -47,7 +47,7 @@ impl Engine {
     pub(crate) fn sync_with_members(&mut self, now: u64, album: AlbumId) {
         for peer in self.linked_members(&album) {
             self.sync_by(now, album, peer);
-            self.start_sharing(now, peer, album);
+            self.start_sharing(peer, album);
         }
     }
 
@@ -62,9 +62,9 @@ impl Engine {
             if let Some(round) = self.links.round(&peer, album) {
                 round.needs_comparison = true;
             }
-            self.start_sharing(now, peer, album);
+            self.start_sharing(peer, album);
         }
-        self.transfer.ask_again(now, album);
+        self.transfer.ask_again(album);
         self.sync_due(now);
         self.fetch_due(now);
     }
@@ -109,6 +109,7 @@ impl Engine {
     /// A peer sent something about an album. If it refused us before, it may have learned meanwhile that we are a
     /// member. So the next round starts soon.
     pub(crate) fn retry_sooner(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
+        self.transfer.ask_stock_sooner(now, &peer, &album);
         if let Some(round) = self.links.round(&peer, album).filter(|round| round.failures > 0) {
             round.not_before = round.not_before.min(now + SETTLE_MS);
             round.due_at = round.due_at.map(|due_at| due_at.min(round.not_before));

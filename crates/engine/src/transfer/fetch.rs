@@ -1,19 +1,29 @@
 //! Starts the fetches of *blobs*, the bytes of images and previews, and takes in how they ended. The shell (the node)
-//! moves and verifies the bytes. A blob is *wanted* if an album names it and it is not here. It is fetched from one
-//! peer at a time, which has said that it holds it; that peer's [`Holder`] keeps such answers.
+//! moves and verifies the bytes. A blob is *wanted* if an album names it and it is not here. It is fetched from a
+//! peer that has said that it holds it, as a whole or by `chunks`; that peer's [`Holder`] keeps such answers.
 //!
 //! Only so many fetches run at once, from each peer and in all. Small blobs have limits of their own, which are much
 //! higher, since many of them travel in one answer. When the disk is full, all fetches pause for a while.
 
 use crdt::id::{BlobHash, PublicKey};
 
+use super::chunks::{ChunkFetch, chunk_count};
 use super::holder::{Holder, State};
+use super::named::Class;
+use super::window::Window;
 use super::{Fetch, Transfer, WantedBlob};
 use crate::event::{FetchId, Outcome};
 use crate::limits::{
-    FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
+    CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES,
+    SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
 };
 use crate::{Action, Engine};
+
+enum Choice {
+    Whole(BlobHash),
+    /// Some of these, which are equally rare; never empty.
+    Chunks(Vec<(BlobHash, u32)>),
+}
 
 impl Engine {
     /// Asks peers which blobs they hold, and fetches blobs from them, as far as the limits allow.
@@ -21,6 +31,7 @@ impl Engine {
         if now >= self.transfer.paused_until {
             self.transfer.paused_until = 0;
         }
+        self.transfer.note_overdue(now);
         let peers: Vec<PublicKey> = self.transfer.holders.keys().copied().collect();
         for peer in peers {
             self.ask_holdings(now, peer);
@@ -30,13 +41,28 @@ impl Engine {
         }
     }
 
-    /// Starts to fetch blobs that a peer holds, previews first, until a limit is reached or none is left.
+    /// Starts to fetch what a peer holds, until a limit is reached or nothing is left.
     fn fetch_from(&mut self, now: u64, peer: PublicKey) {
-        // Each device begins with another original, so that members soon have different ones to give to each other.
-        let first = BlobHash(self.me.as_ref().map_or([0; 32], |me| me.author.certificate.device.0));
-        while let Some(action) = self.transfer.start_next_fetch(now, peer, first) {
+        let me = self.me.as_ref().map(|me| me.author.certificate.device);
+        while let Some(choice) = self.transfer.choose(&peer) {
+            let action = match choice {
+                Choice::Whole(blob) => self.transfer.start_fetch(now, peer, blob),
+                Choice::Chunks(chunks) => {
+                    let first = self.transfer.own_place(me, &peer, chunks.len(), &mut self.rng);
+                    self.transfer.start_chunk_fetch(now, peer, chunks, first)
+                }
+            };
+            let Some(action) = action else { return };
             self.outbox.push(action);
         }
+    }
+
+    /// Fetches a blob before all others, because somebody waits for it.
+    pub fn hurry(&mut self, now: u64, blob: BlobHash) {
+        for album in self.transfer.hurry(blob) {
+            self.neighbours.look_for(&album, blob);
+        }
+        self.fetch_due(now);
     }
 
     /// Whether a fetch that has waited so long for one frame should be given up, because another peer holds its blob.
@@ -49,10 +75,14 @@ impl Engine {
 
     /// A fetch has ended. If the blob came, the shell is told so for each album that waited for it.
     pub(crate) fn on_fetched(&mut self, now: u64, id: FetchId, outcome: Outcome) {
-        let Some(blob) = self.transfer.end_fetch(now, id, outcome) else { return };
-        if outcome != Outcome::Done {
-            return;
+        let Some((blob, peer)) = self.transfer.end_fetch(now, id, outcome) else { return };
+        if outcome == Outcome::Done {
+            self.on_arrived(blob);
+            peer.into_iter().for_each(|peer| self.transfer.add_copy(blob, peer));
         }
+    }
+
+    pub(super) fn on_arrived(&mut self, blob: BlobHash) {
         if let Some(want) = self.transfer.wants.get(&blob) {
             for album in want.albums.iter() {
                 // *Fenced*: the action waits for the writes under way, which may hold the edit that names the blob.
@@ -64,13 +94,48 @@ impl Engine {
 }
 
 impl Transfer {
-    /// Books the next fetch from a peer, and returns the action that starts it. `None` if there is nothing to fetch or
-    /// no room.
-    fn start_next_fetch(&mut self, now: u64, peer: PublicKey, first: BlobHash) -> Option<Action> {
+    /// What to fetch next from a peer.
+    fn choose(&self, peer: &PublicKey) -> Option<Choice> {
+        let holder = self.holders.get(peer)?;
+        let is_full = holder.window.as_ref().is_some_and(Window::is_full);
+        let has_room =
+            holder.fetches.large < holder.large_fetches_max() && self.fetch_counts.large < FETCHES_MAX;
+        let (mut least, mut rarest): (Option<(Class, usize)>, Vec<_>) = (None, Vec::new());
+        let mut chunks_seen = 0;
+        for (rank, blob) in holder.held_blobs() {
+            let Some(want) = self.wants.get(&blob).filter(|want| want.fetch.is_none()) else { continue };
+            let must_wait = rank.class != Class::Opened && (is_full || self.sends_opened(peer));
+            if must_wait || least.is_some_and(|(class, _)| class != rank.class) {
+                break;
+            }
+            let is_by_chunks = holder.window.is_some() && chunk_count(want.size).is_some();
+            if holder.offers(&blob) && (!is_by_chunks || holder.is_by_itself(&blob)) {
+                if least.is_none() {
+                    return Some(Choice::Whole(blob));
+                }
+                chunks_seen += 1;
+            } else if !has_room {
+                return None;
+            } else if let Some((chunks, rarity, count)) = self.rarest_chunks(peer, &blob) {
+                chunks_seen += count;
+                if least.is_none_or(|(_, least)| rarity < least) {
+                    (least, rarest) = (Some((rank.class, rarity)), Vec::new());
+                }
+                if least == Some((rank.class, rarity)) {
+                    rarest.extend(chunks.into_iter().map(|chunk| (blob, chunk)));
+                }
+            }
+            let are_enough = rarest.len() >= CHOICE_CHUNKS_PER_RIVAL * (self.holders.len() - 1);
+            if chunks_seen >= CHOICE_CHUNKS || (matches!(least, Some((_, 0))) && are_enough) {
+                break;
+            }
+        }
+        least.map(|_| Choice::Chunks(rarest))
+    }
+
+    /// Books the fetch of a whole blob, and returns the action that starts it. `None` if there is no room.
+    fn start_fetch(&mut self, now: u64, peer: PublicKey, blob: BlobHash) -> Option<Action> {
         let holder = self.holders.get_mut(&peer)?;
-        let is_unfetched = |blob: &BlobHash| self.wants.get(blob).is_some_and(|want| want.fetch.is_none());
-        // All previews are listed before the originals.
-        let blob = holder.held_blobs_from(first).find(is_unfetched)?;
         let want = self.wants.get_mut(&blob)?;
         // There always is one: a holder forgets a blob when no album that the peer may read names it (`Holder::recheck`).
         let album = holder.common_album(want)?;
@@ -88,21 +153,26 @@ impl Transfer {
         }
         *from_peer += 1;
         *in_all += 1;
-        holder.set_state(blob, State::Fetching);
+        holder.set_state(blob, want, State::Fetching);
+        let share = holder.window.as_mut().map(|window| window.take(size));
         self.last_fetch += 1;
         let fetch = FetchId(self.last_fetch);
         want.fetch = Some(fetch);
-        self.fetches.insert(fetch, Fetch { peer, blob, size, started_at: now, is_link_lost: false });
+        self.fetches.insert(fetch, Fetch { peer, blob, size, started_at: now, is_link_lost: false, share });
         Some(Action::Fetch { fetch, peer, album, blob, size })
     }
 
-    /// Takes a fetch out of the books, and notes what its outcome says of the peer. Returns its blob.
-    fn end_fetch(&mut self, now: u64, id: FetchId, outcome: Outcome) -> Option<BlobHash> {
-        let Fetch { peer, blob, size, started_at, is_link_lost } = self.fetches.remove(&id)?;
+    /// Takes a fetch out of the books, and notes what its outcome says of the peer. Returns its blob, and the peer if that is
+    /// still linked.
+    fn end_fetch(
+        &mut self,
+        now: u64,
+        id: FetchId,
+        outcome: Outcome,
+    ) -> Option<(BlobHash, Option<PublicKey>)> {
+        let Fetch { peer, blob, size, started_at, is_link_lost, share } = self.fetches.remove(&id)?;
         *self.fetch_counts.counter_for_size(size) -= 1;
-        if outcome == Outcome::NoRoom {
-            self.paused_until = now + FETCH_RETRY_MS;
-        }
+        self.note_outcome(now, outcome);
         // If the link was lost and the peer is back, its new holder knows nothing of this fetch.
         if !is_link_lost && let Some(holder) = self.holders.get_mut(&peer) {
             if outcome == Outcome::Done && size > SMALL_BYTES {
@@ -111,8 +181,8 @@ impl Transfer {
                 holder.bytes_per_s = bytes.saturating_mul(1000) / now.saturating_sub(started_at).max(1);
             }
             *holder.fetches.counter_for_size(size) -= 1;
-            if outcome == Outcome::Done {
-                self.copies.entry(blob).or_default().insert(peer);
+            if let Some(share) = share {
+                holder.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
             }
             if let Some(want) = self.wants.get(&blob) {
                 plan_after_fetch(holder, now, blob, size, want, outcome);
@@ -122,15 +192,23 @@ impl Transfer {
             want.fetch = None;
             want.broken_fetches = want.broken_fetches.saturating_add(u8::from(outcome == Outcome::Broken));
         }
-        Some(blob)
+        Some((blob, (!is_link_lost).then_some(peer)))
     }
 
-    /// When [`Engine::fetch_due`] has work next: a question to a peer is due, or the pause ends.
+    pub(super) fn note_outcome(&mut self, now: u64, outcome: Outcome) {
+        self.successes += u64::from(outcome == Outcome::Done);
+        if outcome == Outcome::NoRoom {
+            self.paused_until = now + FETCH_RETRY_MS;
+        }
+    }
+
+    /// When [`Engine::fetch_due`] has work next: a question to a peer is due, the pause ends, or chunks are overdue.
     pub(crate) fn next_due(&self) -> Option<u64> {
         let next_question = self.holders.values().filter_map(Holder::next_due).min();
         let has_held_blobs = self.holders.values().any(|holder| holder.held_blobs().next().is_some());
         let end_of_pause = (self.paused_until > 0 && has_held_blobs).then_some(self.paused_until);
-        next_question.into_iter().chain(end_of_pause).min()
+        let overdue = self.chunk_fetches.values().filter_map(ChunkFetch::overdue_at);
+        next_question.into_iter().chain(end_of_pause).chain(overdue).min()
     }
 }
 
@@ -149,9 +227,9 @@ fn plan_after_fetch(
             // Either the peer lacks the blob, so it is asked again later.
             holder.note_missing(now, blob, want);
             // Or the blob is larger than stated and was left out of an answer with small ones, so it is next fetched by itself.
-            holder.note_left_out(&blob, size);
+            holder.set_by_itself(&blob, size <= SMALL_BYTES);
         }
-        Outcome::Wrong => holder.set_state(blob, State::Banned),
+        Outcome::Wrong => holder.set_state(blob, want, State::Banned),
         Outcome::Broken | Outcome::NoRoom => holder.ask_at(now + FETCH_RETRY_MS, blob, want),
     }
 }

@@ -7,7 +7,8 @@
 //!   +----- "no", no answer ---+------------- the fetch failed -----------+
 //! ```
 //!
-//! After each "no" the next question waits twice as long. The blob's record is dropped when the blob is here or no
+//! After each "no" the next question waits twice as long. But a peer that tells what it gets (`stock`) is not asked again: its
+//! "no" leads to `Lacks`, and its news to `HoldsPart` or `Holds`. The blob's record is dropped when the blob is here or no
 //! longer wanted. A question (a `have` request) is about many blobs of one album, and each album has one under way at
 //! most.
 
@@ -15,10 +16,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash};
 
+use super::named::Rank;
+use super::stock::OpenStock;
+use super::window::{Share, Window};
 use super::{FetchCounts, WantedBlob};
 use crate::limits::{
     FETCH_BYTES_PER_S, FETCHES_PER_PEER, HAVE_MAX, HAVE_RETRY_MAX_MS, HAVE_RETRY_MS, SMALL_BYTES,
 };
+use crate::wire::Holding;
 
 /// What is known of one peer.
 #[derive(Default)]
@@ -27,12 +32,11 @@ pub(crate) struct Holder {
     pub(crate) albums: BTreeSet<AlbumId>,
     /// What is known about each wanted blob.
     records: BTreeMap<BlobHash, BlobRecord>,
-    /// An index over `records`: the blobs in [`State::Holds`]. Each stands behind whether it is an original, so
-    /// previews come first.
-    held_blobs: BTreeSet<(bool, BlobHash)>,
+    /// An index over `records`: the blobs in [`State::Holds`] and [`State::HoldsPart`], in the order of fetching.
+    held_blobs: BTreeSet<(Rank, BlobHash)>,
     /// An index over `records`: the blobs in [`State::ToAsk`], by the album under which the peer is asked, and the time
     /// to ask.
-    to_ask: BTreeMap<AlbumId, BTreeSet<(u64, BlobHash)>>,
+    to_ask: BTreeMap<AlbumId, Queue>,
     /// Blobs that are here and that the peer may hold too. It is asked about them when there is no question about a
     /// wanted blob. From the answers people learn of which images theirs is the only copy (`status`).
     pub(crate) to_check: BTreeMap<AlbumId, BTreeSet<BlobHash>>,
@@ -42,16 +46,30 @@ pub(crate) struct Holder {
     pub(crate) fetches: FetchCounts,
     /// Bytes per second at which larger blobs came from it last; 0 before the first.
     pub(crate) bytes_per_s: u64,
+    /// `None` if the shell fetches only whole blobs.
+    pub(super) window: Option<Window>,
+    /// Whether it answers `stock`, and then tells what it gets.
+    pub(super) is_swarming: bool,
+    /// The albums about which it has not answered that yet.
+    pub(super) open_stocks: BTreeMap<AlbumId, OpenStock>,
+    /// What it has told of single chunks, of blobs that are wanted or here.
+    pub(super) parts: BTreeMap<BlobHash, Holding>,
 }
+
+/// Blobs by the time to ask about them. The time 0 means at once.
+type Queue = BTreeSet<(u64, Rank, BlobHash)>;
 
 /// What is known of one peer about one wanted blob.
 #[derive(Clone, Copy)]
 struct BlobRecord {
     state: State,
+    /// Under which it stands in the indices.
+    rank: Rank,
     /// Milliseconds from its last no to the next question. 0 as long as it never said that it lacks the blob.
     retry_ms: u64,
-    /// Small blobs are fetched many at once, and the peer left this one out. So it may be longer than the album states.
-    was_left_out: bool,
+    /// The peer left it out among small blobs, or did not send its chunks. So the album may state a false size, and it is next
+    /// fetched whole and by itself.
+    is_by_itself: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,9 +79,13 @@ pub(crate) enum State {
     ToAsk(AlbumId, u64),
     /// It was asked and has not answered yet.
     Asking,
-    /// It holds the blob, which is an original or a preview.
-    Holds { is_original: bool },
-    /// The blob is being fetched from it.
+    /// It holds the blob.
+    Holds,
+    /// It holds chunks that are missing here.
+    HoldsPart,
+    /// It has nothing of the blob to give, and will tell when it has.
+    Lacks,
+    /// The whole blob is being fetched from it.
     Fetching,
     /// It sent wrong bytes. It is not asked for this blob again over this link.
     Banned,
@@ -71,31 +93,77 @@ pub(crate) enum State {
 
 impl Holder {
     /// Sets a blob's state, keeps the rest of its record, and updates both indices.
-    pub(crate) fn set_state(&mut self, blob: BlobHash, state: State) {
-        let new_record = BlobRecord { state, retry_ms: 0, was_left_out: false };
-        let record = self.records.get(&blob).map_or(new_record, |record| BlobRecord { state, ..*record });
+    pub(crate) fn set_state(&mut self, blob: BlobHash, want: &WantedBlob, state: State) {
+        let rank = want.rank;
+        let new_record = BlobRecord { state, rank, retry_ms: 0, is_by_itself: false };
+        let record =
+            self.records.get(&blob).map_or(new_record, |record| BlobRecord { state, rank, ..*record });
         self.forget(&blob);
         self.records.insert(blob, record);
         match state {
-            State::ToAsk(album, at) => drop(self.to_ask.entry(album).or_default().insert((at, blob))),
-            State::Holds { is_original } => drop(self.held_blobs.insert((is_original, blob))),
-            State::Asking | State::Fetching | State::Banned => {}
+            State::ToAsk(album, at) => drop(self.to_ask.entry(album).or_default().insert((at, rank, blob))),
+            State::Holds | State::HoldsPart => drop(self.held_blobs.insert((rank, blob))),
+            State::Asking | State::Lacks | State::Fetching | State::Banned => {}
+        }
+    }
+
+    pub(super) fn state(&self, blob: &BlobHash) -> Option<State> {
+        self.records.get(blob).map(|record| record.state)
+    }
+
+    /// Notes that the peer does not hold the whole blob, and tells what it gets. It may hold chunks that are missing here.
+    pub(super) fn note_part(&mut self, blob: BlobHash, want: &WantedBlob) {
+        let part = self.parts.get(&blob).filter(|part| !part.whole);
+        let is_of_use = part.is_some_and(|part| want.missing_chunks().any(|it| part.chunks.contains(it)));
+        self.set_state(blob, want, if is_of_use { State::HoldsPart } else { State::Lacks });
+    }
+
+    pub(super) fn has_at_most_part(&self, blob: &BlobHash) -> bool {
+        matches!(self.state(blob), Some(State::HoldsPart | State::Lacks))
+    }
+
+    pub(super) fn is_fetched_or_banned(&self, blob: &BlobHash) -> bool {
+        matches!(self.state(blob), Some(State::Fetching | State::Banned))
+    }
+
+    /// Whether what the peer tells of a blob changes its state. Its news do not shorten the wait after a failed fetch.
+    pub(super) fn takes_news(&self, now: u64, blob: &BlobHash) -> bool {
+        match self.state(blob) {
+            Some(State::ToAsk(album, at)) => at <= now || self.open_stocks.contains_key(&album),
+            Some(State::Fetching | State::Banned) | None => false,
+            Some(_) => true,
+        }
+    }
+
+    /// Whether it tells of an album's blobs when it gets or loses them.
+    pub(super) fn tells_of(&self, album: &AlbumId) -> bool {
+        self.is_swarming && self.albums.contains(album) && !self.open_stocks.contains_key(album)
+    }
+
+    pub(super) fn awaits_stock(&self, album: &AlbumId) -> bool {
+        self.open_stocks.get(album).is_some_and(|stock| stock.retry_ms == 0)
+    }
+
+    pub(super) fn give_back(&mut self, share: Share, took_ms: Option<u64>) {
+        if let Some(window) = &mut self.window {
+            window.give_back(share, took_ms);
         }
     }
 
     /// Drops a blob's record, and its entry in an index.
     pub(crate) fn forget(&mut self, blob: &BlobHash) {
-        match self.records.remove(blob).map(|record| record.state) {
-            Some(State::ToAsk(album, at)) => {
+        let Some(BlobRecord { state, rank, .. }) = self.records.remove(blob) else { return };
+        match state {
+            State::ToAsk(album, at) => {
                 if let Some(queue) = self.to_ask.get_mut(&album) {
-                    queue.remove(&(at, *blob));
+                    queue.remove(&(at, rank, *blob));
                     if queue.is_empty() {
                         self.to_ask.remove(&album);
                     }
                 }
             }
-            Some(State::Holds { is_original }) => drop(self.held_blobs.remove(&(is_original, *blob))),
-            Some(State::Asking | State::Fetching | State::Banned) | None => {}
+            State::Holds | State::HoldsPart => drop(self.held_blobs.remove(&(rank, *blob))),
+            State::Asking | State::Lacks | State::Fetching | State::Banned => {}
         }
     }
 
@@ -107,21 +175,22 @@ impl Holder {
     /// Plans to ask the peer about a blob at this time, if they share an album that names it.
     pub(crate) fn ask_at(&mut self, at: u64, blob: BlobHash, want: &WantedBlob) {
         match self.common_album(want) {
-            Some(album) => self.set_state(blob, State::ToAsk(album, at)),
+            Some(album) => self.set_state(blob, want, State::ToAsk(album, at)),
             None => self.forget(&blob),
         }
     }
 
     /// Plans to ask about a blob now, unless something is known or under way.
-    pub(crate) fn ask_about(&mut self, now: u64, blob: BlobHash, want: &WantedBlob) {
-        if !self.records.contains_key(&blob) {
-            self.ask_at(now, blob, want);
+    pub(crate) fn ask_about(&mut self, blob: BlobHash, want: &WantedBlob) {
+        // The peer says that it lacks a blob as long as no album that both have names it.
+        if matches!(self.state(&blob), None | Some(State::Lacks)) {
+            self.ask_at(0, blob, want);
         }
     }
 
     /// Plans to ask about a blob now, as if the peer had never said that it lacks it.
-    pub(crate) fn ask_again(&mut self, now: u64, blob: BlobHash, want: &WantedBlob) {
-        self.ask_at(now, blob, want);
+    pub(crate) fn ask_again(&mut self, blob: BlobHash, want: &WantedBlob) {
+        self.ask_at(0, blob, want);
         if let Some(record) = self.records.get_mut(&blob) {
             record.retry_ms = 0;
         }
@@ -137,14 +206,14 @@ impl Holder {
                     self.ask_at(at, blob, want);
                 }
             }
-            Some(State::Asking | State::Holds { .. }) if self.common_album(want).is_none() => {
-                self.forget(&blob)
-            }
+            Some(_) if self.common_album(want).is_none() => self.forget(&blob),
             // The question was sent under an album that is gone by now, so its answer will be ignored.
             Some(State::Asking) if !self.asking.values().flatten().any(|asked| *asked == blob) => {
                 self.ask_at(now, blob, want);
             }
-            Some(State::Asking | State::Holds { .. }) => {}
+            // It may have told under the album that is gone.
+            Some(State::Lacks | State::HoldsPart) => self.ask_at(now, blob, want),
+            Some(State::Asking | State::Holds) => {}
         }
     }
 
@@ -158,52 +227,49 @@ impl Holder {
         }
     }
 
-    /// Notes that the peer did not send a blob that it had said it holds. `size` is the one by which it was fetched.
-    pub(crate) fn note_left_out(&mut self, blob: &BlobHash, size: u64) {
+    pub(super) fn set_by_itself(&mut self, blob: &BlobHash, is_by_itself: bool) {
         if let Some(record) = self.records.get_mut(blob) {
-            record.was_left_out = size <= SMALL_BYTES;
+            record.is_by_itself = is_by_itself;
         }
+    }
+
+    pub(super) fn is_by_itself(&self, blob: &BlobHash) -> bool {
+        self.records.get(blob).is_some_and(|record| record.is_by_itself)
     }
 
     /// The size by which to fetch a blob from this peer. One that was left out among small ones is fetched by itself,
     /// as if it were large.
     pub(crate) fn size_to_fetch(&self, blob: &BlobHash, stated_size: u64) -> u64 {
-        match self.records.get(blob).is_some_and(|record| record.was_left_out) {
+        match self.is_by_itself(blob) {
             true => stated_size.max(SMALL_BYTES + 1),
             false => stated_size,
         }
     }
 
-    /// The wanted blobs that it says it holds, previews first.
-    pub(crate) fn held_blobs(&self) -> impl Iterator<Item = BlobHash> {
-        self.held_blobs.iter().map(|(_, blob)| *blob)
+    /// The wanted blobs of which it says it holds all or a part, in the order of fetching.
+    pub(super) fn held_blobs(&self) -> impl Iterator<Item = (Rank, BlobHash)> {
+        self.held_blobs.iter().copied()
     }
 
-    /// As [`Holder::held_blobs`], but the originals begin at `first` and wrap around.
-    pub(crate) fn held_blobs_from(&self, first: BlobHash) -> impl Iterator<Item = BlobHash> {
-        let lowest = (true, BlobHash([0; 32]));
-        let previews = self.held_blobs.range(..lowest);
-        let originals =
-            self.held_blobs.range((true, first)..).chain(self.held_blobs.range(lowest..(true, first)));
-        previews.chain(originals).map(|(_, blob)| *blob)
-    }
-
-    /// Whether it has said that it holds the blob, which is not being fetched from it.
+    /// Whether it has said that it holds the blob, which is not being fetched from it as a whole.
     pub(crate) fn offers(&self, blob: &BlobHash) -> bool {
-        self.records.get(blob).is_some_and(|record| matches!(record.state, State::Holds { .. }))
+        self.state(blob) == Some(State::Holds)
     }
 
     /// How many larger blobs may be fetched from it at once.
     pub(crate) fn large_fetches_max(&self) -> usize {
-        (self.bytes_per_s / FETCH_BYTES_PER_S).clamp(1, FETCHES_PER_PEER as u64) as usize
+        match self.window {
+            Some(_) => FETCHES_PER_PEER,
+            None => (self.bytes_per_s / FETCH_BYTES_PER_S).clamp(1, FETCHES_PER_PEER as u64) as usize,
+        }
     }
 
     /// Whether it holds the blob or has not said yet.
     pub(crate) fn may_hold(&self, blob: &BlobHash) -> bool {
         self.records.get(blob).is_some_and(|record| match record.state {
             State::ToAsk(..) => record.retry_ms == 0,
-            State::Asking | State::Holds { .. } | State::Fetching => true,
-            State::Banned => false,
+            State::Asking | State::Holds | State::HoldsPart | State::Fetching => true,
+            State::Lacks | State::Banned => false,
         })
     }
 
@@ -217,24 +283,29 @@ impl Holder {
 
     /// When the next question is due. An album with a question under way is left out until the answer comes.
     pub(crate) fn next_due(&self) -> Option<u64> {
-        self.queues_without_question().filter_map(|(_, queue)| Some(queue.first()?.0)).min()
+        let questions = self.queues_without_question().filter_map(|(_, queue)| Some(queue.first()?.0));
+        questions.chain(self.open_stocks.values().filter_map(|stock| stock.due_at)).min()
     }
 
     /// The queues of albums about which no question is under way.
-    fn queues_without_question(&self) -> impl Iterator<Item = (&AlbumId, &BTreeSet<(u64, BlobHash)>)> {
-        self.to_ask.iter().filter(|(album, _)| !self.asking.contains_key(album))
+    fn queues_without_question(&self) -> impl Iterator<Item = (&AlbumId, &Queue)> {
+        self.to_ask.iter().filter(|(album, _)| !self.asking.contains_key(album) && !self.awaits_stock(album))
     }
 
     /// Takes the questions that are due: at most one for each album, and none for albums that have one under way.
-    pub(crate) fn take_questions(&mut self, now: u64) -> Vec<(AlbumId, Vec<BlobHash>)> {
+    pub(crate) fn take_questions(
+        &mut self,
+        now: u64,
+        wants: &BTreeMap<BlobHash, WantedBlob>,
+    ) -> Vec<(AlbumId, Vec<BlobHash>)> {
         let questions = self.queues_without_question().map(|(album, queue)| {
-            let due = queue.iter().take_while(|(time, _)| *time <= now).take(HAVE_MAX);
-            (*album, due.map(|(_, blob)| *blob).collect::<Vec<_>>())
+            let due = queue.iter().take_while(|(time, ..)| *time <= now).take(HAVE_MAX);
+            (*album, due.map(|(.., blob)| *blob).collect::<Vec<_>>())
         });
         let questions: Vec<_> = questions.filter(|(_, blobs)| !blobs.is_empty()).collect();
         for (album, blobs) in &questions {
-            for blob in blobs {
-                self.set_state(*blob, State::Asking);
+            for (blob, want) in blobs.iter().filter_map(|blob| wants.get_key_value(blob)) {
+                self.set_state(*blob, want, State::Asking);
             }
             self.asking.insert(*album, blobs.clone());
         }
@@ -263,20 +334,24 @@ impl Holder {
         for (blob, record) in &self.records {
             assert!(wants.contains_key(blob), "something is known of a blob that nobody wants");
             match record.state {
-                State::ToAsk(album, at) => assert!(self.to_ask[&album].contains(&(at, *blob))),
-                State::Holds { is_original } => assert!(self.held_blobs.contains(&(is_original, *blob))),
+                State::ToAsk(album, at) => assert!(self.to_ask[&album].contains(&(at, record.rank, *blob))),
+                State::Holds | State::HoldsPart => assert!(self.held_blobs.contains(&(record.rank, *blob))),
                 State::Asking => assert!(self.asking.values().flatten().any(|asked| asked == blob)),
-                State::Fetching | State::Banned => {}
+                State::Lacks | State::Fetching | State::Banned => {}
             }
         }
         let indexed = self.held_blobs.len() + self.to_ask.values().map(BTreeSet::len).sum::<usize>();
         let states = self.records.values().map(|record| record.state);
-        let expected = states.filter(|state| matches!(state, State::ToAsk(..) | State::Holds { .. })).count();
+        let expected = states
+            .filter(|state| matches!(state, State::ToAsk(..) | State::Holds | State::HoldsPart))
+            .count();
         assert_eq!(indexed, expected);
         assert!(
             self.to_ask.keys().all(|album| self.albums.contains(album)),
             "asked about an album it may not read"
         );
         assert!(self.asking.values().all(|asked| asked.len() <= HAVE_MAX));
+        assert!(self.parts.len() <= crate::limits::PARTS_MAX);
+        assert!(self.open_stocks.keys().all(|album| self.albums.contains(album)));
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::{Fetch, FetchCounts, Transfer};
-use crate::limits::{FETCHES_MAX, FETCHES_PER_PEER, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER};
+use crate::limits::{FETCHES_MAX, FETCHES_PER_PEER, PARTS_MAX, SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER};
 
 impl Transfer {
     pub(crate) fn check_invariants(&self) {
@@ -24,7 +24,8 @@ impl Transfer {
     }
 
     fn check_fetches(&self) {
-        assert_eq!(self.fetch_counts, count_by_size(self.fetches.values()));
+        assert_eq!(self.fetch_counts, count_by_size(self.fetches.values(), self.chunk_fetches.len()));
+        assert!(self.given.len() <= PARTS_MAX);
         assert!(self.fetch_counts.large <= FETCHES_MAX && self.fetch_counts.small <= SMALL_FETCHES_MAX);
         let mut coming = BTreeSet::new();
         for (id, fetch) in &self.fetches {
@@ -42,7 +43,8 @@ impl Transfer {
     fn check_holders(&self) {
         for (peer, holder) in &self.holders {
             let from_peer = self.fetches.values().filter(|fetch| fetch.peer == *peer && !fetch.is_link_lost);
-            assert_eq!(holder.fetches, count_by_size(from_peer));
+            let of_chunks = self.chunk_fetches.values().filter(|it| it.peer == *peer && it.share.is_some());
+            assert_eq!(holder.fetches, count_by_size(from_peer, of_chunks.count()));
             assert!(holder.fetches.large <= FETCHES_PER_PEER);
             assert!(holder.fetches.small <= SMALL_FETCHES_PER_PEER);
             holder.check_invariants(&self.wants);
@@ -50,8 +52,8 @@ impl Transfer {
     }
 }
 
-fn count_by_size<'a>(fetches: impl Iterator<Item = &'a Fetch>) -> FetchCounts {
-    let mut counts = FetchCounts::default();
+fn count_by_size<'a>(fetches: impl Iterator<Item = &'a Fetch>, chunk_fetches: usize) -> FetchCounts {
+    let mut counts = FetchCounts { large: chunk_fetches, small: 0 };
     fetches.for_each(|fetch| *counts.counter_for_size(fetch.size) += 1);
     counts
 }

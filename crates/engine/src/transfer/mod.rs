@@ -3,26 +3,33 @@
 //!
 //! A blob takes this way:
 //! 1. An album names it, and it is not here. Now it is *wanted*. This file keeps the table of wanted blobs.
-//! 2. The linked members of that album are asked whether they hold it (`questions`). A [`Holder`] keeps what one of
-//!    them said.
-//! 3. It is fetched from one that does (`fetch`).
+//! 2. The linked members of that album are asked whether they hold it (`stock`, `questions`), or tell when they get it. A
+//!    [`Holder`] keeps what one of them said.
+//! 3. It is fetched from one that does (`fetch`), or if it is large chunk by chunk from several (`chunks`).
 //! 4. It is here, and no longer wanted.
 
+mod chunks;
 mod fetch;
 mod holder;
 mod invariants;
 mod named;
 mod questions;
+mod stock;
+mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
 use crate::event::FetchId;
-use crate::limits::SMALL_BYTES;
+use crate::limits::{SMALL_BYTES, UNLINKED_COPIES_MAX};
 use crate::small_set::SmallSet;
+use crate::wire::Bits;
+use chunks::ChunkFetch;
 use holder::{Holder, State};
+use named::{Class, Rank};
 pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact};
+use window::Share;
 
 #[derive(Default)]
 pub(crate) struct Transfer {
@@ -35,10 +42,19 @@ pub(crate) struct Transfer {
     holders: BTreeMap<PublicKey, Holder>,
     /// Transfers that are under way.
     fetches: BTreeMap<FetchId, Fetch>,
-    /// Number of `fetches`, with small blobs counted apart.
+    chunk_fetches: BTreeMap<FetchId, ChunkFetch>,
+    /// Number of both, with small blobs counted apart.
     fetch_counts: FetchCounts,
     /// The number of the last fetch that was started.
     last_fetch: u64,
+    /// Number of fetches that have brought what they asked for.
+    successes: u64,
+    /// Shuffles the blobs of one day.
+    salt: u16,
+    /// For blobs of which no other copy is known: the chunks that peers have asked for.
+    given: BTreeMap<BlobHash, Bits>,
+    /// Blobs of which more or less is here than the peers that follow these albums know.
+    news: Vec<(AlbumId, BlobHash)>,
     /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
     /// a blob any more, as all devices keep the files of removed images, which may be brought back.
     copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
@@ -51,10 +67,14 @@ pub(crate) struct WantedBlob {
     /// In bytes, as the first album that named it states it. That may be false, so it only decides how the blob is
     /// fetched.
     size: u64,
-    is_preview: bool,
+    /// Whether an image has it as its file, and not only as its preview.
+    pub(crate) is_original: bool,
+    rank: Rank,
+    /// Its chunks that are here.
+    chunks: Bits,
     /// The albums that name it; never empty.
     pub(crate) albums: SmallSet<AlbumId>,
-    /// The transfer that brings it.
+    /// The transfer that brings it as a whole.
     fetch: Option<FetchId>,
     /// Number of its fetches that broke off.
     broken_fetches: u8,
@@ -69,6 +89,8 @@ struct Fetch {
     started_at: u64,
     /// The link over which it was started is gone. The shell has still to report how it ended.
     is_link_lost: bool,
+    /// Its part of the peer's window, if that has one.
+    share: Option<Share>,
 }
 
 /// How many transfers there are, small blobs counted apart.
@@ -86,13 +108,12 @@ impl FetchCounts {
 }
 
 impl Transfer {
+    pub(crate) fn new(salt: u16) -> Self {
+        Transfer { salt, ..Transfer::default() }
+    }
+
     /// Wants those of an album's blobs that are not here, and plans to ask its members for them.
-    pub(crate) fn want_blobs(
-        &mut self,
-        now: u64,
-        album: AlbumId,
-        blobs: impl IntoIterator<Item = NamedBlob>,
-    ) {
+    pub(crate) fn want_blobs(&mut self, album: AlbumId, blobs: impl IntoIterator<Item = NamedBlob>) {
         for named in blobs {
             if self.blobs_here.contains(&named.blob) {
                 continue;
@@ -101,28 +122,58 @@ impl Transfer {
                 self.add_want(named);
             }
             let Some(want) = self.wants.get_mut(&named.blob) else { continue };
+            want.is_original |= !named.is_preview;
             let is_new_for_album = want.albums.insert(album);
             if is_new_for_album {
                 for holder in self.holders.values_mut() {
-                    holder.ask_about(now, named.blob, want);
+                    holder.ask_about(named.blob, want);
                 }
             }
         }
     }
 
-    fn add_want(&mut self, NamedBlob { blob, size, is_preview }: NamedBlob) {
+    fn add_want(&mut self, named: NamedBlob) {
+        let NamedBlob { blob, size, .. } = named;
         self.pending_bytes += u128::from(size);
         // The blob may still be on its way, if it was wanted before and then not. That fetch is taken up again.
         let old_fetch = self.fetches.iter().find(|(_, fetch)| fetch.blob == blob);
+        let want = WantedBlob {
+            size,
+            is_original: false,
+            rank: named.rank(self.salt),
+            chunks: Bits::default(),
+            albums: SmallSet::default(),
+            fetch: old_fetch.map(|(id, _)| *id),
+            broken_fetches: 0,
+        };
         if let Some((_, fetch)) = old_fetch
             && !fetch.is_link_lost
             && let Some(holder) = self.holders.get_mut(&fetch.peer)
         {
-            holder.set_state(blob, State::Fetching);
+            holder.set_state(blob, &want, State::Fetching);
         }
-        let fetch = old_fetch.map(|(id, _)| *id);
-        let want = WantedBlob { size, is_preview, albums: SmallSet::default(), fetch, broken_fetches: 0 };
         self.wants.insert(blob, want);
+    }
+
+    /// Moves a wanted blob to the front of the queue. Returns the albums that name it.
+    pub(crate) fn hurry(&mut self, blob: BlobHash) -> Vec<AlbumId> {
+        let Some(want) = self.wants.get_mut(&blob) else { return Vec::new() };
+        want.rank.class = Class::Opened;
+        for holder in self.holders.values_mut() {
+            if let Some(state) = holder.state(&blob) {
+                holder.set_state(blob, want, state);
+            }
+        }
+        want.albums.iter().copied().collect()
+    }
+
+    /// Plans to tell the peers that follow an album how much of a blob is here.
+    pub(crate) fn tell_of(&mut self, album: AlbumId, blob: BlobHash) {
+        self.news.push((album, blob));
+    }
+
+    pub(crate) fn take_news(&mut self) -> Vec<(AlbumId, BlobHash)> {
+        std::mem::take(&mut self.news)
     }
 
     /// Notes that an album no longer names this blob.
@@ -142,6 +193,10 @@ impl Transfer {
         self.pending_bytes -= u128::from(want.size);
         for holder in self.holders.values_mut() {
             holder.forget(blob);
+            // Of a blob that is here, a peer's chunks still say whether it is the only copy.
+            if !self.blobs_here.contains(blob) || holder.parts.get(blob).is_some_and(|part| part.whole) {
+                holder.parts.remove(blob);
+            }
         }
     }
 
@@ -149,6 +204,7 @@ impl Transfer {
         for holder in self.holders.values_mut() {
             holder.asking.remove(&album);
             holder.to_check.remove(&album);
+            holder.open_stocks.remove(&album);
         }
         for blob in self.wanted_blobs_of(album) {
             self.drop_unnamed(now, album, &blob);
@@ -158,7 +214,7 @@ impl Transfer {
         }
     }
 
-    fn wanted_blobs_of(&self, album: AlbumId) -> Vec<BlobHash> {
+    pub(crate) fn wanted_blobs_of(&self, album: AlbumId) -> Vec<BlobHash> {
         let wants = self.wants.iter().filter(|(_, want)| want.albums.contains(&album));
         wants.map(|(blob, _)| *blob).collect()
     }
@@ -167,6 +223,12 @@ impl Transfer {
     pub(crate) fn note_here(&mut self, blobs: Vec<BlobHash>) {
         for blob in blobs {
             self.blobs_here.insert(blob);
+            let Some(want) = self.wants.get(&blob) else { continue };
+            self.news.extend(want.albums.iter().map(|album| (*album, blob)));
+            let holders = self.holders.iter().filter(|(_, holder)| holder.offers(&blob));
+            for peer in holders.map(|(peer, _)| *peer).collect::<Vec<_>>() {
+                self.add_copy(blob, peer);
+            }
             self.drop_want(&blob);
         }
     }
@@ -174,12 +236,34 @@ impl Transfer {
     pub(crate) fn note_gone(&mut self, blob: BlobHash) {
         self.blobs_here.remove(&blob);
         self.copies.remove(&blob);
+        self.given.remove(&blob);
     }
 
-    /// Notes that a peer took a whole blob from us.
+    /// Notes that a peer took the last chunk of a blob from us. An older program has the blob then; a newer one tells when it has.
     pub(crate) fn on_served(&mut self, peer: PublicKey, blob: BlobHash) {
-        if self.blobs_here.contains(&blob) && self.holders.contains_key(&peer) {
-            self.copies.entry(blob).or_default().insert(peer);
+        if self.holders.get(&peer).is_some_and(|holder| !holder.is_swarming) {
+            self.add_copy(blob, peer);
+        }
+    }
+
+    /// Notes that a peer holds a blob, if that is here too.
+    fn add_copy(&mut self, blob: BlobHash, peer: PublicKey) {
+        if !self.blobs_here.contains(&blob) {
+            return;
+        }
+        self.given.remove(&blob);
+        let copies = self.copies.entry(blob).or_default();
+        // In a large album, links with ever other devices come and go.
+        let unlinked = copies.iter().filter(|device| !self.holders.contains_key(device));
+        for device in unlinked.skip(UNLINKED_COPIES_MAX).copied().collect::<Vec<_>>() {
+            copies.remove(&device);
+        }
+        copies.insert(peer);
+    }
+
+    fn remove_copy(&mut self, blob: &BlobHash, peer: &PublicKey) {
+        if let Some(copies) = self.copies.get_mut(blob) {
+            copies.remove(peer);
         }
     }
 
@@ -187,6 +271,9 @@ impl Transfer {
         self.holders.remove(&peer);
         for fetch in self.fetches.values_mut().filter(|fetch| fetch.peer == peer) {
             fetch.is_link_lost = true;
+        }
+        for fetch in self.chunk_fetches.values_mut().filter(|fetch| fetch.peer == peer) {
+            fetch.share = None;
         }
     }
 
@@ -196,7 +283,24 @@ impl Transfer {
 
     pub(crate) fn is_fetching(&self, blob: &BlobHash) -> bool {
         // A list of all images asks for each of them, mostly while nothing is being fetched.
-        !self.fetches.is_empty() && self.wants.get(blob).is_some_and(|want| want.fetch.is_some())
+        self.fetch_counts != FetchCounts::default()
+            && self.wants.get(blob).is_some_and(|want| {
+                want.fetch.is_some() || self.chunk_fetches.values().any(|fetch| fetch.blob == *blob)
+            })
+    }
+
+    pub(crate) fn missing_bytes(&self, blob: &BlobHash) -> u64 {
+        self.wants.get(blob).map_or(0, WantedBlob::missing_bytes)
+    }
+
+    pub(crate) fn successes(&self) -> u64 {
+        self.successes
+    }
+
+    /// Whether a linked peer holds a wanted blob of an album, or may hold one.
+    pub(crate) fn may_get_from(&self, peer: &PublicKey, album: &AlbumId) -> bool {
+        let Some(holder) = self.holders.get(peer) else { return false };
+        self.wants.iter().any(|(blob, want)| want.albums.contains(album) && holder.may_hold(blob))
     }
 
     /// Whether it is being fetched, or a linked peer holds it or may hold it.
@@ -215,13 +319,12 @@ impl Transfer {
         (self.wants.len() as u64, u64::try_from(self.pending_bytes).unwrap_or(u64::MAX))
     }
 
-    /// Number of wanted blobs that a linked peer holds or that are being fetched.
-    pub(crate) fn count_coming(&self) -> u64 {
-        let held_blobs = self.holders.values().flat_map(Holder::held_blobs);
+    /// The wanted blobs that a linked peer holds or that are being fetched.
+    pub(crate) fn coming(&self) -> impl Iterator<Item = &WantedBlob> {
+        let held_blobs = self.holders.values().flat_map(Holder::held_blobs).map(|(_, blob)| blob);
         let fetched_blobs = self.fetches.values().map(|fetch| fetch.blob);
-        let coming: BTreeSet<BlobHash> =
-            held_blobs.chain(fetched_blobs).filter(|blob| self.wants.contains_key(blob)).collect();
-        coming.len() as u64
+        let coming: BTreeSet<BlobHash> = held_blobs.chain(fetched_blobs).collect();
+        coming.into_iter().filter_map(|blob| self.wants.get(&blob))
     }
 
     /// The devices, linked or not, that are known to hold a blob that is here.

@@ -1,6 +1,8 @@
 //! Lists the *blobs*, the files known by their hash, that an album needs: for each image its original and, if it has
 //! one, its preview. An image is added by a *fact*, a statement that has these hashes and sizes but not the bytes.
 
+use std::cmp::Reverse;
+
 use crdt::fact::{Fact, Image};
 use crdt::id::BlobHash;
 use crdt::{Album, FactId};
@@ -13,6 +15,34 @@ pub(crate) struct NamedBlob {
     pub(crate) size: u64,
     /// Whether it is a preview. Previews are fetched first.
     pub(crate) is_preview: bool,
+    /// When its image was taken, or else added: days since 1970.
+    pub(crate) day: i32,
+}
+
+/// A wanted blob's place in the queue: the lowest is fetched first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Rank {
+    pub(crate) class: Class,
+    day: Reverse<i32>,
+    /// Differs from device to device, so that members soon have different files to give to each other.
+    shuffle: u16,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Class {
+    /// Somebody waits for it.
+    Opened,
+    Preview,
+    Original,
+}
+
+impl NamedBlob {
+    /// `salt` is the device's own random number.
+    pub(crate) fn rank(&self, salt: u16) -> Rank {
+        let class = if self.is_preview { Class::Preview } else { Class::Original };
+        let shuffle = u16::from_le_bytes([self.blob.0[0], self.blob.0[1]]) ^ salt;
+        Rank { class, day: Reverse(self.day), shuffle }
+    }
 }
 
 /// The blobs of all images that are in the album now. One that several images have comes several times.
@@ -29,8 +59,30 @@ pub(crate) fn blobs_of_fact(album: &Album, id: &FactId) -> Vec<NamedBlob> {
 }
 
 fn blobs_of(image: &Image) -> impl Iterator<Item = NamedBlob> + use<> {
-    let original = NamedBlob { blob: image.hash, size: image.size, is_preview: false };
-    let preview =
-        image.preview.map(|preview| NamedBlob { blob: preview.hash, size: preview.size, is_preview: true });
+    let day_added = i32::try_from(image.at / 86_400_000).unwrap_or(i32::MAX);
+    let day = image.taken.as_deref().and_then(day_of).unwrap_or(day_added);
+    let original = NamedBlob { blob: image.hash, size: image.size, is_preview: false, day };
+    let preview = image.preview.map(|it| NamedBlob { blob: it.hash, size: it.size, is_preview: true, day });
     preview.into_iter().chain([original])
+}
+
+/// Days since 1970 of a time that begins with `YYYY-MM-DD`.
+fn day_of(time: &str) -> Option<i32> {
+    let number = |range: std::ops::Range<usize>| time.get(range)?.parse::<i32>().ok();
+    let (year, month, day) = (number(0..4)?, number(5..7)?, number(8..10)?);
+    // With a year that begins in March, the leap day is its last.
+    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
+    Some(365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_date_is_the_day_that_date_counts() {
+        // `date -ud DATE +%s`, divided by 86,400.
+        for (date, day) in [("1970-01-01T00:00:00", 0), ("2024-02-29", 19_782), ("1969-12-31", -1)] {
+            assert_eq!(super::day_of(date), Some(day));
+        }
+        assert_eq!(super::day_of("ä024-1"), None);
+    }
 }

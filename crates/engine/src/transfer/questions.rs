@@ -14,22 +14,37 @@ use std::collections::BTreeSet;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
 use super::Transfer;
-use super::holder::State;
+use super::holder::{Holder, State};
 use super::named::NamedBlob;
-use crate::Engine;
+use super::stock::OpenStock;
+use super::window::Window;
 use crate::links::Purpose;
 use crate::wire::{Answer, Call, decode_answer};
+use crate::{Engine, LinkTraits};
 
 impl Transfer {
     /// Notes that a linked device is a member's, and plans to ask it about all that is wanted of this album. Returns
     /// false if that was known.
-    pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
-        let holder = self.holders.entry(peer).or_default();
+    pub(crate) fn start_sharing(
+        &mut self,
+        peer: PublicKey,
+        album: AlbumId,
+        traits: Option<LinkTraits>,
+    ) -> bool {
+        let holder = self.holders.entry(peer).or_insert_with(|| {
+            let mut holder = Holder::default();
+            holder.window = traits.map(|_| Window::default());
+            holder.is_swarming = traits.is_some_and(|traits| traits.is_swarming);
+            holder
+        });
         if !holder.albums.insert(album) {
             return false;
         }
+        if holder.is_swarming {
+            holder.open_stocks.insert(album, OpenStock::due_now());
+        }
         for (blob, want) in self.wants.iter().filter(|(_, want)| want.albums.contains(&album)) {
-            holder.ask_about(now, *blob, want);
+            holder.ask_about(*blob, want);
         }
         true
     }
@@ -51,6 +66,7 @@ impl Transfer {
         let wanted_blobs = self.wanted_blobs_of(album);
         let Some(holder) = self.holders.get_mut(&peer) else { return };
         holder.to_check.remove(&album);
+        holder.open_stocks.remove(&album);
         if holder.albums.remove(&album) {
             for blob in wanted_blobs {
                 if let Some(want) = self.wants.get(&blob) {
@@ -61,11 +77,11 @@ impl Transfer {
     }
 
     /// Forgets which peers lacked an album's blobs, so that they are asked again now.
-    pub(crate) fn ask_again(&mut self, now: u64, album: AlbumId) {
+    pub(crate) fn ask_again(&mut self, album: AlbumId) {
         for blob in self.wanted_blobs_of(album) {
             let Some(want) = self.wants.get(&blob) else { continue };
             for holder in self.holders.values_mut().filter(|holder| holder.is_to_ask(&blob)) {
-                holder.ask_again(now, blob, want);
+                holder.ask_again(blob, want);
             }
         }
     }
@@ -85,8 +101,9 @@ impl Transfer {
 impl Engine {
     /// Asks a peer which of the wanted blobs it holds, and of which blobs that are here it has a copy.
     pub(super) fn ask_holdings(&mut self, now: u64, peer: PublicKey) {
+        self.ask_stocks(now, peer);
         let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
-        let mut questions = holder.take_questions(now);
+        let mut questions = holder.take_questions(now, &self.transfer.wants);
         questions.extend(holder.take_copy_checks());
         for (album, blobs) in questions {
             self.ask(peer, Purpose::Have, &Call::Have { album, blobs });
@@ -105,20 +122,22 @@ impl Engine {
         let asked_blobs = holder.asking.remove(&album).unwrap_or_default();
         // An answer that is too short says no to the rest.
         let answers = answers.into_iter().chain(std::iter::repeat(false));
+        let mut copies = Vec::new();
         for (blob, is_held) in asked_blobs.into_iter().zip(answers) {
             let want = self.transfer.wants.get(&blob).filter(|_| holder.is_asked(&blob));
             let Some(want) = want else {
                 // The question was about a blob that is here, or that came meanwhile.
-                if is_held && self.transfer.blobs_here.contains(&blob) {
-                    self.transfer.copies.entry(blob).or_default().insert(peer);
-                }
+                copies.extend(is_held.then_some(blob));
                 continue;
             };
             if is_held {
-                holder.set_state(blob, State::Holds { is_original: !want.is_preview });
+                holder.set_state(blob, want, State::Holds);
+            } else if holder.tells_of(&album) {
+                holder.note_part(blob, want);
             } else {
                 holder.note_missing(now, blob, want);
             }
         }
+        copies.into_iter().for_each(|blob| self.transfer.add_copy(blob, peer));
     }
 }

@@ -12,8 +12,8 @@ use crdt::tree::WIDTH;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::{Unreadable, checked_text, parse};
-use crate::limits::{FRAME_BYTES_MAX, HAVE_MAX, OPS_PER_CHUNK_MAX};
+use super::{BucketStock, Unreadable, checked_text, parse};
+use crate::limits::{BUCKETS_MAX, FRAME_BYTES_MAX, HAVE_MAX, OPS_PER_CHUNK_MAX};
 
 /// (author, last sequence number, hash) of an op.
 pub type Head = (ActorId, u64, HeaderHash);
@@ -45,6 +45,8 @@ pub enum Answer {
     Have(Vec<bool>),
     /// The answer to `chunks`: the blob's size in bytes. The chunk list follows in a binary frame.
     Size(u64),
+    /// The answer to `stock`: for each bucket which blobs the peer holds; `None` where it has another list.
+    Stock(Vec<Option<BucketStock>>),
 }
 
 /// The body of a refusal.
@@ -96,6 +98,10 @@ pub fn decode_answer(frame: &[u8]) -> Result<Answer, Unreadable> {
         FrameKeys { hashes: Some(hashes), .. } => Answer::Hashes(hashes),
         FrameKeys { have: Some(have), .. } => Answer::Have(have),
         FrameKeys { size: Some(size), .. } => Answer::Size(size),
+        FrameKeys { stock: Some(stock), .. } if stock.get().matches(',').count() < BUCKETS_MAX => {
+            Answer::Stock(parse(stock.get())?)
+        }
+        FrameKeys { stock: Some(_), .. } => return Err(Unreadable::TooLong),
         _ => return Err(Unreadable::Unknown),
     };
     let is_within_limits = match &answer {
@@ -121,11 +127,12 @@ struct FrameKeys {
     hashes: Option<Vec<Digest>>,
     have: Option<Vec<bool>>,
     size: Option<u64>,
+    stock: Option<Box<RawValue>>,
 }
 
 /// Makes answer frames; `decode_answer` reads them.
 pub mod encode_answer {
-    use super::{Digest, Head, Op, RefusalCode, Refused, SentFrame};
+    use super::{BucketStock, Digest, Head, Op, RefusalCode, Refused, SentFrame};
 
     fn text(frame: &SentFrame<'_>) -> Vec<u8> {
         serde_json::to_vec(frame).expect("plain data has a JSON text")
@@ -141,7 +148,7 @@ pub mod encode_answer {
         text(&SentFrame::Ops { ops: ops.iter().map(|op| crate::wire::raw_json(op.as_ref())).collect() })
     }
 
-    /// The last frame of `ops` and `refs`.
+    /// The last frame of `ops` and `refs`, and the answer to `tell`.
     pub fn end(more: bool) -> Vec<u8> {
         text(&if more { SentFrame::Cut { end: true, more } } else { SentFrame::End { end: true } })
     }
@@ -166,6 +173,11 @@ pub mod encode_answer {
         text(&SentFrame::Have { have })
     }
 
+    /// The answer to `stock`.
+    pub fn stock(stock: &[Option<BucketStock>]) -> Vec<u8> {
+        text(&SentFrame::Stock { stock })
+    }
+
     /// The answer to `chunks`. The chunk list follows in a binary frame.
     pub fn size(size: u64) -> Vec<u8> {
         text(&SentFrame::Size { size })
@@ -185,4 +197,5 @@ enum SentFrame<'a> {
     Heads { heads: &'a [Head] },
     Have { have: &'a [bool] },
     Size { size: u64 },
+    Stock { stock: &'a [Option<BucketStock>] },
 }

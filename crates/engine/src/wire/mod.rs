@@ -5,13 +5,18 @@
 //! and are decoded one by one later, so that one bad op does not spoil the others.
 
 mod answer;
+mod bits;
 mod gossip;
 mod request;
+mod swarm;
 
 pub use answer::{Answer, Head, RefusalCode, Refused, decode_answer, encode_answer};
+pub use bits::Bits;
 pub(crate) use gossip::message_len;
 pub use gossip::{Epoch, Message, Unreadable, decode_message, encode_message};
 pub use request::{Call, Want, decode_call, encode_call};
+pub use swarm::{BucketStock, Holding, Mark, MarkKind, MarkNews};
+pub(crate) use swarm::{Short, short};
 
 use crdt::op::Op;
 use serde_json::value::RawValue;

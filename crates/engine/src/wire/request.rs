@@ -2,8 +2,8 @@
 //! `{"v":1,"do":"tree","album":"…"}`. `answer` has the answers.
 //!
 //! The first five requests compare the album's *ops*, its signed edits, and fetch missing ones. Each side has a hash
-//! tree over its *heads*, the last ops of each author: a *root*, 64 nodes, and 64 leaves for each node. The other four
-//! requests are for *blobs*, the bytes of images and previews. A large blob travels in *chunks*.
+//! tree over its *heads*, the last ops of each author: a *root*, 64 nodes, and 64 leaves for each node. The others
+//! are for *blobs*, the bytes of images and previews. A large blob travels in *chunks*.
 
 use crdt::id::{ActorId, AlbumId, BlobHash, Digest, HeaderHash, HeaderRef};
 use crdt::limits::DEPTH_MAX;
@@ -11,8 +11,11 @@ use crdt::tree::{BUCKETS, WIDTH};
 use serde::{Deserialize, Serialize};
 
 use super::answer::{RefusalCode, Refused};
-use super::checked_text;
-use crate::limits::{BLOBS_MAX, CHUNK_RUNS_MAX, HAVE_MAX, LEAVES_MAX, REQUEST_BYTES_MAX, WANTS_MAX};
+use super::{Holding, MarkNews, checked_text};
+use crate::limits::{
+    BLOBS_MAX, BUCKETS_MAX, CHUNK_RUNS_MAX, CHUNKS_MAX, HAVE_MAX, LEAVES_MAX, REQUEST_BYTES_MAX,
+    TELL_BLOBS_MAX, TELL_MARKS_MAX, WANTS_MAX,
+};
 
 /// A request's first frame.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +89,24 @@ pub enum Call {
         /// Runs of chunks as (first, number), at most [`CHUNK_RUNS_MAX`].
         chunks: Vec<(u32, u32)>,
     },
+    /// Asks which of the album's blobs the other holds, and to be told from now on what changes.
+    Stock {
+        /// The album.
+        album: AlbumId,
+        /// A checksum of each bucket of the asker's list of blobs; 1 to [`BUCKETS_MAX`].
+        buckets: Vec<u32>,
+    },
+    /// Tells a peer that has asked for the stock what has changed.
+    Tell {
+        /// The album.
+        album: AlbumId,
+        /// At most [`TELL_BLOBS_MAX`].
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        blobs: Vec<Holding>,
+        /// At most [`TELL_MARKS_MAX`].
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        marks: Vec<MarkNews>,
+    },
 }
 
 /// (author, hash, after): an op and those that its author wrote before, as far as their last sequence number is above
@@ -104,7 +125,9 @@ impl Call {
             | Call::Have { album, .. }
             | Call::Blobs { album, .. }
             | Call::Chunks { album, .. }
-            | Call::Blob { album, .. } => *album,
+            | Call::Blob { album, .. }
+            | Call::Stock { album, .. }
+            | Call::Tell { album, .. } => *album,
         }
     }
 
@@ -120,6 +143,12 @@ impl Call {
             Call::Have { blobs, .. } => blobs.len() <= HAVE_MAX,
             Call::Blobs { blobs, .. } => blobs.len() <= BLOBS_MAX,
             Call::Blob { chunks, .. } => chunks.len() <= CHUNK_RUNS_MAX,
+            Call::Stock { buckets, .. } => (1..=BUCKETS_MAX).contains(&buckets.len()),
+            Call::Tell { blobs, marks, .. } => {
+                blobs.len() <= TELL_BLOBS_MAX
+                    && marks.len() <= TELL_MARKS_MAX
+                    && blobs.iter().all(|holding| holding.chunks.room() <= CHUNKS_MAX)
+            }
         }
     }
 }

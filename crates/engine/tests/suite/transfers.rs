@@ -95,18 +95,6 @@ fn originals_come_one_by_one_over_a_narrow_line() {
 }
 
 #[test]
-fn originals_begin_at_a_place_that_depends_on_the_device() {
-    let mut alice = SingleEngine::new();
-    let names: Vec<String> = (0..100).map(|number| format!("{number}.jpg")).collect();
-    let actions = bob_adds(&mut alice, &names.iter().map(String::as_str).collect::<Vec<_>>());
-    let (_, _, first, _) = *fetches(&have(&mut alice, &actions, true)).last().unwrap();
-    let key = BlobHash(alice.engine.me().unwrap().author.certificate.device.0);
-    let originals = || names.iter().map(|name| people::blob(name));
-    assert_eq!(Some(first), originals().filter(|blob| *blob >= key).min());
-    assert_ne!(Some(first), originals().min());
-}
-
-#[test]
 fn a_slow_source_is_left_only_for_another_and_ever_later() {
     let mut alice = SingleEngine::new();
     let blob = people::blob("a.jpg");

@@ -24,15 +24,23 @@ struct Hello {
     /// Whether it answers the request `albums`.
     #[serde(default, rename = "albums")]
     lists_albums: bool,
+    /// Whether it answers the requests `stock` and `tell`.
+    #[serde(default)]
+    swarm: bool,
 }
 
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let label = Some(label.to_owned());
-    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true }).expect("plain data has a JSON text")
+    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true, swarm: true })
+        .expect("plain data has a JSON text")
 }
 
 pub(crate) fn lists_albums(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.lists_albums)
+}
+
+pub(crate) fn is_swarming(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.swarm)
 }
 
 impl Node {

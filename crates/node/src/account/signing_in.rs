@@ -122,6 +122,7 @@ impl Node {
         for device in blocked.map(|(device, _)| device).chain(&self.blocked_devices) {
             net.block(*device);
         }
+        net.limit_rates(self.rate_limits);
         self.open_internet(&net);
         tokio::spawn(hosting::answer_guests(self.handle.clone(), net.linker(), net.accept_guests()));
         self.connect_bus(net);

@@ -12,7 +12,6 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::Certificate;
 use crdt::op::Op;
-use net::Policy as _;
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Node, clock_ms};
@@ -171,19 +170,9 @@ impl Node {
         links.into_iter().any(|link| link.peer == *device && link.address == address && !link.relayed)
     }
 
-    /// Dials all known devices that may connect and are not blocked.
+    /// Has the loop dial the known devices that may connect and are not blocked; in a large album only some of them (`swarm`).
     pub fn dial_known_devices(&self) {
-        let Some(net) = &self.net else { return };
-        // Across the internet a device can be found without a known address.
-        let searches_internet = self.searches_internet();
-        for (device, known) in &self.known_devices {
-            let addresses = known.addresses_to_try();
-            let can_be_found = searches_internet || !addresses.is_empty();
-            let is_wanted = Some(*device) != self.device() && !self.blocked_devices.contains(device);
-            if is_wanted && can_be_found && self.gate.may_link(device, &known.certificate) {
-                net.dial(*device, addresses);
-            }
-        }
+        self.swarm.on_other_devices();
     }
 }
 

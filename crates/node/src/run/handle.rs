@@ -32,6 +32,7 @@ pub struct Handle {
     pub(super) notices: broadcast::Sender<Notice>,
     /// The store of images' bytes.
     pub blobs: Blobs,
+    pub(crate) parts: crate::blobs::OpenParts,
     pub decoder: Decoder,
     /// Counts the bytes of images that were sent and received.
     pub blob_traffic: BlobTraffic,

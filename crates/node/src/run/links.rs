@@ -8,13 +8,14 @@
 use std::collections::BTreeSet;
 
 use crdt::id::{AlbumId, PublicKey};
-use engine::{CallId, Event};
+use engine::{CallId, Event, LinkTraits};
 use net::Net;
 use tokio::sync::mpsc;
 
 use super::Node;
+use crate::copied_home::LinkEnd;
 use crate::stage::Stages;
-use crate::{news, returning, version_audit};
+use crate::{devices, news, returning, version_audit};
 
 /// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
 /// they said.
@@ -48,15 +49,19 @@ impl Node {
                 self.learn_hello(peer, &hello);
                 let is_found_there = dialled && self.is_direct(&peer, address);
                 self.note_link(peer, is_found_there.then_some(address));
-                if self.copied_homes.is_link_news(&peer) {
+                let is_news = self.swarm.on_link_up(peer);
+                if self.copied_homes.is_link_news(&peer) && is_news {
                     news::report_link_up(self, peer, &certificate);
                 }
-                self.feed(Event::LinkUp { peer, certificate });
+                let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
+                self.feed(Event::Linked { peer, certificate, traits });
                 returning::on_link_up(self, peer, &hello);
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());
-                news::report_link_end(self, peer, end, reason);
+                if self.swarm.on_link_down(&peer) || !matches!(end, LinkEnd::PeerLeft) {
+                    news::report_link_end(self, peer, end, reason);
+                }
                 // If the device had dialled this node, nobody here is dialling it yet.
                 self.dial_known_devices();
                 self.forget_link(peer);
@@ -133,6 +138,7 @@ impl Node {
     pub fn disconnect_bus(&mut self) -> Option<Net> {
         self.publisher = None;
         self.stages = Stages::default();
+        self.swarm = Default::default();
         self.subscribed_albums.clear();
         for (peer, _) in self.engine.linked().collect::<Vec<_>>() {
             self.forget_link(peer);

@@ -26,10 +26,10 @@ use std::time::Duration;
 use engine::{Action, Event, Outcome};
 use messages::Failure;
 
+use crate::blobs::{BlobPart, ChunkOrder};
 use crate::news::BytesOrigin;
 use crate::small_blobs::SmallBlob;
-use crate::{disk_room, news, version_audit};
-use peer_requests::BlobPart;
+use crate::{blobs, disk_room, news, swarm, version_audit};
 
 pub use clock::{clock_ms, rfc3339};
 pub use handle::{Handle, Input};
@@ -43,14 +43,16 @@ impl Node {
         /// How long to sleep if no timer is set. Any input ends the sleep.
         const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
         loop {
+            swarm::plan_if_due(&mut self);
             self.carry_out();
             self.request_small_blobs();
             if let Some(failure) = self.fatal_failure.take() {
                 self.end().await;
                 return Err(failure);
             }
-            // Besides the engine, the stages (live votes on a filter) have timers.
-            let next_timer = [self.engine.next_timer(), self.stages.next_timer()].into_iter().flatten().min();
+            // Besides the engine, the stages (live votes on a filter) and the plans of links have timers.
+            let timers = [self.engine.next_timer(), self.stages.next_timer(), self.swarm.next_timer()];
+            let next_timer = timers.into_iter().flatten().min();
             let until_timer = next_timer.map(|at| Duration::from_millis(at.saturating_sub(self.now())));
             tokio::select! {
                 // In this order, commands and finished writes come before what peers send.
@@ -88,7 +90,11 @@ impl Node {
 
     /// Passes an event to the engine, and carries out what the engine wants then.
     pub fn feed(&mut self, event: Event) {
-        if matches!(event, Event::Fetched { outcome: Outcome::NoRoom, .. }) {
+        if matches!(
+            event,
+            Event::Fetched { outcome: Outcome::NoRoom, .. }
+                | Event::ChunksFetched { outcome: Outcome::NoRoom, .. }
+        ) {
             disk_room::on_failed_download(self);
         }
         self.engine.handle(self.now(), event);
@@ -135,6 +141,9 @@ impl Node {
                 }
                 Action::Fetch { fetch, peer, album, blob, size } => {
                     self.fetch_blob(fetch, peer, album, blob, size)
+                }
+                Action::FetchChunks { fetch, peer, album, blob, size, chunks } => {
+                    blobs::fetch_chunks(self, ChunkOrder { fetch, peer, album, blob, size, chunks })
                 }
                 Action::Changed { album, changes, mine } => {
                     news::report_changes(self, album, &changes, mine);

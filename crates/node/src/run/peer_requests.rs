@@ -10,6 +10,7 @@ use crdt::id::{BlobHash, PublicKey};
 use engine::{AskId, CallId, Event};
 
 use super::{Input, Node};
+use crate::blobs::BlobPart;
 use crate::{blobs, small_blobs};
 
 /// How many of a peer's last response times are kept.
@@ -73,6 +74,12 @@ impl Node {
         tokio::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
             let blobs = handle.blobs.clone();
+            if !blobs.has(&blob.0)
+                && let Some(download) = handle.parts.find(&blobs, blob).await
+            {
+                let sent = blobs::serve_part(download, part, reply, count_bytes).await;
+                return sent.unwrap_or_else(|error| tracing::debug!("part: {error}"));
+            }
             let is_last_chunk_sent = match part {
                 BlobPart::Chunks(chunks) => {
                     blobs::serve_chunks(blobs, blob, chunks, reply, count_bytes).await
@@ -104,12 +111,4 @@ impl Node {
             });
         });
     }
-}
-
-/// What a peer wants of a blob.
-pub(super) enum BlobPart {
-    /// The hashes of all its chunks.
-    ChunkList,
-    /// Some chunks, as pairs of first chunk and count.
-    Chunks(Vec<(u32, u32)>),
 }

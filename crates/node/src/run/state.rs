@@ -20,6 +20,7 @@ use super::{Handle, Input};
 use crate::account::Account;
 use crate::activity::RunningCommands;
 use crate::address_book::KnownDevice;
+use crate::blobs::OpenParts;
 use crate::central::CentralState;
 use crate::checkpoint::Checkpoints;
 use crate::code::answer::Codes;
@@ -33,6 +34,7 @@ use crate::refused::Refusals;
 use crate::returning::AlbumSources;
 use crate::small_blobs::SmallBlobs;
 use crate::stage::Stages;
+use crate::swarm::Swarm;
 use crate::together::{HelperService, KnownHelpers, StageResults};
 use crate::traffic_counters::{BlobTraffic, CounterBaseline};
 use crate::verify_version::Findings;
@@ -65,6 +67,9 @@ pub struct Node {
     pub entered_albums: BTreeSet<AlbumId>,
     /// Has all connections with peers; `None` while nobody is logged in.
     pub net: Option<Net>,
+    pub(crate) rate_limits: net::RateLimits,
+    /// With whom links are kept.
+    pub(crate) swarm: Swarm,
     /// Decides which devices may connect, and which albums they may read.
     pub gate: Arc<Gate>,
     /// The devices of members that this node has met or heard of.
@@ -167,6 +172,7 @@ impl Node {
             notices,
             blobs,
             decoder: config.decoder.clone(),
+            parts: OpenParts::default(),
             blob_traffic: BlobTraffic::default(),
             running_commands: RunningCommands::default(),
         };
@@ -184,6 +190,8 @@ impl Node {
             current_album: None,
             entered_albums: BTreeSet::new(),
             net: None,
+            rate_limits: net::RateLimits::default(),
+            swarm: Swarm::default(),
             gate: Arc::new(Gate::default()),
             known_devices: BTreeMap::new(),
             name_owners: NameOwners::new(),

@@ -1,7 +1,8 @@
 //! Finds out which images of this machine the linked members of an album have, for commands that wait until they do.
 //!
 //! That a file was sent says little: it may lie in a buffer, or find a full disk. So a task for each member's device asks it
-//! by `have` requests, which older programs answer too, until it has all or the [`Delivery`] is dropped.
+//! by `have` requests, which older programs answer too, until it has all or the [`Delivery`] is dropped. It leaves out what the
+//! device has told by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,7 +18,6 @@ use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::run::{Handle, Node, clock_ms};
-use crate::traffic_counters::BlobTraffic;
 
 /// Shortest pause between two rounds of questions to a device.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -79,13 +79,23 @@ pub struct Delivery {
     /// The album's digest and the engine's missing blobs when `images` was read. While they stay, so does the list.
     read_at: Option<(Digest, (u64, u64))>,
     devices: BTreeMap<PublicKey, Device>,
+    /// Positions in `images` of those whose chunks are all at linked devices, by what these have told.
+    spread: BTreeSet<usize>,
 }
 
 impl Delivery {
     /// Nobody is asked before the first [`Delivery::update`].
     pub fn new(node: &Handle, album: AlbumId, filter: ImageFilter) -> Self {
         let images = watch::Sender::new(Arc::from([]));
-        Self { node: node.clone(), album, filter, images, read_at: None, devices: BTreeMap::new() }
+        Self {
+            node: node.clone(),
+            album,
+            filter,
+            images,
+            read_at: None,
+            devices: BTreeMap::new(),
+            spread: BTreeSet::new(),
+        }
     }
 
     /// Takes in which images are here and which members are linked now.
@@ -101,12 +111,20 @@ impl Delivery {
         if let Some(images) = images.filter(|images| *images != *self.images.borrow()) {
             self.images.send_replace(images);
         }
+        let images = self.images.borrow().clone();
+        let find_spread = move |node: &mut Node| {
+            let is_spread = |(blob, size): &(BlobHash, u64)| {
+                !node.engine.held_elsewhere(blob) && node.engine.bytes_only_here(blob, *size) == 0
+            };
+            (0..images.len()).filter(|position| is_spread(&images[*position].blobs[0])).collect()
+        };
+        self.spread = self.node.with(find_spread).await?;
         self.devices.retain(|peer, _| linked.contains_key(peer));
         let Some(net) = net else { return Ok(()) };
         for (peer, user) in linked {
             self.devices.entry(peer).or_insert_with(|| {
                 let (sender, answers) = watch::channel(None);
-                let asker = Asker { net: net.clone(), peer, album, traffic: self.node.blob_traffic.clone() };
+                let asker = Asker { node: self.node.clone(), net: net.clone(), peer, album };
                 let task = tokio::spawn(asker.follow(self.images.subscribe(), sender));
                 Device { user, answers, _task: AbortOnDropHandle::new(task) }
             });
@@ -143,7 +161,7 @@ impl Delivery {
         behind
     }
 
-    /// Number of images that no linked device has confirmed. Those that are not new count only once all have answered, as they
+    /// Number of images that the linked devices have not confirmed, whole or in parts. Those that are not new count only once all have answered, as they
     /// have usually reached somebody long ago.
     pub fn unconfirmed(&self) -> u64 {
         let images = self.images.borrow();
@@ -153,6 +171,7 @@ impl Delivery {
         let have_all_answered = !answers.is_empty() && answers.len() == self.devices.len();
         let is_unconfirmed = |(position, image): &(usize, &Image)| {
             (image.is_new || have_all_answered)
+                && !self.spread.contains(position)
                 && answers.iter().all(|answers| answers.lacking.binary_search(position).is_ok())
         };
         images.iter().enumerate().filter(is_unconfirmed).count() as u64
@@ -179,10 +198,10 @@ fn linked_members(node: &Node, album: AlbumId) -> BTreeMap<PublicKey, String> {
 
 /// Asks one device.
 struct Asker {
+    node: Handle,
     net: Net,
     peer: PublicKey,
     album: AlbumId,
-    traffic: BlobTraffic,
 }
 
 impl Asker {
@@ -193,6 +212,18 @@ impl Asker {
             let (asked_about, start) = (images.borrow_and_update().clone(), Instant::now());
             let blobs = asked_about.iter().flat_map(|image| &image.blobs).map(|(blob, _)| *blob);
             let open: Vec<_> = blobs.filter(|blob| !confirmed.contains(blob)).collect();
+            let (peer, album) = (self.peer, self.album);
+            let sort = move |node: &mut Node| {
+                let is_told = |blob: &BlobHash| node.engine.has_confirmed(&peer, &album, blob);
+                let is_answered = !node.engine.awaits_stock(&peer, &album);
+                is_answered.then(|| open.into_iter().partition::<Vec<_>, _>(is_told))
+            };
+            let Ok(sorted) = self.node.with(sort).await else { return };
+            let Some((told, open)) = sorted else {
+                tokio::time::sleep(PAUSE_MIN).await;
+                continue;
+            };
+            confirmed.extend(told);
             for blobs in open.chunks(HAVE_MAX) {
                 // A device that refuses has confirmed nothing.
                 let Some(answers) = self.ask(blobs).await else { break };
@@ -226,7 +257,7 @@ impl Asker {
         let frame = replies.next().await?.ok()?;
         // Without its end mark read, the answer would fail on the other side.
         replies.next().await;
-        self.traffic.asked(self.peer, question_bytes, frame.len());
+        self.node.blob_traffic.asked(self.peer, question_bytes, frame.len());
         let Ok(Answer::Have(answers)) = decode_answer(&frame) else { return None };
         Some(answers)
     }

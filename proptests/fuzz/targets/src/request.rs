@@ -1,7 +1,7 @@
 //! Fuzz target: requests of a peer, and its answers to an engine's requests. `talk.rs` explains the lines.
 
 use crdt::id::{BlobHash, Digest};
-use engine::wire::{Call, decode_answer, decode_call, encode_answer, encode_call};
+use engine::wire::{BucketStock, Call, Holding, decode_answer, decode_call, encode_answer, encode_call};
 
 use crate::album::{ALICE, BOB, author, scene};
 use crate::talk::Talk;
@@ -41,6 +41,7 @@ pub fn seeds() -> Vec<Seed> {
     for (name, frame) in [
         ("refused", encode_answer::refused(engine::wire::RefusalCode::Denied, "no")),
         ("hashes", encode_answer::hashes(&[Digest([3; 32]); 64])),
+        ("stock", encode_answer::stock(&[None, Some(BucketStock::Some([0, 9].into_iter().collect()))])),
         ("size", encode_answer::size(7)),
         ("have", encode_answer::have(&[true, false])),
     ] {
@@ -67,6 +68,7 @@ pub fn large() -> Vec<Vec<u8>> {
         frame("ops", "0", bytes_max),
         frame("ops", "{}", bytes_max),
         frame("have", "true", bytes_max),
+        frame("stock", "null", bytes_max),
         frame("heads", "0", bytes_max),
         frame("hashes", r#""AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA""#, bytes_max),
         frame("more", "[]", bytes_max),
@@ -88,6 +90,7 @@ fn example_calls() -> Vec<(&'static str, Call)> {
     let album = alices.id();
     let head = alices.heads()[0];
     let blob = alices.blobs().next().unwrap().0;
+    let marks = serde_json::from_str(r#"["AAECAwQFBgcICQoLDAE","BAECAwQFBgcICQoLDP8"]"#).unwrap();
     vec![
         ("hello", Call::Hello { album, heads: Digest([3; 32]), facts: alices.facts_root() }),
         ("tree", Call::Tree { album, node: None }),
@@ -105,6 +108,15 @@ fn example_calls() -> Vec<(&'static str, Call)> {
         ("blobs", Call::Blobs { album, blobs: vec![blob, BlobHash([1; 32])] }),
         ("chunks", Call::Chunks { album, blob }),
         ("blob", Call::Blob { album, blob, chunks: vec![(0, 1), (7, u32::MAX)] }),
+        ("stock-what", Call::Stock { album, buckets: vec![0, u32::MAX] }),
+        (
+            "tell",
+            Call::Tell {
+                album,
+                blobs: vec![Holding { blob, whole: false, chunks: [0, 1023].into_iter().collect() }],
+                marks,
+            },
+        ),
     ]
 }
 
@@ -160,6 +172,10 @@ fn bobs_answer(bobs: &crdt::Album, call: &Call) -> Vec<Vec<u8>> {
             with_end(bobs.ops_by_refs(&refs.collect::<Vec<_>>()))
         }
         Call::Have { blobs, .. } => vec![encode_answer::have(&vec![true; blobs.len()])],
+        Call::Stock { buckets, .. } => {
+            vec![encode_answer::stock(&vec![Some(BucketStock::Each(true)); buckets.len()])]
+        }
+        Call::Tell { .. } => vec![encode_answer::end(false)],
         Call::Blobs { .. } | Call::Chunks { .. } | Call::Blob { .. } => vec![encode_answer::size(1)],
     }
 }

@@ -134,6 +134,7 @@ impl Command for Stage {
         let Self { album: album_label, act } = self;
         let label = album_label.clone();
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
+        node::swarm::join_stage(node, id).await?;
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,

@@ -224,6 +224,7 @@ fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Result<AlbumI
         let message = format!("inviting a {role} needs the role {needed_role}, and yours is {own_role}");
         return Err(Failure::new(Code::Denied, message, hint));
     }
+    node::swarm::require_room_for_member(album, None)?;
     Ok(album.id())
 }
 

@@ -150,6 +150,8 @@ impl Command for Join {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
+        // Before the code is used up. Its album is not known yet.
+        node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
         let join_try = resume_or_begin(node, &code).await?;
         // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
         // a central.

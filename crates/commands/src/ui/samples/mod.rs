@@ -207,6 +207,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             awaited: names(awaited),
             pending_images: u64::from(!ok),
             behind: awaited.iter().map(behind).collect(),
+            to_send: (!awaited.is_empty())
+                .then_some(crate::transfers::Amount { images: 2, bytes: 4_100_000 }),
         })
     };
     let list = |images, offset, total, in_album| {

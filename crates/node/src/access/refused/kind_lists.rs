@@ -28,6 +28,17 @@ pub(super) const EXPECTED: [&str; 2] = ["unknown_key", "request_denied"];
 /// Up to this many of them from one device are no reason for a warning.
 pub(super) const EXPECTED_MAX: u64 = 9;
 
+/// Kinds that say no more than that two devices did not know the same about an album's members, if the sender is a member's.
+pub(super) const MISUNDERSTANDINGS: [&str; 5] =
+    ["unknown_key", "request_denied", "gossip_foreign_album", "gossip_denied", "gossip_topic"];
+/// The same, but counted without a sender. A member who has not entered an album causes it at each link.
+pub(super) const UNENTERED: &str = "subscription_refused";
+
+/// Whether a kind also comes while nobody means harm and nothing is broken, so that people need not see it.
+pub fn is_harmless(kind: &str) -> bool {
+    MISUNDERSTANDINGS.contains(&kind) || [UNENTERED, "half_open", "handshake", "links_full"].contains(&kind)
+}
+
 /// Whether a kind is worth a warning in the log after it came this often.
 pub(super) fn is_worth_warning(kind: &str, count: u64) -> bool {
     count > EXPECTED_MAX || !EXPECTED.contains(&kind)

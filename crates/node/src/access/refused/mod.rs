@@ -12,9 +12,9 @@ use crdt::id::PublicKey;
 use serde::{Deserialize, Serialize};
 
 use crate::run::Node;
-use kind_lists::{CENTRAL_KINDS, FAULTS, is_worth_warning};
+use kind_lists::{CENTRAL_KINDS, FAULTS, MISUNDERSTANDINGS, UNENTERED, is_worth_warning};
 
-pub use kind_lists::kinds;
+pub use kind_lists::{is_harmless, kinds};
 
 /// How often each kind was refused from one device, as replies show it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -38,6 +38,8 @@ pub struct Refusals {
     senders: BTreeMap<Option<PublicKey>, SenderCounts>,
     /// What the network layer (`net::Net`, the *guard*) has counted during earlier logins. Each login starts a new one, at zero.
     ended_guards: BTreeMap<&'static str, u64>,
+    /// Counts of the [`MISUNDERSTANDINGS`], also for devices that were strangers then.
+    misunderstandings: BTreeMap<PublicKey, BTreeMap<&'static str, u64>>,
 }
 
 /// What was refused from one sender.
@@ -130,10 +132,38 @@ impl Refusals {
     }
 }
 
+/// What was refused by kind and by device, without the misunderstandings with devices that are members' by now.
+pub fn refusals(node: &Node) -> (BTreeMap<String, u64>, Vec<RefusedFrom>) {
+    let counters = node.net.as_ref().map(net::Net::counters).unwrap_or_default();
+    let (mut totals, mut from) = (node.refusals.totals(&counters), node.refused_from());
+    totals.remove(UNENTERED);
+    for (device, counts) in &node.refusals.misunderstandings {
+        let known = node.known_devices.get(device);
+        if known.is_some_and(|known| node.gate.admits(&known.certificate) && !node.is_blocked(device, known))
+        {
+            for (kind, count) in counts {
+                totals.entry((*kind).to_owned()).and_modify(|total| *total = total.saturating_sub(*count));
+            }
+            for from in from.iter_mut().filter(|from| from.device == device.hex()) {
+                from.kinds.retain(|kind, _| !counts.contains_key(&**kind));
+            }
+        }
+    }
+    totals.retain(|_, count| *count > 0);
+    from.retain(|from| !from.kinds.is_empty());
+    (totals, from)
+}
+
 impl Node {
     /// Notes that something was refused: counts it, warns the first time, and disconnects a device that sends too many
     /// faults.
     pub fn note_refusal(&mut self, kind: &'static str, sender: Option<PublicKey>, count: u64, detail: &str) {
+        let misunderstandings = &mut self.refusals.misunderstandings;
+        if let Some(device) = sender.filter(|_| MISUNDERSTANDINGS.contains(&kind))
+            && (misunderstandings.len() < DEVICES_MAX || self.known_devices.contains_key(&device))
+        {
+            *misunderstandings.entry(device).or_default().entry(kind).or_default() += count;
+        }
         // Strangers can use any number of keys, so only members' devices are counted by name.
         let sender = sender.filter(|device| self.known_devices.contains_key(device));
         let consequence = self.refusals.note(self.now(), kind, sender, count);

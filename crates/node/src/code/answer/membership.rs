@@ -106,6 +106,7 @@ pub fn grant_membership(
     if has_joined || album.role_of(&user) >= invite.role {
         return Ok(None);
     }
+    crate::swarm::require_room_for_member(album, Some((user, &name))).map_err(|it| ("denied", it.message))?;
     // If this node knows the name with another key, people have to decide who is meant. So this fails.
     node.claim_name(&name, user).map_err(|failure| ("denied", failure.message))?;
     let fact = Fact::Grant { user, role: invite.role, name, at: clock_ms(), invite: free_seat };

@@ -65,14 +65,14 @@ async fn send_list(client: &Client, list: &SignedList, identity: &Identity) -> R
 }
 
 /// An album's member list as text, with this device's signature.
-struct SignedList {
-    text: String,
+pub(crate) struct SignedList {
+    pub(crate) text: String,
     signature: Signature,
     /// The signed change that created the album and names its owner, if it is here.
     genesis: Option<Genesis>,
 }
 
-fn sign_list(album: &Album, device: &KeyPair) -> SignedList {
+pub(crate) fn sign_list(album: &Album, device: &KeyPair) -> SignedList {
     let members = album.members().filter_map(|member| {
         let (_, role) = ROLES.into_iter().find(|(role, _)| *role == member.role)?;
         Some(Member { user: member.user, name: member.name, role })

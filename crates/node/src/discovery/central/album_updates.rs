@@ -2,13 +2,15 @@
 //!
 //! A session begins with all albums. After that, an album's member list is sent when the album has changed, and the central is
 //! asked for its members' devices when the members have changed. New addresses come as pushes. A push can be lost and a list
-//! refused, so each regular update also checks [`RECHECKED_ALBUMS`] albums again, in turn.
+//! refused, so each regular update also checks [`RECHECKED_ALBUMS`] albums again, in turn. What the central sends about an album
+//! grows with its members, so a large one is checked that much more seldom.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use central::{Client, ClientError, Push};
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Digest, UserId};
+use engine::limits::LINKS_GOAL;
 
 use super::Identity;
 use super::album_lists::{fetch_listed_albums, note_listed_albums, send_member_list};
@@ -35,6 +37,10 @@ pub(crate) struct AlbumUpdates {
     updates_until_listing: usize,
     /// How many pushes the client had dropped at the last update.
     missed_pushes: u64,
+    /// Number of members of the largest album here.
+    members_max: usize,
+    /// How many regular updates pass before albums are checked again.
+    updates_until_recheck: usize,
 }
 
 /// An album here, as far as a central is concerned.
@@ -81,7 +87,11 @@ impl AlbumUpdates {
             self.searched.clear();
             self.updates_until_listing = 0;
         }
-        if is_regular || albums.len() <= RECHECKED_ALBUMS {
+        self.members_max =
+            albums.values().filter_map(|it| it.members.as_ref()).map(BTreeSet::len).max().unwrap_or(0);
+        self.updates_until_recheck = self.updates_until_recheck.saturating_sub(usize::from(is_regular));
+        if self.updates_until_recheck == 0 && (is_regular || albums.len() <= RECHECKED_ALBUMS) {
+            self.updates_until_recheck = self.updates_to_skip();
             self.recheck_next(albums.keys().copied().collect());
         }
         let mut album_count = 0;
@@ -114,14 +124,22 @@ impl AlbumUpdates {
         is_regular: bool,
     ) -> Result<(), ClientError> {
         self.updates_until_listing = self.updates_until_listing.saturating_sub(usize::from(is_regular));
-        if self.listed_count <= RECHECKED_ALBUMS || (is_regular && self.updates_until_listing == 0) {
+        let is_short = self.listed_count <= RECHECKED_ALBUMS;
+        if (is_short && self.updates_to_skip() == 0)
+            || ((is_short || is_regular) && self.updates_until_listing == 0)
+        {
             let (listed_albums, unsigned_count) = fetch_listed_albums(client, user).await?;
             self.listed_count = listed_albums.len();
-            self.updates_until_listing = self.listed_count.div_ceil(RECHECKED_ALBUMS);
+            self.updates_until_listing =
+                self.listed_count.div_ceil(RECHECKED_ALBUMS).max(self.updates_to_skip());
             // It can fail only if the node is ending.
             let _ = handle.with(move |node| note_listed_albums(node, listed_albums, unsigned_count)).await;
         }
         Ok(())
+    }
+
+    fn updates_to_skip(&self) -> usize {
+        if self.members_max > LINKS_GOAL { self.members_max.div_ceil(LINKS_GOAL) } else { 0 }
     }
 
     /// Makes the next of these sorted albums due.

@@ -57,6 +57,6 @@ pub fn members_of(node: &Node, album: &AlbumId) -> Option<BTreeSet<UserId>> {
 
 /// Whether enough of the album is here to tell this user's role in it. The album's first change alone names only the owner. If
 /// that were enough, only the owner's devices would be let in, and those may be offline for good.
-pub(super) fn has_arrived(album: Option<&Album>, me: Option<&UserId>) -> bool {
+pub(crate) fn has_arrived(album: Option<&Album>, me: Option<&UserId>) -> bool {
     album.zip(me).is_some_and(|(album, me)| album.role_of(me) > Role::None)
 }

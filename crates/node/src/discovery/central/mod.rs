@@ -39,12 +39,15 @@ use crate::more_centrals::{MoreCentrals, NamedRelays};
 use crate::relays::Relays;
 use crate::run::Node;
 
+#[cfg(test)]
+pub(crate) use album_lists::sign_list;
 pub use album_lists::{ListedAlbum, announce_members, fetch_listed_albums};
 pub(crate) use album_updates::AlbumUpdates;
 pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
 pub use machine::{central_machine, machine_off_message};
+pub(crate) use member_devices::has_arrived;
 pub use member_devices::{find_members, learn_members, members_of};
 pub use own_devices::compare_devices;
 pub use reconnecting::run;

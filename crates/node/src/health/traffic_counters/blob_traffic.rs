@@ -3,18 +3,54 @@
 //! The engine, which syncs albums, counts its own messages. Images do not pass through it: many tasks transfer them side by
 //! side, and each of them counts here.
 
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use crdt::id::PublicKey;
 use engine::{Kind, Traffic};
 
+/// The rate of downloads is that of this long a time.
+const RATE_TIME: Duration = Duration::from_secs(20);
+const SECOND: Duration = Duration::from_secs(1);
+
 /// Counts the bytes of images for each peer. Clones share their counts.
 #[derive(Clone, Default)]
-pub struct BlobTraffic(Arc<Mutex<Traffic>>);
+pub struct BlobTraffic {
+    traffic: Arc<Mutex<Traffic>>,
+    /// For each recent second with a download: its start, and the bytes that came.
+    seconds: Arc<Mutex<VecDeque<(Instant, u64)>>>,
+}
 
 impl BlobTraffic {
     pub fn received(&self, peer: PublicKey, bytes: usize) {
         self.lock().received(peer, Kind::Blobs, bytes);
+        self.count_download(bytes);
+    }
+
+    /// Counts a request for the bytes of images.
+    pub(crate) fn requested(&self, peer: PublicKey, bytes: usize) {
+        self.sent(peer, bytes);
+        self.count_download(0);
+    }
+
+    fn count_download(&self, bytes: usize) {
+        let mut seconds = self.seconds.lock().unwrap_or_else(PoisonError::into_inner);
+        match seconds.back_mut().filter(|(start, _)| start.elapsed() < SECOND) {
+            Some((_, sum)) => *sum += bytes as u64,
+            None => {
+                seconds.retain(|(start, _)| start.elapsed() < RATE_TIME);
+                seconds.push_back((Instant::now(), bytes as u64));
+            }
+        }
+    }
+
+    /// Bytes a second that have come lately.
+    pub fn download_rate(&self) -> u64 {
+        let seconds = self.seconds.lock().unwrap_or_else(PoisonError::into_inner);
+        let time = seconds.front().map_or(SECOND, |(start, _)| start.elapsed().clamp(SECOND, RATE_TIME));
+        let bytes = seconds.iter().filter(|(start, _)| start.elapsed() < RATE_TIME).map(|(_, bytes)| bytes);
+        (bytes.sum::<u64>() as f64 / time.as_secs_f64()) as u64
     }
 
     pub fn sent(&self, peer: PublicKey, bytes: usize) {
@@ -35,6 +71,6 @@ impl BlobTraffic {
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Traffic> {
         // Counters are valid at any moment, so a panic elsewhere does not matter.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.traffic.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

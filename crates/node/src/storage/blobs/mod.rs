@@ -6,8 +6,10 @@
 //!
 //! The [`Outcome`] tells the engine how it ended: `Wrong` blames the peer for false bytes, `NotThere` says that the peer does not
 //! have them, `Broken` that the transfer failed. The peer's side is in `serving`; small blobs are fetched by `small_blobs`.
+//! Mostly the engine asks for only some chunks of a blob at a time: see `parts`.
 
 mod blocking_pool;
+mod parts;
 mod serving;
 
 use std::time::{Duration, Instant};
@@ -21,6 +23,8 @@ use store::{Blobs, CHUNK_BYTES, Part, PartError};
 use crate::run::{Handle, Input, Node};
 
 pub use blocking_pool::blocking;
+pub(crate) use parts::{ChunkOrder, OpenParts, fetch_chunks, find_parts};
+pub(crate) use serving::{BlobPart, serve_part};
 pub use serving::{discard_if_damaged, serve_chunk_list, serve_chunks};
 
 /// How often a fetch that waits for a frame looks for a better source.
@@ -55,7 +59,9 @@ pub async fn fetch(
     blob: BlobHash,
     size: u64,
 ) -> Outcome {
-    let source = BlobSource { net, peer, handle, blobs: vec![blob] };
+    // It may have been begun with a false size.
+    handle.parts.close(blob);
+    let source = BlobSource { net, peer, handle, blobs: vec![blob], chunk_fetch: None };
     match source.fetch(&handle.blobs, album, blob, size).await {
         Ok(()) => Outcome::Done,
         // The blob may have come in another way meanwhile.
@@ -70,12 +76,14 @@ pub(crate) struct BlobSource<'a> {
     pub peer: PublicKey,
     pub handle: &'a Handle,
     pub blobs: Vec<BlobHash>,
+    /// If only some chunks are fetched: the engine's number for that.
+    pub chunk_fetch: Option<FetchId>,
 }
 
 impl BlobSource<'_> {
     pub async fn request(&self, call: &Call) -> Result<Replies, Outcome> {
         let body = encode_call(call);
-        self.handle.blob_traffic.sent(self.peer, body.len());
+        self.handle.blob_traffic.requested(self.peer, body.len());
         self.net.request(self.peer, body).await.map_err(|_| Outcome::Broken)
     }
 
@@ -93,8 +101,10 @@ impl BlobSource<'_> {
         loop {
             tokio::time::sleep(SOURCE_CHECK_INTERVAL).await;
             let (blobs, waited_ms) = (self.blobs.clone(), start.elapsed().as_millis() as u64);
-            let has_better = move |node: &mut Node| {
-                blobs.iter().any(|blob| node.engine.has_better_source(blob, waited_ms))
+            let chunk_fetch = self.chunk_fetch;
+            let has_better = move |node: &mut Node| match chunk_fetch {
+                Some(fetch) => !node.engine.is_fetch_needed(fetch),
+                None => blobs.iter().any(|blob| node.engine.has_better_source(blob, waited_ms)),
             };
             if self.handle.with(has_better).await.unwrap_or(true) {
                 return;
@@ -142,22 +152,13 @@ impl BlobSource<'_> {
         let blobs = blobs.clone();
         // `part` is the unfinished file. It has the chunks that came earlier, perhaps from another peer.
         let part = blocking(move || blobs.part_begin(&blob.0, size)).await.map_err(disk_outcome)?;
-        if part.needs_list() {
-            // The hashes of the chunks are not here yet.
-            let mut replies = self.request(&Call::Chunks { album, blob }).await?;
-            if self.next_size(&mut replies).await? != size {
-                return Err(Outcome::Wrong);
-            }
-            let hashes = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
-            let part = part.clone();
-            blocking(move || part.set_list(hashes.as_chunks::<32>().0)).await.map_err(disk_outcome)?;
-        }
+        self.fetch_list(&part, album, blob, Outcome::Wrong).await?;
         loop {
             let missing = part.missing();
             if missing.is_empty() {
                 break;
             }
-            let received_count = self.fetch_chunks(&part, album, blob, &missing).await?;
+            let received_count = self.fetch_chunks(&part, album, blob, &missing, Outcome::Wrong).await?;
             // Without progress, the same chunks would be asked for again and again.
             if received_count == 0 || part.missing() == missing {
                 return Err(Outcome::Broken);
@@ -167,6 +168,26 @@ impl BlobSource<'_> {
         Ok(())
     }
 
+    /// Gets the hashes of the chunks, if they are not here yet. Fails with `false_size` if the peer states another size.
+    async fn fetch_list(
+        &self,
+        part: &Part,
+        album: AlbumId,
+        blob: BlobHash,
+        false_size: Outcome,
+    ) -> Result<(), Outcome> {
+        if !part.needs_list() {
+            return Ok(());
+        }
+        let mut replies = self.request(&Call::Chunks { album, blob }).await?;
+        if self.next_size(&mut replies).await? != part.size() {
+            return Err(false_size);
+        }
+        let hashes = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
+        let part = part.clone();
+        blocking(move || part.set_list(hashes.as_chunks::<32>().0)).await.map_err(disk_outcome)
+    }
+
     /// Asks for the first of the `missing` chunks, and writes those that come into `part`. Returns how many came.
     async fn fetch_chunks(
         &self,
@@ -174,6 +195,7 @@ impl BlobSource<'_> {
         album: AlbumId,
         blob: BlobHash,
         missing: &[std::ops::Range<u32>],
+        false_size: Outcome,
     ) -> Result<u32, Outcome> {
         let mut replies = self.request(&Call::Blob { album, blob, chunks: next_chunks(missing) }).await?;
         let mut received_count = 0;
@@ -189,8 +211,14 @@ impl BlobSource<'_> {
                 return Err(Outcome::NotThere);
             }
             let (part, bytes) = (part.clone(), bytes.to_vec());
-            blocking(move || part.write_chunk(index, &bytes)).await.map_err(disk_outcome)?;
+            match blocking(move || part.write_chunk(index, &bytes)).await {
+                Err(PartError::FalseSize { .. }) => return Err(false_size),
+                written => written.map_err(disk_outcome)?,
+            };
             received_count += 1;
+            if received_count > CHUNKS_PER_REQUEST {
+                return Err(Outcome::Wrong);
+            }
         }
         Ok(received_count)
     }
@@ -221,6 +249,8 @@ fn disk_outcome(error: PartError) -> Outcome {
         | PartError::FalseSize { .. }
         | PartError::TooLarge { .. } => Outcome::Wrong,
         PartError::DiskFull { .. } => Outcome::NoRoom,
+        // Another fetch has completed the blob.
+        PartError::Here { .. } | PartError::Ended { .. } => Outcome::Broken,
         error => {
             tracing::warn!("blob: {error}");
             Outcome::Broken

@@ -7,11 +7,51 @@
 use crdt::id::BlobHash;
 use engine::Event;
 use engine::wire::{RefusalCode, encode_answer};
-use net::Responder;
-use store::{BlobError, Blobs};
+use net::{ReplyError, Responder};
+use store::{BlobError, Blobs, Part};
 
 use super::blocking_pool::blocking;
 use crate::run::{Handle, Input};
+
+/// What a peer wants of a blob.
+pub(crate) enum BlobPart {
+    /// The hashes of all its chunks.
+    ChunkList,
+    /// Some chunks, as pairs of first chunk and count.
+    Chunks(Vec<(u32, u32)>),
+}
+
+/// Answers out of a download that is not complete. The answer ends with a refusal at the first chunk that is not here.
+pub(crate) async fn serve_part(
+    download: Part,
+    wanted: BlobPart,
+    mut reply: Responder,
+    count_bytes: impl Fn(usize),
+) -> Result<(), ReplyError> {
+    let refusal = || encode_answer::refused(RefusalCode::NotFound, "those bytes are not here");
+    match (wanted, download.list()) {
+        (_, None) => reply.send(&refusal()).await?,
+        (BlobPart::ChunkList, Some(list)) => {
+            for frame in [encode_answer::size(download.size()), list.concat()] {
+                reply.send(&frame).await?;
+                count_bytes(frame.len());
+            }
+        }
+        (BlobPart::Chunks(runs), _) => {
+            for index in runs.into_iter().flat_map(|(first, count)| first..first.saturating_add(count)) {
+                let download = download.clone();
+                let Some(bytes) = blocking(move || download.read_chunk(index)).await else {
+                    reply.send(&refusal()).await?;
+                    break;
+                };
+                let frame = [&index.to_le_bytes()[..], &bytes].concat();
+                reply.send(&frame).await?;
+                count_bytes(frame.len());
+            }
+        }
+    }
+    reply.finish().await
+}
 
 /// Answers with a blob's size and the hashes of its chunks. `count_bytes` is called with the size of each frame.
 pub async fn serve_chunk_list(

@@ -29,8 +29,13 @@ pub(super) async fn fetch_group(
     group: &[SmallBlob],
 ) -> Option<Vec<Outcome>> {
     let Some(net) = net else { return Some(vec![Outcome::Broken; group.len()]) };
-    let source =
-        BlobSource { net, peer, handle, blobs: group.iter().map(|small_blob| small_blob.blob).collect() };
+    let source = BlobSource {
+        net,
+        peer,
+        handle,
+        blobs: group.iter().map(|small_blob| small_blob.blob).collect(),
+        chunk_fetch: None,
+    };
     let mut received = source.request_group(group).await?;
     // The blobs that came with the right hash are stored together, with one disk sync.
     let positions: Vec<usize> =

@@ -148,7 +148,10 @@ impl Dispatcher {
     /// same again. A device that sent wrong pixels counts as gone.
     pub(super) async fn update_devices_and_parts(&mut self) {
         let album = self.album;
-        let read_helpers = move |node: &mut crate::run::Node| (node.helpers(&album), node.config.share_work);
+        let read_helpers = move |node: &mut crate::run::Node| {
+            crate::swarm::keep_helpers(node, album);
+            (node.helpers(&album), node.config.share_work)
+        };
         let Ok((helpers, shares_work)) = self.node.with(read_helpers).await else { return };
         // This machine always takes part in its own commands, but in a stage's result only if it shares work, or if no other does.
         if !self.crew.is_shared() || shares_work || helpers.is_empty() {

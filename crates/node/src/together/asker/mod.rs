@@ -99,6 +99,10 @@ impl SharedWork {
         own_key: PublicKey,
     ) -> Self {
         let is_stage_result = crew.is_shared();
+        // Those who share work on a stage take part in it, and so are linked.
+        if !is_stage_result {
+            crate::swarm::call_helpers(node, album).await;
+        }
         let (order_sender, orders) = mpsc::unbounded_channel();
         let (helpers_sender, helpers) = watch::channel(Vec::new());
         let mut dispatcher =

@@ -1,0 +1,125 @@
+//! What is left to download and to send, in images and bytes, for `status` and `sync`; and the wait for one image that somebody
+//! has opened.
+
+use node::delivery::is_new;
+use tokio::time::{Instant, sleep};
+
+use crate::api::Progress;
+use crate::prelude::*;
+use crate::sync::has_other_members;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How long a command waits for an image of which nothing arrives. A chunk takes 7 s at 300 kbit/s.
+const STALL_WAIT: Duration = Duration::from_secs(60);
+/// How long it waits in a large album for a member who has the image to be found.
+const SEARCH_WAIT: Duration = Duration::from_secs(10);
+
+/// Some images, and the bytes of them and their previews that have yet to travel.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub struct Amount {
+    pub images: u64,
+    pub bytes: u64,
+}
+
+impl Amount {
+    fn add(&mut self, is_image: bool, bytes: u64) {
+        self.images += u64::from(is_image);
+        self.bytes = self.bytes.saturating_add(bytes);
+    }
+
+    /// `3 images, 8.1 MB`
+    pub(crate) fn text(&self) -> String {
+        format!("{}, {}", human::count(self.images, "image", "images"), human::bytes(self.bytes))
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Transfers {
+    /// What is not here.
+    pub missing: Amount,
+    /// As much of that as can come now.
+    pub coming: Amount,
+    /// Of this user's images in shared albums: what no other device is known to have.
+    pub unsent: Amount,
+    /// Whether the user has added images to a shared album since the node started.
+    pub has_new_images: bool,
+}
+
+impl Transfers {
+    /// A file that several images have counts once.
+    pub(crate) fn of<'a>(node: &Node, albums: impl Iterator<Item = &'a Album>) -> Self {
+        let (engine, me) = (&node.engine, node.user());
+        let (mut transfers, mut counted) = (Self::default(), BTreeSet::new());
+        for album in albums {
+            let is_shared = has_other_members(node, album) || !engine.standing(&album.id()).is_empty();
+            for view in album.images() {
+                let is_own = is_shared && Some(view.user) == me;
+                let is_new = is_own && is_new(node, &view);
+                transfers.has_new_images |= is_new;
+                let preview = view.image.preview.map(|preview| (preview.hash, preview.size, false));
+                for (blob, size, is_image) in
+                    [(view.image.hash, view.image.size, true)].into_iter().chain(preview)
+                {
+                    // An older program is not asked which previews it had before this node started.
+                    let may_be_unsent =
+                        is_own && (is_image || is_new) && engine.copies(&blob).next().is_none();
+                    if !engine.is_here(&blob) && counted.insert(blob) {
+                        transfers.missing.add(is_image, engine.missing_bytes(&blob));
+                        if engine.may_come(&blob) {
+                            transfers.coming.add(is_image, engine.missing_bytes(&blob));
+                        }
+                    } else if may_be_unsent && counted.insert(blob) {
+                        let bytes = engine.bytes_only_here(&blob, size);
+                        transfers.unsent.add(is_image && bytes > 0, bytes);
+                    }
+                }
+            }
+        }
+        transfers
+    }
+}
+
+/// Has a file downloaded before all others, if it is not here.
+pub(crate) fn hurry(node: &Handle, blob: BlobHash) {
+    node.enqueue(move |node| {
+        if !node.engine.is_here(&blob) {
+            let now = node.now();
+            node.engine.hurry(now, blob);
+        }
+    });
+}
+
+/// As [`hurry`], and waits until the file is here or cannot come now.
+pub(crate) async fn download(
+    node: &Handle,
+    blob: BlobHash,
+    name: &str,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    hurry(node, blob);
+    let (began, mut last_change) = (Instant::now(), None);
+    let read = move |node: &mut Node| {
+        let engine = &node.engine;
+        let names_it = |id: &AlbumId| engine.album(id).is_some_and(|album| album.names_blob(&blob));
+        let is_searched = engine.large_albums().any(|id| names_it(&id)) && engine.linked().next().is_some();
+        (!engine.is_here(&blob)).then(|| (engine.missing_bytes(&blob), engine.may_come(&blob), is_searched))
+    };
+    let mut total = 0;
+    while let Some((missing, may_come, is_searched)) = node.with(read).await? {
+        total = total.max(missing);
+        last_change.take_if(|(bytes, _)| *bytes != missing);
+        let (_, changed_at) = last_change.get_or_insert((missing, Instant::now()));
+        let has_hope = may_come || (is_searched && began.elapsed() < SEARCH_WAIT);
+        if !has_hope || changed_at.elapsed() > STALL_WAIT || progress_sender.is_closed() {
+            break;
+        }
+        let _ = progress_sender.try_send(Progress::new(
+            format!("downloading {name}"),
+            total - missing,
+            total,
+            "bytes",
+        ));
+        sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}
