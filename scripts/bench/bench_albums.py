@@ -5,7 +5,6 @@ Arguments: the program, an empty folder, rounds, small pictures, entries of the 
 
 import hashlib
 import json
-import os
 import pathlib
 import shutil
 import statistics
@@ -15,6 +14,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "lib"))
 import small_jpegs
+from loopback import Peers
 from syncthing import Device, until
 
 program, folder, rounds, pictures, entries = sys.argv[1], pathlib.Path(sys.argv[2]), *map(int, sys.argv[3:6])
@@ -31,50 +31,8 @@ def timed(name, work):
     return result
 
 
-class Peers:
-    """Users of one central, each with a home of their own."""
-
-    def __init__(self, at):
-        self.at = at
-        at.mkdir()
-        (at / "pw").write_text("a password of benches\n")
-        self.env = {**os.environ, "XDG_RUNTIME_DIR": str(at), "XDG_CONFIG_HOME": str(at / "config")}
-        self.env["CALOTYPE_CENTRAL_DIR"] = str(at / "central")
-        self.running = {}
-
-    def run(self, user, *words, **more):
-        command = [program, "--home", self.at / user, "--no-lan", "--no-mdns", *words]
-        return subprocess.run(command, env=self.env, cwd=self.at, check=True, **{**QUIET, **more})
-
-    def up(self, user):
-        ready = self.at / f"{user}.ready"
-        ready.unlink(missing_ok=True)
-        command = [program, "--home", self.at / user, "--no-lan", "--no-mdns", "up", "--user", user, "--register"]
-        command += ["--password-file", "pw", "--ready-file", ready]
-        self.running[user] = subprocess.Popen(command, env=self.env, cwd=self.at, **QUIET)
-        until(ready.exists)
-
-    def down(self, user):
-        process = self.running.pop(user)
-        process.terminate()
-        process.wait()
-
-    def join(self, user):
-        self.run("a", "add-user", user)
-        self.run(user, "enter-album", "trip")
-
-    def all_at(self, user):
-        """Waits until all entries are listed there and their bytes are there."""
-        blobs = lambda of: sum(len(files) for _, _, files in os.walk(self.at / of / "blobs"))
-        until(lambda: blobs(user) >= blobs("a") >= pictures)
-
-    def resident_mb(self, user):
-        status = pathlib.Path(f"/proc/{self.running[user].pid}/status").read_text()
-        return int(status.split("VmRSS:")[1].split()[0]) / 1000
-
-
 def ours(at):
-    peers = Peers(at)
+    peers = Peers(program, at)
     peers.up("a")
     peers.up("b")
     peers.run("a", "create-album", "trip")
@@ -82,7 +40,7 @@ def ours(at):
 
     def add():
         peers.run("a", "add-image", source)
-        peers.all_at("b")
+        peers.all_at("b", pictures)
 
     timed("add", add)
     timed("known", lambda: peers.run("a", "add-image", source))
@@ -91,7 +49,7 @@ def ours(at):
 
     def join():
         peers.join("c")
-        peers.all_at("c")
+        peers.all_at("c", pictures)
 
     timed("newcomer", join)
     for user in list(peers.running):
@@ -126,7 +84,7 @@ def others(at):
 
 def large(at):
     """An album whose bytes are elsewhere, made by a script."""
-    peers = Peers(at)
+    peers = Peers(program, at)
     peers.up("a")
     peers.run("a", "create-album", "trip")
     peers.down("a")

@@ -1,4 +1,4 @@
-"""Syncthing on loopback, as a peer of our benchmarks: it announces itself to nobody, and uses no relay, port mapping, report or upgrade."""
+"""Syncthing on loopback or in network namespaces, as a peer of our benchmarks: it announces itself to nobody, and uses no relay, port mapping, report or upgrade."""
 
 import json
 import os
@@ -21,7 +21,8 @@ def free_port():
 class Device:
     """One that shares the folder `shared` with others."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, address="127.0.0.1", namespace=None):
+        self.address, self.inside = address, ["ip", "netns", "exec", namespace] if namespace else []
         self.home, self.shared = pathlib.Path(folder) / "home", pathlib.Path(folder) / "shared"
         self.shared.mkdir(parents=True)
         (self.shared / ".stfolder").mkdir()
@@ -31,7 +32,7 @@ class Device:
 
     def start(self, others):
         devices = "".join(
-            f'<device id="{it.id}" name="{it.port}"><address>tcp://127.0.0.1:{it.port}</address></device>'
+            f'<device id="{it.id}" name="{it.port}"><address>tcp://{it.address}:{it.port}</address></device>'
             for it in [self, *others]
         )
         members = "".join(f'<device id="{it.id}"/>' for it in [self, *others])
@@ -43,17 +44,21 @@ class Device:
             <folder id="shared" path="{self.shared}" type="sendreceive" rescanIntervalS="0" fsWatcherEnabled="false">{members}</folder>
             {devices}
             <gui enabled="true" tls="false"><address>127.0.0.1:{self.api}</address><apikey>{KEY}</apikey></gui>
-            <options><listenAddress>tcp://127.0.0.1:{self.port}</listenAddress>{options}<urAccepted>-1</urAccepted>
+            <options><listenAddress>tcp://{self.address}:{self.port}</listenAddress>{options}<urAccepted>-1</urAccepted>
             <autoUpgradeIntervalH>0</autoUpgradeIntervalH><reconnectionIntervalS>1</reconnectionIntervalS></options>
             </configuration>"""
         )
-        command = ["syncthing", "serve", "--home", self.home, "--no-browser", "--no-restart", "--no-upgrade"]
+        command = [*self.inside, "syncthing", "serve", "--home", self.home, "--no-browser", "--no-restart", "--no-upgrade"]
         self.process = subprocess.Popen(
             command, env={**os.environ, "STNOUPGRADE": "1"}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
         )
         until(lambda: self.ask("system/ping"))
 
     def ask(self, what, post=False):
+        if self.inside:
+            curl = ["curl", "-sfX", "POST" if post else "GET", "-H", f"X-API-Key: {KEY}", f"http://127.0.0.1:{self.api}/rest/{what}"]
+            answer = subprocess.run([*self.inside, *curl], capture_output=True)
+            return None if answer.returncode else json.loads(answer.stdout or "{}") or True
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.api}/rest/{what}", method="POST" if post else "GET", headers={"X-API-Key": KEY}
         )
@@ -64,8 +69,11 @@ class Device:
             return None
 
     def is_linked(self):
+        return self.links() > 0
+
+    def links(self):
         told = self.ask("system/connections") or {}
-        return any(it["connected"] for it in told.get("connections", {}).values())
+        return sum(it["connected"] for it in told.get("connections", {}).values())
 
     def has(self, files):
         told = self.ask("db/status?folder=shared") or {}
