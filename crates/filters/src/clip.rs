@@ -8,7 +8,8 @@
 //! `equalize`, begins a new chain. Each chain keeps its result, and the rows that it made again are the changed rows of the next.
 //!
 //! Each frame gets the result that it would get as a single picture. The exception is `style`, which paints similar frames with
-//! the same settings, so that the clip does not flicker ([`painting::ClipLook`]).
+//! the same settings, so that the clip does not flicker ([`painting::ClipLook`]). To paint a clip on several machines, one
+//! finds the looks of all frames ([`LookFollower`]), and the others begin at any frame ([`ClipFilter::resume`]).
 
 use std::ops::{ControlFlow, Range};
 
@@ -27,6 +28,45 @@ pub struct ClipFilter {
     last_frame: Option<Raster>,
     /// The steps of the recipe. Each chain reads the result of the one before, the first one the frame.
     chains: Vec<CachedChain>,
+    /// The looks for the first frame, if that is not the first of its clip.
+    first_looks: std::vec::IntoIter<i64>,
+    /// Nothing is computed that no look depends on.
+    wants_looks_only: bool,
+}
+
+/// Finds the looks of a clip's frames, at a small part of the cost of painting them. Only the steps before the last one that
+/// paints are computed.
+pub struct LookFollower(ClipFilter);
+
+impl LookFollower {
+    /// Follows the frames of one clip.
+    pub fn new(recipe: Recipe) -> LookFollower {
+        LookFollower(ClipFilter { wants_looks_only: true, ..ClipFilter::new(recipe) })
+    }
+
+    /// Takes the next frame into account.
+    ///
+    /// # Errors
+    /// As [`Recipe::apply`].
+    pub fn follow_frame(
+        &mut self,
+        frame: &Raster,
+        progress: &mut dyn FnMut(Progress) -> ControlFlow<()>,
+    ) -> Result<(), FilterError> {
+        self.0.take_frame(frame, progress)
+    }
+
+    /// The looks of the last frame, for [`ClipFilter::resume`]. Empty if the recipe does not paint.
+    pub fn looks(&mut self) -> Vec<i64> {
+        let mut numbers = Vec::new();
+        for look in self.0.chains.iter_mut().filter_map(|chain| chain.plans[0].look()) {
+            look.change_numbers(&mut |number| {
+                numbers.push(number);
+                number
+            });
+        }
+        numbers
+    }
 }
 
 /// Steps that run together band by band ([`chain`]), and their result for the last frame.
@@ -38,7 +78,20 @@ struct CachedChain {
 impl ClipFilter {
     /// Filters the frames of one clip with `recipe`.
     pub fn new(recipe: Recipe) -> ClipFilter {
-        ClipFilter { recipe, band_rows: None, last_frame: None, chains: Vec::new() }
+        ClipFilter::resume(recipe, Vec::new())
+    }
+
+    /// Filters a clip from the frame on that has these [`LookFollower::looks`], with the results that it would have after all
+    /// frames before.
+    pub fn resume(recipe: Recipe, looks: Vec<i64>) -> ClipFilter {
+        ClipFilter {
+            recipe,
+            band_rows: None,
+            last_frame: None,
+            chains: Vec::new(),
+            first_looks: looks.into_iter(),
+            wants_looks_only: false,
+        }
     }
 
     /// Like [`ClipFilter::new`], but computes bands of `rows` rows of the result (at least 1), as [`Recipe::apply_in_bands`] does.
@@ -56,6 +109,16 @@ impl ClipFilter {
         frame: &Raster,
         progress: &mut dyn FnMut(Progress) -> ControlFlow<()>,
     ) -> Result<&Raster, FilterError> {
+        self.take_frame(frame, progress)?;
+        let result = self.chains.last().and_then(|chain| chain.result.as_ref());
+        Ok(result.expect("a recipe has at least one step"))
+    }
+
+    fn take_frame(
+        &mut self,
+        frame: &Raster,
+        progress: &mut dyn FnMut(Progress) -> ControlFlow<()>,
+    ) -> Result<(), FilterError> {
         let has_same_format =
             |last: &Raster| last.shape() == frame.shape() && last.samples.bits() == frame.samples.bits();
         let changed_rows = match self.last_frame.take().filter(has_same_format) {
@@ -74,9 +137,7 @@ impl ClipFilter {
         if outcome.is_err() {
             self.last_frame = None;
         }
-        outcome?;
-        let result = self.chains.last().and_then(|chain| chain.result.as_ref());
-        Ok(result.expect("a recipe has at least one step"))
+        outcome
     }
 
     /// Forgets all results, and prepares the chains for frames of this size and depth.
@@ -88,6 +149,8 @@ impl ClipFilter {
                 Some(chain) if plan.can_stream() => chain.plans.push(plan),
                 _ => self.chains.push(CachedChain { plans: vec![plan], result: None }),
             }
+        }
+        while self.wants_looks_only && self.chains.pop_if(|chain| chain.plans[0].look().is_none()).is_some() {
         }
         self.last_frame = Some(frame.clone());
         Ok(())
@@ -102,7 +165,8 @@ impl ClipFilter {
         let total = self.chains.iter().map(CachedChain::height).map(u64::from).sum();
         let mut rows_of_chains_before = 0;
         let mut source = self.last_frame.as_ref();
-        for chain in &mut self.chains {
+        let chain_count = self.chains.len();
+        for (number, chain) in (1..).zip(&mut self.chains) {
             if changed_rows.is_empty() {
                 // This chain and all later ones keep their results.
                 break;
@@ -110,8 +174,15 @@ impl ClipFilter {
             let Some(changed_source) = source else { break };
             let mut report_rows =
                 |rows| progress(Progress { done: rows_of_chains_before + u64::from(rows), total });
+            let has_new_tables =
+                chain.update_tables(changed_source, &mut self.first_looks, &mut report_rows)?;
+            if self.wants_looks_only && number == chain_count {
+                break;
+            }
+            // New tables change every row of the result. Only `style` often keeps those of the frame before.
+            let only_changes = (!has_new_tables).then_some(&changed_rows[..]);
             changed_rows =
-                chain.filter_changes(changed_source, &changed_rows, self.band_rows, &mut report_rows)?;
+                chain.filter_changes(changed_source, only_changes, self.band_rows, &mut report_rows)?;
             rows_of_chains_before += u64::from(chain.height());
             source = chain.result.as_ref();
         }
@@ -124,21 +195,31 @@ impl CachedChain {
         chain::result_shape(&self.plans).height
     }
 
-    /// Computes the rows of the result that depend on the changed rows of the source, and returns which rows these are.
+    /// Surveys the whole frame if the first step computes its tables from that, as from a histogram. Its look takes its numbers from
+    /// `looks`, as long as there are any. Returns whether the tables may have changed.
+    fn update_tables(
+        &mut self,
+        source: &Raster,
+        looks: &mut dyn Iterator<Item = i64>,
+        report_rows: &mut dyn FnMut(u32) -> ControlFlow<()>,
+    ) -> Result<bool, FilterError> {
+        let plan = &mut self.plans[0];
+        let Some(survey) = survey_pass::survey_source(plan, source, report_rows)? else { return Ok(false) };
+        let has_new_tables = plan.update_tables(&survey);
+        if let Some(look) = plan.look() {
+            look.change_numbers(&mut |own| looks.next().unwrap_or(own));
+        }
+        Ok(has_new_tables)
+    }
+
+    /// Computes the rows of the result that depend on the changed rows of the source, or all rows, and returns which rows these are.
     fn filter_changes(
         &mut self,
         source: &Raster,
-        changed_rows: &[Range<u32>],
+        changed_rows: Option<&[Range<u32>]>,
         band_rows: Option<u32>,
         report_rows: &mut dyn FnMut(u32) -> ControlFlow<()>,
     ) -> Result<Vec<Range<u32>>, FilterError> {
-        // The first step may need a survey of the whole frame, such as a histogram, to compute its tables from.
-        let survey = survey_pass::survey_source(&self.plans[0], source, report_rows)?;
-        // New tables change every row of the result. Only `style` often keeps those of the frame before.
-        let has_new_tables = match survey {
-            Some(survey) => self.plans[0].update_tables(&survey),
-            None => false,
-        };
         let Some(result) = &mut self.result else {
             let result = chain::run(&self.plans, source, band_rows, report_rows)?;
             let rows = all_rows(result.height);
@@ -146,7 +227,7 @@ impl CachedChain {
             return Ok(rows);
         };
         let outdated_rows =
-            if has_new_tables { all_rows(result.height) } else { dependent_rows(&self.plans, changed_rows) };
+            changed_rows.map_or_else(|| all_rows(result.height), |rows| dependent_rows(&self.plans, rows));
         let mut rows_before = 0;
         for rows in &outdated_rows {
             let mut report = |rows_done: u32| report_rows(rows_before + rows_done);
@@ -311,6 +392,35 @@ mod tests {
             chain::run(painting_steps, &frames[1], None, &mut |_| ControlFlow::Continue(())).unwrap(),
             made[1]
         );
+    }
+
+    /// The light changes slowly, so that the look moves; some frames stand still.
+    #[test]
+    fn a_clip_can_be_resumed_at_any_frame() {
+        let frame = |number: u32| {
+            let samples = (0..24 * 16 * 3_u32).map(|n| (n * n % 151 + number / 2 * 5) as u8).collect();
+            Raster::new(24, 16, Channels::Rgb, Samples::U8(samples)).unwrap()
+        };
+        let frames: Vec<Raster> = (0..32).map(frame).collect();
+        let filter_all = |mut filter: ClipFilter, frames: &[Raster]| -> Vec<Raster> {
+            frames.iter().map(|frame| filter.filter_frame(frame, &mut go_on).unwrap().clone()).collect()
+        };
+        for recipe in ["style:starry", "sepia+style:ink+style:wave+equalize", "backdrop:style:starry"] {
+            let recipe: Recipe = recipe.parse().unwrap();
+            let expected = filter_all(ClipFilter::new(recipe.clone()), &frames);
+            let mut follower = LookFollower::new(recipe.clone());
+            for (number, frame) in frames.iter().enumerate() {
+                follower.follow_frame(frame, &mut go_on).unwrap();
+                if [19, 28].contains(&number) {
+                    let resumed = ClipFilter::resume(recipe.clone(), follower.looks());
+                    assert!(
+                        filter_all(resumed, &frames[number..]) == expected[number..],
+                        "{recipe} from {number}"
+                    );
+                }
+            }
+            assert!(filter_all(ClipFilter::new(recipe), &frames[28..29])[0] != expected[28]);
+        }
     }
 
     #[test]

@@ -75,7 +75,7 @@ use pipeline::{bands, chain, memory, plan, rows, stream, stripes, survey, survey
 pub use angle::Angle;
 pub use backdrop::Backdrop;
 pub use catalog::{Choice, FilterInfo, catalog};
-pub use clip::ClipFilter;
+pub use clip::{ClipFilter, LookFollower};
 pub use crop::Crop;
 pub use draft::{Draft, PictureFeature};
 pub use equalize::replace_luma;

@@ -125,6 +125,10 @@ macro_rules! filters {
                 match self { $(Self::$Name(filter, tables) => filter.update_tables(survey, tables),)* }
             }
 
+            pub fn look(&mut self) -> Option<&mut style::CurrentLook> {
+                match self { $(Self::$Name(filter, tables) => filter.look(tables),)* }
+            }
+
             pub fn source_rows(&self, source: Shape, rows: Range<u32>) -> Range<u32> {
                 match self { $(Self::$Name(filter, tables) => filter.source_rows(tables, source, rows),)* }
             }

@@ -54,6 +54,15 @@ impl ClipLook {
         &self.look
     }
 
+    /// Replaces each number of its state by what `change` makes of it, always in the same order. So one machine can read the
+    /// numbers, and another one write them into a look of the same style and go on from there.
+    pub fn change_numbers(&mut self, change: &mut dyn FnMut(i64) -> i64) {
+        self.look.0.iter_mut().for_each(|norm| norm.change_numbers(change));
+        let cells = self.look_cells.iter_mut().chain(&mut self.last_frame_cells).flatten();
+        cells.for_each(|color| *color = change(i64::from(*color)) as i32);
+        self.frames_since_change = change(self.frames_since_change.into()) as u32;
+    }
+
     /// Takes the next frame into account. Returns whether the look changed.
     pub fn follow_frame(&mut self, style: Style, frame: &Sketch) -> bool {
         let frame_cells = cells(frame);

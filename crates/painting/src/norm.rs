@@ -50,6 +50,12 @@ impl Norm {
         }
     }
 
+    /// Replaces each factor and then each offset by what `change` makes of it.
+    pub fn change_numbers(&mut self, change: &mut dyn FnMut(i64) -> i64) {
+        self.factors.as_flattened_mut().iter_mut().for_each(|it| *it = change(i64::from(*it)) as i32);
+        self.offsets.as_flattened_mut().iter_mut().for_each(|it| *it = change(*it));
+    }
+
     /// Normalises the eight sums of group `group`.
     #[inline(always)]
     fn normalise_group(&self, group: usize, sums: &Lanes) -> Lanes {

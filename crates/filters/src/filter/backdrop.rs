@@ -110,6 +110,10 @@ impl Filter for Backdrop {
         true
     }
 
+    fn look<'a>(&self, tables: &'a mut Self::Tables) -> Option<&'a mut super::style::CurrentLook> {
+        tables.as_mut()?.inner_filter.look()
+    }
+
     fn source_rows(
         &self,
         tables: &Option<Box<BackdropTables>>,

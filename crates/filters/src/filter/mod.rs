@@ -115,6 +115,11 @@ pub(crate) trait Filter: Copy {
         true
     }
 
+    /// The look in its tables, if it paints. Nothing else of a clip's frame may have an effect on the results of later frames.
+    fn look<'a>(&self, _tables: &'a mut Self::Tables) -> Option<&'a mut style::CurrentLook> {
+        None
+    }
+
     /// The source rows that the result rows `rows` need.
     fn source_rows(&self, _tables: &Self::Tables, source: Shape, rows: Range<u32>) -> Range<u32> {
         let radius = self.radius();

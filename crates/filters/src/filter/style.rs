@@ -30,6 +30,13 @@ pub(crate) enum CurrentLook {
 }
 
 impl CurrentLook {
+    /// See [`ClipLook::change_numbers`].
+    pub(crate) fn change_numbers(&mut self, change: &mut dyn FnMut(i64) -> i64) {
+        if let CurrentLook::Clip(clip_look) = self {
+            clip_look.change_numbers(change);
+        }
+    }
+
     fn get(&self) -> Option<&Look> {
         match self {
             CurrentLook::None => None,
@@ -99,6 +106,10 @@ impl Filter for Style {
             }
             _ => false,
         }
+    }
+
+    fn look<'a>(&self, look: &'a mut CurrentLook) -> Option<&'a mut CurrentLook> {
+        Some(look)
     }
 
     fn source_rows(&self, _: &CurrentLook, source: Shape, rows: Range<u32>) -> Range<u32> {

@@ -50,6 +50,11 @@ impl Plan {
         self.prepared_step.update_tables(survey)
     }
 
+    /// The look that it paints with, if it paints.
+    pub fn look(&mut self) -> Option<&mut crate::style::CurrentLook> {
+        self.prepared_step.look()
+    }
+
     /// The shape of the picture that it takes.
     pub fn source_shape(&self) -> Shape {
         self.picture.source
