@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 
 use super::clip_source::{Source, open_source};
-use super::{ffmpeg, ms_since};
+use super::ms_since;
 use crate::doors::new_file::{NewFile, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Progress, Result};
@@ -108,7 +108,7 @@ fn filter(
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
         ClipKind::Webp => Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata)),
-        ClipKind::Mp4 => Box::new(ffmpeg::VideoWriter::new(file.path(), sound)?),
+        ClipKind::Mp4 => Box::new(video::VideoWriter::new(file.path(), sound)?),
     };
     if kind == ClipKind::Webp {
         // Of the three encoders, the self-test covers only this one.

@@ -9,8 +9,8 @@ use codec::{Media, Metadata};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use versions::clip::{DecodedFrames, Frames};
+use video::SoundSource;
 
-use super::ffmpeg::{self, SoundSource};
 use crate::doors::image_file::read_file;
 use crate::doors::run_blocking;
 use commands::api::Result;
@@ -36,9 +36,9 @@ pub struct Source {
 /// `stop` ends the wait for a frame of a GIF or WebP.
 pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken) -> Result<Source> {
     let head = read_head(from).unwrap_or_default();
-    if let Some(format) = ffmpeg::video_format(&head) {
+    if let Some(format) = video::video_format(&head) {
         let path = from.to_owned();
-        let (frames, info) = run_blocking(move || ffmpeg::VideoReader::open(&path, format)).await??;
+        let (frames, info) = run_blocking(move || video::VideoReader::open(&path, format)).await??;
         return Ok(Source {
             frames: Box::new(frames),
             info,
@@ -64,7 +64,7 @@ pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken)
 /// Whether a file has a type that can hold a clip, by its first bytes. It may still be a still picture.
 pub fn may_be_clip(path: &Path) -> bool {
     read_head(path).is_ok_and(|head| {
-        ffmpeg::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
+        video::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
     })
 }
 

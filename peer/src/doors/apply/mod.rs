@@ -6,7 +6,6 @@
 
 mod clip;
 mod clip_source;
-mod ffmpeg;
 mod in_rows;
 mod still;
 

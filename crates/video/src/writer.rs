@@ -1,4 +1,4 @@
-//! Writes the filtered frames of a clip as an MP4 video, for `calotype apply`. An `ffmpeg` process does the encoding.
+//! Writes the filtered frames of a clip as an MP4 video. An `ffmpeg` process does the encoding.
 //!
 //! [`VideoWriter::new`] starts ffmpeg, `add` sends it one frame, and `finish` closes the pipe and waits for the file.
 
@@ -9,8 +9,7 @@ use std::process::{ChildStdin, Command, Stdio};
 use codec::{ClipError, ClipWriter};
 use filters::{Raster, Samples};
 
-use super::{FfmpegProcess, file_argument, matroska};
-use commands::api::Result;
+use super::{FfmpegProcess, Result, file_argument, matroska};
 
 /// How long a frame is shown if its file does not say, in milliseconds. Browsers do the same.
 const DEFAULT_FRAME_MS: u32 = 100;

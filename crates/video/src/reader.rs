@@ -1,4 +1,4 @@
-//! Reads the frames of a video, for `calotype apply`.
+//! Reads the frames of a video.
 //!
 //! [`VideoReader::open`] first asks `ffprobe` for the size, frame rate and duration, and checks them against the limits of clips.
 //! Then it starts `ffmpeg`, which writes the frames into a pipe at a constant rate, each as an uncompressed picture (PPM). Each
@@ -14,10 +14,10 @@ use filters::{Channels, Raster, Samples};
 use versions::VersionError;
 use versions::clip::Frames;
 
-use super::{FfmpegProcess, TEXT_BYTES_MAX, file_argument};
-use commands::api::{Code, Failure, Result};
+use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, file_argument};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
+use messages::{Code, Failure};
 
 /// Frames per second where a video does not say.
 const DEFAULT_RATE: FrameRate = FrameRate { frames: 25, seconds: 1 };

@@ -1,6 +1,9 @@
-//! Reads and writes videos for `calotype apply`, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
+//! Reads and writes videos for `calotype apply` and the lab, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
 //! decodes no video. [`VideoReader`] gets frames from ffmpeg through a pipe, and [`VideoWriter`] sends frames to it. This file has
 //! what both need: the child process, and safe ways to name a file and its format to it.
+
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+#![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod matroska;
 mod reader;
@@ -13,16 +16,24 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 use codec::UndecodedMedia;
-
-use commands::api::{Code, Failure, Result};
+use messages::{Code, Failure};
 
 pub use reader::VideoReader;
 pub use writer::{SoundSource, VideoWriter};
+
+type Result<T> = std::result::Result<T, Failure>;
 
 /// Longest error message of ffmpeg that is shown, in characters.
 const MESSAGE_MAX: usize = 300;
 /// Most bytes of ffprobe's answer or of ffmpeg's messages that are read.
 const TEXT_BYTES_MAX: u64 = 1 << 16;
+
+/// Whether both programs are in the `PATH`. They are not started, which takes a tenth of a second each.
+pub fn is_installed() -> bool {
+    let folders: Vec<_> = std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()).collect();
+    let files = ["ffmpeg", "ffprobe"].map(|program| format!("{program}{}", std::env::consts::EXE_SUFFIX));
+    files.iter().all(|file| folders.iter().any(|folder| folder.join(file).is_file()))
+}
 
 /// ffmpeg's name for the format of a video, from the first bytes of the file; `None` if the file is no video.
 ///
