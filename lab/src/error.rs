@@ -36,6 +36,7 @@ impl From<DbError> for Error {
         let (code, hint) = match error {
             DbError::Full => (Code::DiskFull, "free some space and try again; nothing was changed"),
             DbError::Away(_) => (Code::Busy, "try again in a moment"),
+            DbError::Setup { hint, .. } => (Code::Unreachable, hint),
             DbError::Failed(_) => (Code::Internal, "please report this"),
         };
         new(code, error.to_string(), hint)

@@ -54,6 +54,14 @@ pub enum DbError {
     /// stored.
     #[error("the database does not answer: {0}")]
     Away(String),
+    /// The address, the password, a certificate or a right is wrong. Somebody must change that before another try.
+    #[error("the database cannot be used: {why}")]
+    Setup {
+        /// What is wrong.
+        why: String,
+        /// What to do about it.
+        hint: &'static str,
+    },
     /// Anything else: a mistake in the SQL, a damaged file.
     #[error("the database failed: {0}")]
     Failed(String),

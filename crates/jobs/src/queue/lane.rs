@@ -28,10 +28,12 @@ pub(super) fn memory_of(lane: &str) -> u64 {
 
 /// Whether a worker has what the jobs of a lane need.
 pub(crate) fn can_run(worker: &Worker, lane: &str) -> bool {
-    let tags = lane.split_once(' ').map_or("", |(_, tags)| tags);
-    let mut wanted = tags.split(',').filter(|tag| !tag.is_empty());
     memory_of(lane) <= worker.memory
-        && wanted.all(|tag| worker.tags.iter().any(|worker_tag| worker_tag == tag))
+        && tags_of(lane).all(|tag| worker.tags.iter().any(|worker_tag| worker_tag == tag))
+}
+
+pub(super) fn tags_of(lane: &str) -> impl Iterator<Item = &str> {
+    lane.split_once(' ').map_or("", |(_, tags)| tags).split(',').filter(|tag| !tag.is_empty())
 }
 
 #[cfg(test)]

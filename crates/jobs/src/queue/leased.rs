@@ -73,11 +73,10 @@ pub fn fail_job(
     let pause_ms = PAUSE_MS << (lease.attempt - 1).clamp(0, 8);
     // The job is put back even if it gets no further attempt, as this statement also checks that the worker still has the lease.
     let put_back = "UPDATE job SET due = now_ms() + $4, worker = NULL, error = $5
-        WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0";
-    if sql.execute(put_back, &[id, attempt, worker, pause_ms.into(), error.into()])? == 0 {
-        return Err(LeaseError::Late);
-    }
-    if may_succeed_later && lease.attempt < ATTEMPTS_MAX {
+        WHERE id = $1 AND attempt = $2 AND worker = $3 AND state = 0 RETURNING spared";
+    let rows = sql.query(put_back, &[id, attempt, worker, pause_ms.into(), error.into()])?;
+    let spared = rows.first().ok_or(LeaseError::Late)?.int(0)?;
+    if may_succeed_later && lease.attempt - spared < ATTEMPTS_MAX {
         return Ok(FailureOutcome::WillRetry);
     }
     give_up_task(sql, &lease.id, &lease.task, error)?;
@@ -99,7 +98,7 @@ pub fn give_back_job(sql: &mut dyn Sql, lease: &Lease) -> Result<(), DbError> {
 pub fn release_worker(sql: &mut dyn Sql, worker: &str) -> Result<u64, DbError> {
     copies::leave_all_to_others(sql, worker)?;
     sql.execute(
-        "UPDATE job SET due = now_ms() WHERE worker = $1 AND state = 0 AND due > now_ms()",
+        "UPDATE job SET due = now_ms(), begun = NULL WHERE worker = $1 AND state = 0 AND due > now_ms()",
         &[worker.into()],
     )
 }

@@ -27,8 +27,10 @@ pub use leased::{
 };
 pub use tables::prepare;
 pub(crate) use tables::{OPEN_JOB_COLUMNS, OpenJob, lease_key};
-pub use take::{DeadTask, TakenJobs, take_jobs};
-pub use tasks::{DeadJob, JobCounts, cancel_workload, count_jobs, delete_task, list_dead_jobs};
+pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_by};
+pub use tasks::{
+    DeadJob, JobCounts, cancel_workload, count_jobs, delete_task, forget_task, list_dead_jobs, waiting_needs,
+};
 
 /// Leases that a job may have without a result. After that it counts as a job that kills its workers.
 pub const ATTEMPTS_MAX: i64 = 3;

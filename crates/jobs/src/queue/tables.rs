@@ -10,7 +10,8 @@
 //! | `rank`, `turn` | its priority, and its position in the line among jobs of that priority; lower comes first |
 //! | `due` | from when a worker may take it: at once, after a pause, or when its lease runs out |
 //! | `attempt`, `worker`, `machine` | the number of its last lease, and who got that |
-//! | `begun` | since when it counts as running |
+//! | `begun` | since when it counts as running; nothing once its worker was released |
+//! | `spared` | how many of its leases do not count as attempts |
 //!
 //! The table `line` has the last turn of each user, and `copy` has the second leases of slow jobs (`copies.rs`). Times are
 //! in milliseconds since 1970.
@@ -63,6 +64,7 @@ const MIGRATIONS: &[&str] = &[
     CREATE TABLE copy (job TEXT PRIMARY KEY, attempt BIGINT NOT NULL, worker TEXT NOT NULL)
 ",
     "ALTER TABLE copy ADD COLUMN machine TEXT",
+    "ALTER TABLE job ADD COLUMN spared BIGINT NOT NULL DEFAULT 0",
 ];
 
 /// Creates the queue's tables, or brings them up to date.
@@ -71,7 +73,9 @@ pub fn prepare(db: &dyn Db) -> Result<(), DbError> {
 }
 
 /// The columns of a query that [`OpenJob::from_row`] reads.
-pub(crate) const OPEN_JOB_COLUMNS: &str = "id, attempt, workload, task, stage, kind, input, lane, error";
+pub(crate) const OPEN_JOB_COLUMNS: &str =
+    "id, attempt, workload, task, stage, kind, input, lane, error, spared,
+    CASE WHEN worker IS NOT NULL AND begun IS NOT NULL THEN 1 ELSE 0 END";
 
 /// A job that waits or is leased.
 pub(crate) struct OpenJob {
@@ -86,6 +90,9 @@ pub(crate) struct OpenJob {
     pub(crate) lane: String,
     /// Error of the last attempt that failed. Empty if none has.
     pub(super) error: String,
+    pub(super) spared: i64,
+    /// Its last lease did not end by a failure, by being given back, or by the release of its worker.
+    pub(super) is_unreleased: bool,
 }
 
 impl OpenJob {
@@ -101,6 +108,8 @@ impl OpenJob {
             input: row.text(6)?,
             lane: row.text(7)?,
             error: row.text(8)?,
+            spared: row.int(9)?,
+            is_unreleased: row.int(10)? == 1,
         })
     }
 

@@ -30,18 +30,39 @@ pub struct DeadTask {
 
 /// Leases up to `jobs_max` jobs to a worker, for [`LEASE_MS`].
 pub fn take_jobs(sql: &mut dyn Sql, worker: &Worker, jobs_max: usize) -> Result<TakenJobs, DbError> {
+    take_jobs_by(sql, worker, jobs_max, &TakeRules::default())
+}
+
+/// What a caller that watches its workers knows better than the queue.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TakeRules<'a> {
+    /// Jobs that one of these workers can run are left to them.
+    pub leave_to: &'a [Worker],
+    /// The caller calls [`release_worker`](super::release_worker) for each worker that it loses. So a lease that merely ran out
+    /// says that the caller was away, not the worker, and does not count as an attempt.
+    pub spare_expired_leases: bool,
+}
+
+/// As [`take_jobs`], with further rules.
+pub fn take_jobs_by(
+    sql: &mut dyn Sql,
+    worker: &Worker,
+    jobs_max: usize,
+    rules: &TakeRules<'_>,
+) -> Result<TakenJobs, DbError> {
     let mut taken = TakenJobs::default();
     let mut free_memory = worker.memory;
     while taken.leases.len() < jobs_max {
         let worker_with_room = Worker { memory: free_memory, ..worker.clone() };
-        let Some(job) = next_in_line(sql, &worker_with_room)? else { break };
+        let Some(job) = next_in_line(sql, &worker_with_room, rules.leave_to)? else { break };
         let attempt = job.attempt + 1;
-        if attempt > ATTEMPTS_MAX {
+        let spared = job.spared + i64::from(rules.spare_expired_leases && job.is_unreleased);
+        if attempt - spared > ATTEMPTS_MAX {
             taken.dead_tasks.push(give_up(sql, job)?);
             continue;
         }
         let lease = job.into_lease(attempt, worker);
-        store_lease(sql, &lease, &worker.machine)?;
+        store_lease(sql, &lease, &worker.machine, spared)?;
         free_memory = free_memory.saturating_sub(lease.memory);
         taken.leases.push(lease);
     }
@@ -59,17 +80,17 @@ fn give_up(sql: &mut dyn Sql, job: OpenJob) -> Result<DeadTask, DbError> {
     Ok(DeadTask { task: job.task, error })
 }
 
-fn store_lease(sql: &mut dyn Sql, lease: &Lease, machine: &str) -> Result<(), DbError> {
+fn store_lease(sql: &mut dyn Sql, lease: &Lease, machine: &str, spared: i64) -> Result<(), DbError> {
     let update =
-        "UPDATE job SET attempt = $2, worker = $3, machine = $4, begun = now_ms(), due = now_ms() + $5
+        "UPDATE job SET attempt = $2, worker = $3, machine = $4, begun = now_ms(), due = now_ms() + $5, spared = $6
         WHERE id = $1";
     let [id, attempt, worker] = lease_key(lease);
-    sql.execute(update, &[id, attempt, worker, machine.into(), LEASE_MS.into()]).map(drop)
+    sql.execute(update, &[id, attempt, worker, machine.into(), LEASE_MS.into(), spared.into()]).map(drop)
 }
 
 /// The job that a worker should get now: of the first jobs in all lanes that the worker can run, the one that comes
 /// first.
-fn next_in_line(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<OpenJob>, DbError> {
+fn next_in_line(sql: &mut dyn Sql, worker: &Worker, leave_to: &[Worker]) -> Result<Option<OpenJob>, DbError> {
     // This lists the lanes, as `SELECT DISTINCT lane` would, but without reading every job: each round of the recursion jumps
     // to the next lane in the index.
     let select_lanes = "WITH RECURSIVE found (lane) AS (
@@ -85,12 +106,12 @@ fn next_in_line(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<OpenJob>, D
     let mut next_job: Option<(LinePosition, Row)> = None;
     for lane in sql.query(select_lanes, &[])? {
         let lane = lane.text(0)?;
-        if !can_run(worker, &lane) {
+        if !can_run(worker, &lane) || leave_to.iter().any(|other| can_run(other, &lane)) {
             continue;
         }
         if let Some(row) = sql.query(&select_first, &[Value::from(&lane)])?.into_iter().next() {
             // These two columns follow the OPEN_JOB_COLUMNS.
-            let position = LinePosition { rank: row.int(9)?, turn: row.int(10)? };
+            let position = LinePosition { rank: row.int(11)?, turn: row.int(12)? };
             if next_job.as_ref().is_none_or(|(next_position, _)| position < *next_position) {
                 next_job = Some((position, row));
             }

@@ -4,6 +4,8 @@
 //! In the statements, `state = 0` is a job that waits or runs, and `state = 2` a *dead* one, which has failed for good. A
 //! job runs if it has a worker whose lease ends in the future, at `due`.
 
+use super::Needs;
+use super::lane::{memory_of, tags_of};
 use super::tables::{CANCELLED, first_row};
 use crate::db::{DbError, Row, Sql};
 
@@ -17,6 +19,20 @@ pub fn cancel_workload(sql: &mut dyn Sql, workload: &str) -> Result<u64, DbError
 /// Deletes the jobs of a task whose result is stored elsewhere. Dead jobs stay, for [`list_dead_jobs`].
 pub fn delete_task(sql: &mut dyn Sql, task: &str) -> Result<(), DbError> {
     sql.execute("DELETE FROM job WHERE task = $1 AND state <> 2", &[task.into()]).map(drop)
+}
+
+/// Deletes all jobs of a task, dead ones too, so that it can be added anew.
+pub fn forget_task(sql: &mut dyn Sql, task: &str) -> Result<(), DbError> {
+    sql.execute("DELETE FROM job WHERE task = $1", &[task.into()]).map(drop)
+}
+
+/// What the waiting jobs of a workload need, once for all that need the same.
+pub fn waiting_needs(sql: &mut dyn Sql, workload: &str) -> Result<Vec<Needs>, DbError> {
+    let select =
+        "SELECT DISTINCT lane FROM job WHERE workload = $1 AND state = 0 AND due <= now_ms() ORDER BY lane";
+    let needs =
+        |lane: String| Needs { memory: memory_of(&lane), tags: tags_of(&lane).map(str::to_owned).collect() };
+    sql.query(select, &[workload.into()])?.iter().map(|row| row.text(0).map(needs)).collect()
 }
 
 /// Numbers of unfinished jobs in a workload.

@@ -15,6 +15,8 @@ pub struct Server {
     programs: PathBuf,
     folder: tempfile::TempDir,
     process: Child,
+    /// Of its socket, and of TCP if [`Server::listen`] has turned that on.
+    port: u16,
 }
 
 impl Server {
@@ -36,8 +38,9 @@ impl Server {
             crate::skip::skip(&format!("initdb: {}", String::from_utf8_lossy(&initdb.stderr)));
             return None;
         }
+        std::fs::write(folder.path().join("data/postgresql.auto.conf"), "listen_addresses = ''").unwrap();
         let process = run(&programs, folder.path());
-        let server = Server { programs, folder, process };
+        let server = Server { programs, folder, process, port: 5432 };
         server.wait();
         Some(server)
     }
@@ -51,7 +54,30 @@ impl Server {
 
     fn url(&self, database: &str) -> String {
         let folder = self.folder.path().display().to_string().replace('/', "%2F");
-        format!("postgres://calotype@{folder}/{database}")
+        format!("postgres://calotype@{folder}:{}/{database}", self.port)
+    }
+
+    /// The folder with its settings. Relative paths in them begin here.
+    pub fn data(&self) -> PathBuf {
+        self.folder.path().join("data")
+    }
+
+    /// The path of its socket.
+    pub fn socket(&self) -> PathBuf {
+        self.folder.path().join(format!(".s.PGSQL.{}", self.port))
+    }
+
+    /// Starts it again with TCP at this address, with these lines in `postgresql.auto.conf` and in `pg_hba.conf`.
+    pub fn listen(&mut self, address: std::net::SocketAddr, settings: &str, access: &str) {
+        self.port = address.port();
+        let settings = format!("listen_addresses = '{}'\nport = {}\n{settings}", address.ip(), self.port);
+        std::fs::write(self.data().join("postgresql.auto.conf"), settings).unwrap();
+        std::fs::write(self.data().join("pg_hba.conf"), format!("local all all trust\n{access}")).unwrap();
+        // It reads a key only if that is its own.
+        for file in std::fs::read_dir(self.data()).unwrap().filter(|_| is_root()) {
+            std::os::unix::fs::chown(file.unwrap().path(), Some(NOBODY), Some(NOBODY)).unwrap();
+        }
+        self.crash();
     }
 
     /// Ends the server at once, as a crash would, and starts it again.
@@ -86,7 +112,7 @@ impl Drop for Server {
 
 fn run(programs: &Path, folder: &Path) -> Child {
     command(programs, "postgres", folder)
-        .args(["-D", "data", "-c", "listen_addresses=", "-k"])
+        .args(["-D", "data", "-k"])
         // The socket's folder must be absolute, because the server changes into its data folder.
         .arg(folder)
         .stdout(Stdio::null())

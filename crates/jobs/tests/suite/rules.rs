@@ -21,6 +21,10 @@ pub const ALL: &[(&str, Rule)] = &[
     ("a_dead_workers_jobs_are_free_at_once", a_dead_workers_jobs_are_free_at_once),
     ("a_failure_is_tried_three_times", a_failure_is_tried_three_times),
     ("a_job_that_kills_its_workers_dies", a_job_that_kills_its_workers_dies),
+    (
+        "only_a_released_lease_costs_a_watched_job_an_attempt",
+        only_a_released_lease_costs_a_watched_job_an_attempt,
+    ),
     ("a_stage_ends_with_its_last_job", a_stage_ends_with_its_last_job),
     ("results_of_cancelled_jobs_are_refused", results_of_cancelled_jobs_are_refused),
     ("adding_a_job_twice_adds_it_once", adding_a_job_twice_adds_it_once),
@@ -220,6 +224,25 @@ fn a_job_that_kills_its_workers_dies(test_db: &TestDatabase) {
     let taken = run(&*test_db.db, |sql| queue::take_jobs(sql, &worker("b"), 1));
     assert_eq!(taken.leases, []);
     assert_eq!(taken.dead_tasks[0].task, "ann-0");
+}
+
+fn only_a_released_lease_costs_a_watched_job_an_attempt(test_db: &TestDatabase) {
+    add_tasks(&*test_db.db, "ann", "w", 1);
+    let rules = queue::TakeRules { spare_expired_leases: true, ..Default::default() };
+    let take = || run(&*test_db.db, |sql| queue::take_jobs_by(sql, &worker("a"), 1, &rules));
+    for _ in 0..2 * ATTEMPTS_MAX {
+        assert_eq!(take().leases.len(), 1);
+        test_db.advance_clock(LEASE_MS);
+    }
+    let lease = take().leases.remove(0);
+    let failed = test_db.db.run(|sql| queue::fail_job(sql, &lease, "no luck", true));
+    assert_eq!(failed.unwrap(), FailureOutcome::WillRetry);
+    test_db.advance_clock(PAUSE_MS << 8);
+    for _ in 1..ATTEMPTS_MAX {
+        assert_eq!(take().leases.len(), 1);
+        run(&*test_db.db, |sql| queue::release_worker(sql, "a"));
+    }
+    assert_eq!(take().dead_tasks.len(), 1);
 }
 
 fn a_stage_ends_with_its_last_job(test_db: &TestDatabase) {

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use postgres::fallible_iterator::FallibleIterator as _;
-use postgres::{Config, NoTls};
 
 use super::RETRY_PAUSE;
+use super::connect::Connector;
 use crate::db::{ALL_TOPICS, Bell};
 
 /// How often the listening thread checks whether it should end.
@@ -16,9 +16,9 @@ const LISTEN_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) const CHANNEL: &str = "calotype";
 
 /// Calls `bell` with the topic of each wake-up, until `ended` is set. If the connection is lost, it connects again.
-pub(super) fn listen_for_notifications(config: &Config, bell: &Bell, ended: &AtomicBool) {
+pub(super) fn listen_for_notifications(connector: &Connector, bell: &Bell, ended: &AtomicBool) {
     while !ended.load(Ordering::Relaxed) {
-        if let Ok(mut client) = config.connect(NoTls)
+        if let Ok(mut client) = connector.connect()
             && client.batch_execute(&format!("LISTEN {CHANNEL}")).is_ok()
         {
             // Notifications may have been missed before this connection was there.

@@ -4,19 +4,21 @@
 //! server is away or breaks the transaction off, it tries again for some seconds. [`Db::wake`] sends a `NOTIFY`, which a
 //! thread in each program receives (`listen.rs`).
 
+mod connect;
 mod errors;
 mod listen;
+mod settings;
 mod statements;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use postgres::{Config, Error, NoTls};
-
 use super::{Bell, Clock, Db, DbError, Sql, Value};
-use errors::{explain, failure};
+use connect::Connector;
+use errors::failure;
 use listen::{CHANNEL, listen_for_notifications};
+use settings::Settings;
 use statements::{Connection, Transaction};
 
 /// Connections that this program opens at once. By default a server takes 100 from all programs together.
@@ -34,7 +36,11 @@ const NOW_MS: &str = "CREATE OR REPLACE FUNCTION now_ms() RETURNS BIGINT LANGUAG
 
 /// A database on a PostgreSQL server, for many programs at a time. It may be dropped on any thread.
 pub struct Postgres {
-    config: Config,
+    connector: Connector,
+    /// Behind a pooler nothing lasts longer than a transaction: no prepared statement, and no `LISTEN`. Wake-ups then reach
+    /// only this program.
+    are_sessions_shared: bool,
+    bell: Bell,
     clock: Option<Clock>,
     pool: Mutex<Pool>,
     connection_given_back: Condvar,
@@ -50,14 +56,16 @@ struct Pool {
 }
 
 impl Postgres {
-    /// Connects to `postgres://USER:PASSWORD@HOST/DATABASE`. Without `clock`, which is for tests, the server's time
-    /// counts. `bell` is called for each wake-up that any program on this database sends.
+    /// Connects to `postgres://USER:PASSWORD@HOST/DATABASE`; `settings.rs` says where else it finds these. Without `clock`, which
+    /// is for tests, the server's time counts. `bell` is called for each wake-up that any program on this database sends.
     pub fn open(url: &str, clock: Option<Clock>, bell: Bell) -> Result<Postgres, DbError> {
-        let mut config: Config = url.parse().map_err(|error: Error| DbError::Failed(explain(&error)))?;
-        config.connect_timeout(Duration::from_secs(5)).application_name("calotype-lab");
+        let connector = Connector::new(&Settings::read(url, |name| std::env::var(name).ok())?)?;
+        let are_sessions_shared = retry(|| connector.are_sessions_shared())?;
         let ended = Arc::new(AtomicBool::new(false));
         let db = Postgres {
-            config: config.clone(),
+            connector: connector.clone(),
+            are_sessions_shared,
+            bell: Arc::clone(&bell),
             clock,
             pool: Mutex::default(),
             connection_given_back: Condvar::new(),
@@ -67,25 +75,35 @@ impl Postgres {
             sql.lock_exclusively()?;
             sql.execute(NOW_MS, &[]).map(drop)
         })?;
-        let listener = std::thread::Builder::new().name("database bell".into());
-        let listening = listener.spawn(move || listen_for_notifications(&config, &bell, &ended));
-        listening.map_err(|error| DbError::Failed(format!("cannot start a thread: {error}")))?;
+        if !are_sessions_shared {
+            let listener = std::thread::Builder::new().name("database bell".into());
+            let listening = listener.spawn(move || listen_for_notifications(&connector, &bell, &ended));
+            listening.map_err(|error| DbError::Failed(format!("cannot start a thread: {error}")))?;
+        }
         Ok(db)
+    }
+}
+
+/// Calls `attempt` again while the server is away, for [`RETRY_TIMEOUT`].
+fn retry<T>(mut attempt: impl FnMut() -> Result<T, DbError>) -> Result<T, DbError> {
+    let started = Instant::now();
+    loop {
+        match attempt() {
+            Err(DbError::Away(_)) if started.elapsed() < RETRY_TIMEOUT => std::thread::sleep(RETRY_PAUSE),
+            result => return result,
+        }
     }
 }
 
 impl Db for Postgres {
     fn transact(&self, work: &mut dyn FnMut(&mut dyn Sql) -> bool) -> Result<(), DbError> {
-        let started = Instant::now();
-        loop {
-            match self.try_transaction(work) {
-                Err(DbError::Away(_)) if started.elapsed() < RETRY_TIMEOUT => std::thread::sleep(RETRY_PAUSE),
-                result => return result,
-            }
-        }
+        retry(|| self.try_transaction(work))
     }
 
     fn wake(&self, topic: &str) {
+        if self.are_sessions_shared {
+            return (self.bell)(topic);
+        }
         let Ok(connection) = self.take_connection() else { return };
         let mut lent = LentConnection { pool: self, connection: Some(connection) };
         let connection = lent.connection.as_mut().expect("it was just taken");
@@ -105,7 +123,9 @@ impl Postgres {
         let connection = lent.connection.as_mut().expect("it was just taken");
         let result = self.run_transaction(connection, work);
         if matches!(result, Err(DbError::Away(_))) {
-            lent.connection = None;
+            // The idle ones are most likely lost too, and each would take its time to find that out.
+            let idle = std::mem::take(&mut self.pool.lock().unwrap_or_else(PoisonError::into_inner).idle);
+            drop((idle, lent.connection.take()));
         }
         result
     }
@@ -131,16 +151,18 @@ impl Postgres {
     }
 
     fn connect(&self) -> Result<Connection, DbError> {
-        let client = self.config.connect(NoTls).map_err(|error| failure(&error))?;
-        Ok(Connection::new(client))
+        Ok(Connection::new(self.connector.connect()?, self.are_sessions_shared))
     }
 
     /// Takes an idle connection from the pool, or opens a new one. Waits while [`CONNECTIONS_MAX`] are in use.
     fn take_connection(&self) -> Result<Connection, DbError> {
         let pool = self.pool.lock().unwrap_or_else(PoisonError::into_inner);
         let all_in_use = |pool: &mut Pool| pool.in_use >= CONNECTIONS_MAX;
-        let mut pool =
-            self.connection_given_back.wait_while(pool, all_in_use).unwrap_or_else(PoisonError::into_inner);
+        let waited = self.connection_given_back.wait_timeout_while(pool, RETRY_TIMEOUT, all_in_use);
+        let (mut pool, waited) = waited.unwrap_or_else(PoisonError::into_inner);
+        if waited.timed_out() {
+            return Err(DbError::Away("all connections to it are waiting".into()));
+        }
         pool.in_use += 1;
         let idle = pool.idle.pop();
         drop(pool);

@@ -16,28 +16,46 @@ const EXCLUSIVE_LOCK_KEY: i64 = 0x6361_6c6f_7479_7065;
 
 pub(super) struct Connection {
     pub client: Client,
-    /// Prepared statements, by their SQL as the queue writes it.
-    statements: HashMap<String, Statement>,
+    /// Prepared statements, by their SQL as the queue writes it. `None` if the session is shared, and so keeps none.
+    statements: Option<HashMap<String, Statement>>,
 }
 
 impl Connection {
-    pub fn new(client: Client) -> Connection {
-        Connection { client, statements: HashMap::new() }
+    pub fn new(client: Client, is_session_shared: bool) -> Connection {
+        Connection { client, statements: (!is_session_shared).then(HashMap::new) }
     }
 
-    /// The prepared statement for this SQL. At its first use it is translated and sent to the server.
-    fn prepare(&mut self, sql: &str) -> Result<Statement, Error> {
-        if let Some(statement) = self.statements.get(sql) {
-            return Ok(statement.clone());
+    /// The prepared statement for this SQL, if the session keeps any. At its first use it is sent to the server.
+    fn prepare(&mut self, sql: &str) -> Result<Option<Statement>, Error> {
+        let Some(statements) = &mut self.statements else { return Ok(None) };
+        if !statements.contains_key(sql) {
+            statements.insert(sql.to_owned(), self.client.prepare(&translate(sql))?);
         }
-        let text = sql
-            .replace("/*for update*/", "FOR UPDATE")
-            .replace("/*skip locked*/", "FOR UPDATE SKIP LOCKED")
-            .replace("BYTES", "BYTEA");
-        let statement = self.client.prepare(&text)?;
-        self.statements.insert(sql.to_owned(), statement.clone());
-        Ok(statement)
+        Ok(statements.get(sql).cloned())
     }
+}
+
+fn translate(sql: &str) -> String {
+    sql.replace("/*for update*/", "FOR UPDATE")
+        .replace("/*skip locked*/", "FOR UPDATE SKIP LOCKED")
+        .replace("BYTES", "BYTEA")
+}
+
+type Parameter<'a> = &'a (dyn ToSql + Sync);
+
+fn parameters(values: &[Value]) -> Vec<Parameter<'_>> {
+    values.iter().map(|value| value as Parameter<'_>).collect()
+}
+
+/// For a statement that is not prepared, the server must be told the types.
+fn typed_parameters(values: &[Value]) -> Vec<(Parameter<'_>, Type)> {
+    let type_of = |value: &Value| match value {
+        Value::Null => Type::UNKNOWN,
+        Value::Int(_) => Type::INT8,
+        Value::Text(_) => Type::TEXT,
+        Value::Bytes(_) => Type::BYTEA,
+    };
+    values.iter().map(|value| (value as Parameter<'_>, type_of(value))).collect()
 }
 
 pub(super) struct Transaction<'a> {
@@ -52,12 +70,10 @@ impl Transaction<'_> {
     fn run<T>(
         &mut self,
         sql: &str,
-        values: &[Value],
-        run: impl FnOnce(&mut Client, &Statement, &[&(dyn ToSql + Sync)]) -> Result<T, Error>,
+        run: impl FnOnce(&mut Client, Option<Statement>) -> Result<T, Error>,
     ) -> Result<T, DbError> {
-        let values: Vec<&(dyn ToSql + Sync)> = values.iter().map(|it| it as _).collect();
         let prepared = self.connection.prepare(sql);
-        let result = prepared.and_then(|statement| run(&mut self.connection.client, &statement, &values));
+        let result = prepared.and_then(|statement| run(&mut self.connection.client, statement));
         let result = result.map_err(|error| failure(&error));
         if let Err(DbError::Away(why)) = &result {
             self.retry_reason = Some(why.clone());
@@ -68,12 +84,18 @@ impl Transaction<'_> {
 
 impl Sql for Transaction<'_> {
     fn query(&mut self, sql: &str, values: &[Value]) -> Result<Vec<Row>, DbError> {
-        let rows = self.run(sql, values, |client, statement, values| client.query(statement, values))?;
+        let rows = self.run(sql, |client, statement| match statement {
+            Some(statement) => client.query(&statement, &parameters(values)),
+            None => client.query_typed(&translate(sql), &typed_parameters(values)),
+        })?;
         rows.iter().map(convert_row).collect()
     }
 
     fn execute(&mut self, sql: &str, values: &[Value]) -> Result<u64, DbError> {
-        self.run(sql, values, |client, statement, values| client.execute(statement, values))
+        self.run(sql, |client, statement| match statement {
+            Some(statement) => client.execute(&statement, &parameters(values)),
+            None => client.execute_typed(&translate(sql), &typed_parameters(values)),
+        })
     }
 
     fn lock_exclusively(&mut self) -> Result<(), DbError> {
@@ -105,6 +127,10 @@ impl ToSql for Value {
             (Value::Null, _) => Ok(IsNull::Yes),
             (Value::Int(it), &Type::INT8) => it.to_sql(wanted, out),
             (Value::Int(it), &Type::INT4) => i32::try_from(*it)?.to_sql(wanted, out),
+            // PostgreSQL has no NUL in its texts, and would refuse the whole statement.
+            (Value::Text(it), &Type::TEXT) if it.contains('\0') => {
+                it.replace('\0', "\u{fffd}").to_sql(wanted, out)
+            }
             (Value::Text(it), &Type::TEXT) => it.to_sql(wanted, out),
             (Value::Bytes(it), &Type::BYTEA) => it.to_sql(wanted, out),
             // The server would misread the bytes of a value of another type.
