@@ -1,12 +1,10 @@
 //! An HTTP client for the job service (`calotype-lab`). The service's workers and commands use it, and so do albums
 //! that send pictures there.
-//!
-//! It speaks HTTP/1.0, where the end of the connection is the end of the answer. So it needs neither chunked bodies nor
-//! a pool of connections. A published HTTP client would bring the album program some twenty more crates.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
+mod algorithm;
 mod answer;
 mod api;
 mod login;
@@ -14,11 +12,18 @@ mod login;
 use std::time::Duration;
 
 use base64::Engine as _;
+use http_body_util::Full;
+use hyper::body::{Bytes, Incoming};
+use hyper::header::AUTHORIZATION;
+use hyper::upgrade::Upgraded;
+use hyper::{Request, Response, StatusCode, Uri};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::client::legacy::{self, connect::HttpConnector};
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use messages::{Code, Failure, Secret};
-use tokio::io::AsyncWriteExt as _;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
+pub use algorithm::AlgorithmCall;
 pub use answer::{Answer, Event};
 pub use api::{File, FileStatus, Image, Login, Version, Workload, WorkloadStatus};
 pub use login::sign_in;
@@ -27,43 +32,75 @@ pub type Result<T> = std::result::Result<T, Failure>;
 
 /// How long a server may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an unused connection is kept. The service closes one after 30 s.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The slowest upload that is waited for, in bytes a second.
+const UPLOAD_SPEED_MIN: u64 = 16 << 10;
 /// For requests that need no headers but those that [`Client::send`] adds to each.
 const NO_HEADERS: &[(&str, &str)] = &[];
 const NO_BODY: &[u8] = b"";
+
+/// Sends requests by HTTP and HTTPS, and keeps their connections for the next ones.
+pub type Http = legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
+
+/// Makes an [`Http`] that accepts servers whose certificates come from the `trusted` ones.
+pub fn http(trusted: trust::Certificates) -> Http {
+    let mut connector = HttpConnector::new();
+    connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
+    connector.set_nodelay(true);
+    connector.enforce_http(false);
+    let tls = trust::client(trust::Check::IssuerAndName, trusted).with_no_client_auth();
+    let connector = HttpsConnectorBuilder::new()
+        .with_tls_config(tls)
+        .https_or_http()
+        .enable_http1()
+        .wrap_connector(connector);
+    let mut builder = legacy::Client::builder(TokioExecutor::new());
+    builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT).build(connector)
+}
+
+/// What went wrong. hyper itself says only such things as "client error (Connect)".
+pub fn first_cause(error: &dyn std::error::Error) -> String {
+    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
+}
 
 /// The address of a service, and the login to use there.
 #[derive(Clone, Debug)]
 pub struct Client {
     /// As HOST:PORT.
     address: String,
-    /// Put before each path, for a service behind a proxy: `/lab`, or empty.
-    base_path: String,
+    /// Put before each path: `http://HOST:PORT`, or with a folder of a proxy `https://HOST/lab`.
+    base_url: String,
     /// Shows the service who asks. `None` before the login.
     token: Option<Secret>,
+    http: Http,
 }
 
 impl Client {
-    /// Takes `http://HOST:PORT`, or HOST:PORT alone.
+    /// Takes `https://HOST`, `http://HOST:PORT`, or HOST:PORT alone.
     pub fn new(url: &str) -> Result<Client> {
-        let usage = |why: String| Failure::new(Code::Usage, why, "write it as http://HOST:PORT");
-        if url.starts_with("https://") {
-            let hint = "give the address behind the proxy that speaks https, as http://HOST:PORT";
-            return Err(Failure::new(Code::Usage, format!("{url}: only http:// is understood"), hint));
-        }
-        let host_and_path = url.strip_prefix("http://").unwrap_or(url);
-        let (host, path) = host_and_path.split_once('/').unwrap_or((host_and_path, ""));
-        // Names and passwords before an `@` are not understood.
-        let is_allowed = |c: char| c.is_ascii_graphic() && c != '@';
-        if host.is_empty() || !host_and_path.chars().all(is_allowed) {
-            return Err(usage(format!("{url:?} is no address of a service")));
-        }
-        let has_port = host.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        let address = if has_port { host.to_owned() } else { format!("{host}:80") };
-        let base_path = match path.trim_end_matches('/') {
-            "" => String::new(),
-            trimmed => format!("/{trimmed}"),
+        let no_address = || {
+            let hint = "write it as http://HOST:PORT or https://HOST";
+            Failure::new(Code::Usage, format!("{url:?} is no address of a service"), hint)
         };
-        Ok(Client { address, base_path, token: None })
+        let (scheme, host_and_path) = url.split_once("://").unwrap_or(("http", url));
+        let (scheme, usual_port) = match scheme.to_ascii_lowercase().as_str() {
+            "http" => ("http", 80),
+            "https" => ("https", 443),
+            _ => return Err(no_address()),
+        };
+        let base_url = format!("{scheme}://{}", host_and_path.trim_end_matches('/'));
+        // Names and passwords before an `@` are not understood.
+        let uri = base_url.parse::<Uri>().ok().filter(|_| !url.contains(['@', '?', '#']));
+        let authority = uri.and_then(|uri| uri.into_parts().authority).ok_or_else(no_address)?;
+        let address = match authority.port_u16() {
+            _ if authority.host().is_empty() => return Err(no_address()),
+            Some(_) => authority.to_string(),
+            None if authority.as_str() == authority.host() => format!("{authority}:{usual_port}"),
+            None => return Err(no_address()),
+        };
+        let trusted = if scheme == "https" { trust::system_certificates() } else { Vec::new() };
+        Ok(Client { address, base_url, token: None, http: http(trusted) })
     }
 
     #[must_use]
@@ -100,42 +137,61 @@ impl Client {
         headers: &[(&str, &str)],
         body: &[u8],
     ) -> Result<Answer> {
-        let answer = self.send_and_read_head(method, path, headers, body).await.map_err(|error| {
-            let why = format!("the service at {} does not answer: {error}", self.address);
-            Failure::new(Code::Unreachable, why, "is `calotype-lab serve` running there?")
-        })?;
-        match answer.status {
-            200..300 => Ok(answer),
-            status => Err(answer.read_refusal(status).await),
+        let answer = self.request(method, path, headers, body).await?;
+        match answer.status().is_success() {
+            true => Ok(Answer::new(answer)),
+            false => Err(Answer::new(answer).read_refusal().await),
         }
     }
 
-    async fn send_and_read_head(
+    /// Sends a request whose `headers` ask for another protocol, and returns the connection for that. A server that does not let
+    /// this client in gives [`Code::Auth`].
+    pub async fn upgrade(&self, path: &str, headers: &[(&str, &str)]) -> Result<TokioIo<Upgraded>> {
+        let answer = self.request("GET", path, headers, NO_BODY).await?;
+        match answer.status() {
+            StatusCode::SWITCHING_PROTOCOLS => {
+                hyper::upgrade::on(answer).await.map(TokioIo::new).map_err(|error| self.no_answer(&error))
+            }
+            status if status.is_client_error() => {
+                Err(Failure { code: Code::Auth, ..Answer::new(answer).read_refusal().await })
+            }
+            _ => Err(Failure { code: Code::Unreachable, ..Answer::new(answer).read_refusal().await }),
+        }
+    }
+
+    async fn request(
         &self,
         method: &str,
         path: &str,
         headers: &[(&str, &str)],
         body: &[u8],
-    ) -> std::io::Result<Answer> {
-        let mut stream = timeout(CONNECT_TIMEOUT, TcpStream::connect(&self.address)).await??;
-        stream.set_nodelay(true)?;
-        let mut head = format!("{method} {}{path} HTTP/1.0\r\nHost: {}\r\n", self.base_path, self.address);
+    ) -> Result<Response<Incoming>> {
+        let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base_url));
         if let Some(token) = &self.token {
-            head += &format!("Authorization: Bearer {}\r\n", token.0);
+            request = request.header(AUTHORIZATION, format!("Bearer {}", token.0));
         }
-        for (name, value) in headers {
-            head += &format!("{name}: {value}\r\n");
+        let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
+        let request = request.body(Full::new(Bytes::copy_from_slice(body))).map_err(|error| {
+            Failure::new(
+                Code::Usage,
+                format!("the request cannot be sent: {error}"),
+                "check the address and the token",
+            )
+        })?;
+        let time_to_send = Duration::from_secs(body.len() as u64 / UPLOAD_SPEED_MIN);
+        let answer = timeout(time_to_send + answer::SILENCE_TIMEOUT, self.http.request(request)).await;
+        answer.map_err(|error| self.no_answer(&error))?.map_err(|error| self.no_answer(&error))
+    }
+
+    fn no_answer(&self, error: &(dyn std::error::Error + 'static)) -> Failure {
+        if let Some(error) = trust::tls_error(error) {
+            let why = format!("no secure connection to {}: {}", self.address, trust::explain(error));
+            let hint =
+                "check the address; to trust a certificate of your own, name its file in SSL_CERT_FILE";
+            return Failure::new(Code::Denied, why, hint);
         }
-        head += &format!("Content-Length: {}\r\n\r\n", body.len());
-        let send_request = async {
-            stream.write_all(head.as_bytes()).await?;
-            stream.write_all(body).await
-        };
-        let sent = send_request.await;
-        // A server that refuses a large body may answer and close the connection before all of it was sent. Its answer
-        // says more than the failed write.
-        let answer = Answer::read_head(stream).await;
-        if answer.is_err() { sent.and(answer) } else { answer }
+        let why = format!("the service at {} does not answer: {}", self.address, first_cause(error));
+        Failure::new(Code::Unreachable, why, "is `calotype-lab serve` running there?")
     }
 }
 
@@ -150,13 +206,15 @@ mod tests {
 
     #[test]
     fn addresses_are_read_as_people_write_them() {
-        let is = |url: &str| Client::new(url).map(|client| (client.address, client.base_path)).ok();
+        let is = |url: &str| Client::new(url).map(|client| (client.address, client.base_url)).ok();
         let at = |address: &str, base: &str| Some((address.to_owned(), base.to_owned()));
-        assert_eq!(is("http://127.0.0.1:8080"), at("127.0.0.1:8080", ""));
-        assert_eq!(is("lab.example:81/"), at("lab.example:81", ""));
-        assert_eq!(is("http://[::1]:8080/lab/"), at("[::1]:8080", "/lab"));
-        assert_eq!(is("http://lab"), at("lab:80", ""));
-        for wrong in ["", "http://", "https://lab", "lab x", "lab\r\nX: y", "me:secret@lab"] {
+        assert_eq!(is("http://127.0.0.1:8080"), at("127.0.0.1:8080", "http://127.0.0.1:8080"));
+        assert_eq!(is("lab.example:81/"), at("lab.example:81", "http://lab.example:81"));
+        assert_eq!(is("http://[::1]:8080/lab/"), at("[::1]:8080", "http://[::1]:8080/lab"));
+        assert_eq!(is("http://lab"), at("lab:80", "http://lab"));
+        assert_eq!(is("HTTPS://lab"), at("lab:443", "https://lab"));
+        for wrong in ["", "http://", "ftp://lab", "lab:port", ":80", "lab x", "lab\r\nX: y", "me:secret@lab"]
+        {
             assert_eq!(is(wrong), None, "{wrong:?}");
         }
     }
