@@ -44,5 +44,6 @@ export function dateText(text) {
 
 /** Shows whether the image was verified: `✓`, `✗ false`, or nothing if nobody has checked it. */
 export function verifiedMark(image) {
+  if (image.recipe?.startsWith("algorithm:")) return " (not verifiable)";
   return { true: " ✓", false: " ✗ false" }[image.verified] ?? "";
 }

@@ -153,6 +153,7 @@ function showDetails({ image, source, versions, ratings }) {
     const steps = cleanText(image.recipe).split("+");
     $("recipe-steps").replaceChildren(...steps.map((step) => makeElement("li", "", step)));
     showVerification(image.verified);
+    if (image.recipe.startsWith("algorithm:")) $("verification").textContent = "not verifiable – a program at a job service made it";
     $("source-link").replaceChildren();
     if (source) $("source-link").append(imageButton(source, `made of ${source.name}`));
     if (source === null) $("source-link").append(makeElement("p", "", "its source is not in the album any more"));

@@ -2,42 +2,86 @@
 //! `filter --lab`.
 //!
 //! The command calls [`Lab::open`] once, [`Lab::make`] for each image, and [`Lab::leave`] at the end. The first version is
-//! made on this machine as well. Only if both are the same is anything stored that the service made.
+//! made on this machine as well. Only if both are the same is anything stored that the service made. What an *algorithm*
+//! makes, a program that one of the service's workers offers, nobody can make again or compare.
 
 use std::sync::Arc;
 
 use codec::Media;
 use crdt::fact::Image;
-use filters::Recipe;
-use lab_client::{Client, File, FileStatus};
+use decoder::explain::ExplainedError as _;
+use filters::{Draft, Recipe, RecipeError};
+use lab_client::{AlgorithmCall, Client, File, FileStatus};
 use tokio::sync::OnceCell;
 
-use crate::editing::versions::{apply_recipe, read_image_bytes, store_version};
+use crate::editing::versions::{
+    apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as,
+};
 use crate::prelude::*;
 
 /// Largest number of images that are at the service or on their way at the same time: more than a few workers need.
 pub const IMAGES_AT_ONCE: usize = 16;
+
+/// Stands in an entry for the code that made a version by an algorithm. No calotype has such code, so none tries to verify it.
+const ALGORITHM_ENGINE: &str = "algorithm";
+
+/// What a job service is to do with each image.
+#[derive(Clone)]
+pub enum Order {
+    Filters(Recipe),
+    Algorithm(AlgorithmCall),
+}
+
+impl Order {
+    /// Reads what a person has typed.
+    pub async fn read(node: &Handle, album: Option<&str>, text: &str) -> Result<Order> {
+        match names_algorithm(text) {
+            true => AlgorithmCall::parse(text).map(Order::Algorithm),
+            false => read_recipe(node, album, text).await.map(Order::Filters),
+        }
+    }
+}
+
+impl std::fmt::Display for Order {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Order::Filters(recipe) => recipe.fmt(out),
+            Order::Algorithm(call) => call.fmt(out),
+        }
+    }
+}
+
+/// Whether a typed recipe can only mean an algorithm, as it does not begin with the name of a filter.
+pub fn names_algorithm(text: &str) -> bool {
+    let first_name = text.split([':', '+']).next().unwrap_or_default();
+    matches!(first_name.parse::<Draft>(), Err(RecipeError::UnknownFilter { .. }))
+}
 
 /// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.
 #[derive(Clone)]
 pub struct Lab {
     client: Client,
     workload_id: String,
-    recipe: Recipe,
+    order: Order,
     /// Set once a version was made here as well, and was the same as the service's.
     comparison: Arc<OnceCell<()>>,
 }
 
 impl Lab {
     /// Creates a workload at the service, which gets the images one by one.
-    pub async fn open(url: &str, recipe: Recipe) -> Result<Lab> {
+    pub async fn open(url: &str, order: Order) -> Result<Lab> {
         // Without a path, the user's own file with the login is read.
         let login_file = None;
         let client = lab_client::sign_in(url, login_file).await?;
-        let order = serde_json::json!({ "filter": recipe.to_string(), "results": "versions", "workload_name": "album" });
-        let response = client.post("/workloads", "application/json", order.to_string().as_bytes()).await?;
+        let filter = match &order {
+            Order::Filters(recipe) => recipe.to_string(),
+            // Written in short, it is refused unless a worker offers it now. So nobody waits for a mistyped name.
+            Order::Algorithm(AlgorithmCall { name, text }) => format!("{name}:{text}"),
+        };
+        let fields = serde_json::json!({ "filter": filter, "results": "versions", "workload_name": "album" });
+        let response = client.post("/workloads", "application/json", fields.to_string().as_bytes()).await?;
         let workload_id = response.json::<lab_client::Workload>().await?.workload_id;
-        Ok(Lab { client, workload_id, recipe, comparison: Arc::default() })
+        Ok(Lab { client, workload_id, order, comparison: Arc::default() })
     }
 
     /// Makes a version of an image, as [`crate::editing::versions::make_version`] does; `None` if it was stopped.
@@ -48,10 +92,17 @@ impl Lab {
         progress_sender: &ProgressSender,
     ) -> Result<Option<Image>> {
         let bytes = read_image_bytes(node, source.hash).await?;
+        let Order::Filters(recipe) = &self.order else {
+            let version = tokio::select! {
+                version = self.request_from_algorithm(node, &bytes) => version?,
+                () = progress_sender.closed() => return Ok(None),
+            };
+            return store_version_as(node, source, self.order.to_string(), version).await.map(Some);
+        };
         if versions::clip::may_be_clip(&bytes) {
             // Of a clip (a picture that moves) an older service takes only the first frame. So this machine makes the version.
-            return match apply_recipe(node, &bytes, &self.recipe, progress_sender).await? {
-                Some(version) => store_version(node, source, &self.recipe, version).await.map(Some),
+            return match apply_recipe(node, &bytes, recipe, progress_sender).await? {
+                Some(version) => store_version(node, source, recipe, version).await.map(Some),
                 None => Ok(None),
             };
         }
@@ -61,7 +112,7 @@ impl Lab {
         };
         // `Ok(true)`: both are the same. `Ok(false)`: the user stopped the work first.
         let compare_with_own = async {
-            let Some(own_version) = apply_recipe(node, &bytes, &self.recipe, progress_sender).await? else {
+            let Some(own_version) = apply_recipe(node, &bytes, recipe, progress_sender).await? else {
                 return Ok(false);
             };
             if own_version.bytes == version.bytes && own_version.pixels == version.pixels {
@@ -80,16 +131,16 @@ impl Lab {
         if !compare_once(&self.comparison, compare_with_own).await? {
             return Ok(None);
         }
-        store_version(node, source, &self.recipe, version).await.map(Some)
+        store_version(node, source, recipe, version).await.map(Some)
     }
 
-    /// Sends an image to the service, and waits for the version that it makes of it.
-    async fn request_version(&self, bytes: &[u8]) -> Result<versions::Version> {
+    /// Sends an image to the service, and waits until the work on it has ended.
+    async fn request(&self, bytes: &[u8]) -> Result<File> {
         let path = format!("/images?workload_id={}", self.workload_id);
         let response = self.client.post(&path, "application/octet-stream", bytes).await?;
         let image_id = response.json::<lab_client::Image>().await?.image_id;
         let mut events = self.client.get(&format!("/files/{image_id}/events")).await?;
-        let file = loop {
+        loop {
             let Some(event) = events.next_event().await? else {
                 return Err(Failure::new(
                     Code::Unreachable,
@@ -98,10 +149,54 @@ impl Lab {
                 ));
             };
             match serde_json::from_str::<File>(&event.data) {
-                Ok(file) if !matches!(file.status, FileStatus::Queued | FileStatus::Running) => break file,
+                Ok(file) if !matches!(file.status, FileStatus::Queued | FileStatus::Running) => {
+                    return Ok(file);
+                }
                 _ => {}
             }
-        };
+        }
+    }
+
+    async fn fetch_result(&self, id: &str) -> Result<Vec<u8>> {
+        self.client.get(&format!("/files/{id}/content")).await?.bytes().await
+    }
+
+    /// Has an algorithm make a version. All that the album notes about it is found out here, from its file.
+    async fn request_from_algorithm(&self, node: &Handle, bytes: &[u8]) -> Result<versions::Version> {
+        let file = self.request(bytes).await?;
+        if file.result_id.is_none() {
+            let why = file.error.unwrap_or_else(|| "it was cancelled at the job service".into());
+            return Err(Failure::new(
+                Code::Internal,
+                why,
+                "try another text, or ask whoever runs the worker",
+            ));
+        }
+        let bytes = self.fetch_result(&file.file_id).await?;
+        let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure())?;
+        blocking(move || {
+            let codec::Decoded { raster, probe, metadata, .. } = &picture.decoded;
+            let preview =
+                codec::preview_with_profile(raster, codec::PREVIEW_SIDE_MAX, metadata.icc.as_deref());
+            Ok(versions::Version {
+                bytes,
+                preview: preview.map_err(|error| error.failure())?,
+                pixels: raster.pixel_hash(),
+                media: probe.media,
+                width: raster.width,
+                height: raster.height,
+                pixel_engine: ALGORITHM_ENGINE.into(),
+                encoder: ALGORITHM_ENGINE.into(),
+                taken: None,
+                damaged: false,
+            })
+        })
+        .await
+    }
+
+    /// Has the service's filters make a version.
+    async fn request_version(&self, bytes: &[u8]) -> Result<versions::Version> {
+        let file = self.request(bytes).await?;
         let Some(version) = file.version else {
             let why = file.error.unwrap_or_else(|| "the job service sent no result".into());
             return Err(Failure::new(Code::Internal, why, "try it without --lab"));
@@ -114,7 +209,7 @@ impl Lab {
             )
         };
         Ok(versions::Version {
-            bytes: self.client.get(&format!("/files/{image_id}/content")).await?.bytes().await?,
+            bytes: self.fetch_result(&file.file_id).await?,
             preview: lab_client::decode_base64(&version.preview).ok_or_else(wrong_answer)?,
             pixels: store::unhex(&version.pixels).ok_or_else(wrong_answer)?,
             media: Media::from_mime(&version.media).ok_or_else(wrong_answer)?,

@@ -4,6 +4,7 @@
 
 use crdt::fact::Version;
 use decoder::explain::ExplainedError as _;
+use lab_client::AlgorithmCall;
 use messages::{Difference, Step};
 use node::verify_clip::check_clip;
 use node::verify_version::{CheckResult, check_version, checkable_recipe};
@@ -77,6 +78,10 @@ impl Command for Verify {
             pixel_engine: version.pixel_engine.clone(),
             ..VersionVerdict::default()
         };
+        if AlgorithmCall::is_in(&version.recipe) {
+            verdict.why = Some("a program at a job service made it, so it is not verifiable".into());
+            return Ok(Reply::Verified(verdict));
+        }
         if let Err(why) = checkable_recipe(&version) {
             verdict.why = Some(why);
             return Ok(Reply::Verified(verdict));
@@ -157,6 +162,9 @@ impl Show for VersionVerdict {
                 format!("{name} is not what it says"),
                 "/why tells who made it, /removeImage takes it out",
             ),
+            None if AlgorithmCall::is_in(&self.recipe) => {
+                (Code::Partial, format!("{name} cannot be judged"), "/why tells who added it")
+            }
             None => (
                 Code::Partial,
                 format!("{name} cannot be judged here"),

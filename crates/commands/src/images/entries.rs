@@ -90,5 +90,15 @@ pub fn version_text(image: &ImageEntry) -> Option<String> {
         Some(name) => shorten(name, IMAGE_NAME_COLUMNS),
         None => format!("{} (not in the album)", human::short_id(source_hash)),
     };
-    Some(format!("{} of {source}", shorten(image.recipe.as_deref().unwrap_or("version"), 40)))
+    let recipe = shorten(image.recipe.as_deref().unwrap_or("version"), 40);
+    Some(format!("{recipe} of {source}{}", unverifiable_mark(image)))
+}
+
+/// Marks a version that an algorithm of a job service has made. Empty for other images.
+pub fn unverifiable_mark(image: &ImageEntry) -> &'static str {
+    if image.recipe.as_deref().is_some_and(lab_client::AlgorithmCall::is_in) {
+        ", not verifiable"
+    } else {
+        ""
+    }
 }

@@ -88,7 +88,7 @@ commands! {
     watch_folder: typed WatchFolder(Arguments) changes Appeared;
     remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
     rate_image: typed RateImage(Arguments) changes RateImage changes RateImages answers Rated(RatedImage) answers RatedMany(RatedImages);
-    filter: typed Filter(Arguments) changes Filter changes FilterMany answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
+    filter: typed Filter(Arguments) changes Filter changes FilterAtLab changes FilterMany answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
     filters: typed Filters(Filters);
     preview: typed Preview(Preview) answers Previewed(PreviewReport);
     compare: typed Compare(Arguments) answers Compared(Box<ImageComparison>);

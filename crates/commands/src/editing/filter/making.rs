@@ -30,7 +30,7 @@ pub(super) type NamedImages = Vec<(String, Image)>;
 /// Who makes the versions.
 #[derive(Clone)]
 pub(super) enum VersionMaker {
-    ThisMachine,
+    ThisMachine(Recipe),
     /// A job service.
     Lab(Lab),
     /// Members who share work, and this machine.
@@ -48,12 +48,11 @@ pub(super) struct MadeVersions {
 /// Makes the version of one image. Returns `None` if the work was stopped.
 pub(super) async fn filter_one(
     node: &Handle,
-    recipe: Recipe,
     image: (String, Image),
     progress_sender: &ProgressSender,
     maker: &VersionMaker,
 ) -> Result<Option<Image>> {
-    let mut made = filter_images(node, recipe, vec![image], progress_sender, maker).await;
+    let mut made = filter_images(node, vec![image], progress_sender, maker).await;
     match made.failed.pop() {
         Some(failed) => Err(Failure::new(failed.code, failed.message, failed.hint)),
         None => Ok(made.versions.pop().map(|(_, image)| image)),
@@ -63,7 +62,6 @@ pub(super) async fn filter_one(
 /// Filters the images in their order, until all are done or the user stops the work.
 pub(super) async fn filter_images(
     node: &Handle,
-    recipe: Recipe,
     images: NamedImages,
     progress_sender: &ProgressSender,
     maker: &VersionMaker,
@@ -75,9 +73,9 @@ pub(super) async fn filter_images(
         VersionMaker::Together(_) => images.iter().map(|(_, image)| image.clone()).collect(),
         _ => Vec::new(),
     };
-    let mut outcomes = make_versions(node, &recipe, images, maker, &progress).await;
+    let mut outcomes = make_versions(node, images, maker, &progress).await;
     if let VersionMaker::Together(shared_work) = maker {
-        remake_doubted(node, &recipe, shared_work, &sources, &mut outcomes, &progress).await;
+        remake_doubted(node, shared_work, &sources, &mut outcomes, &progress).await;
     }
     let not_begun = (image_count - outcomes.len()) as u64;
     let mut made = MadeVersions { versions: Vec::new(), failed: Vec::new(), left: not_begun };
@@ -100,7 +98,6 @@ pub(super) async fn filter_images(
 /// image that was begun, by its position in `images`.
 async fn make_versions(
     node: &Handle,
-    recipe: &Recipe,
     images: NamedImages,
     maker: &VersionMaker,
     progress: &RunProgress,
@@ -112,10 +109,10 @@ async fn make_versions(
     loop {
         while tasks.len() < maker.images_at_once() && !progress.sender.is_closed() {
             let Some((position, (source_name, source))) = queue.next() else { break };
-            let (node, recipe, maker) = (node.clone(), recipe.clone(), maker.clone());
+            let (node, maker) = (node.clone(), maker.clone());
             let image_progress = progress.begin_image(&source);
             let task = tasks.spawn(async move {
-                let version = maker.make(&node, &source, recipe, image_progress.clone()).await;
+                let version = maker.make(&node, &source, image_progress.clone()).await;
                 image_progress.report_finished();
                 version
             });
@@ -145,7 +142,6 @@ async fn make_versions(
 /// stopped the work, they are left out instead.
 async fn remake_doubted(
     node: &Handle,
-    recipe: &Recipe,
     shared_work: &SharedWork,
     sources: &[Image],
     outcomes: &mut BTreeMap<usize, Outcome>,
@@ -156,7 +152,8 @@ async fn remake_doubted(
         let Some(source) = sources.get(*position).filter(|_| was_made) else { continue };
         if shared_work.is_in_doubt(&source.hash).await {
             let image_progress = progress.begin_image(source);
-            let new_version = VersionMaker::ThisMachine.make(node, source, recipe.clone(), image_progress);
+            let new_version =
+                VersionMaker::ThisMachine(shared_work.recipe().clone()).make(node, source, image_progress);
             outcome.replace_version(progress.sender.is_closed(), new_version).await;
         }
     }
@@ -166,24 +163,18 @@ impl VersionMaker {
     /// How many images are worked on at the same time.
     fn images_at_once(&self) -> usize {
         match self {
-            VersionMaker::ThisMachine => IMAGES_AT_ONCE,
+            VersionMaker::ThisMachine(_) => IMAGES_AT_ONCE,
             VersionMaker::Lab(_) => lab::IMAGES_AT_ONCE,
             VersionMaker::Together(shared_work) => shared_work.pictures_at_once(),
         }
     }
 
     /// Makes the version of one image; `None` if the work was stopped.
-    async fn make(
-        self,
-        node: &Handle,
-        source: &Image,
-        recipe: Recipe,
-        progress: ImageProgress,
-    ) -> Result<Option<Image>> {
+    async fn make(self, node: &Handle, source: &Image, progress: ImageProgress) -> Result<Option<Image>> {
         let progress_sender = progress.run.sender.clone();
         let report_filtered = move |done, total| progress.report_filtered(done, total);
         match self {
-            VersionMaker::ThisMachine => {
+            VersionMaker::ThisMachine(recipe) => {
                 make_version(node, source, recipe, &progress_sender, report_filtered).await
             }
             VersionMaker::Lab(lab) => lab.make(node, source, &progress_sender).await,

@@ -1,7 +1,7 @@
 //! `filter`: makes filtered *versions* of one image or of many, and adds them to the album as one command. This machine makes them,
 //! or a job service (the *lab*), or members who share work.
 //!
-//! This file has the arguments, and the two requests that they become: [`Filter`] for one image and [`FilterMany`] for `--all`.
+//! This file has the arguments, and the requests that they become: [`Filter`] or [`FilterAtLab`] for one image, [`FilterMany`] for `--all`.
 //! The node (the running peer) carries a request out in these steps:
 //! 1. `plan.rs` finds the images that are still to be filtered (only for `--all`).
 //! 2. `making.rs` makes their versions, and `progress.rs` tells the user how far that is.
@@ -19,7 +19,7 @@ use node::together::SharedWork;
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
-use crate::editing::lab::Lab;
+use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::images::adding::{
@@ -41,7 +41,8 @@ pub use crate::editing::together::Share;
 /// made (exit code 7). Ctrl-C keeps the versions that are ready. One /undo takes everything back.
 ///
 /// With --lab a job service does the work (docs/lab.md). One version is made here too; if it differs, nothing that the
-/// service made is added.
+/// service made is added. The recipe may also be NAME:TEXT, for an algorithm that one of its workers offers. Nobody can
+/// verify such a version.
 ///
 /// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
 /// parts of one large image. Some of their pixels are made here too and compared.
@@ -51,6 +52,7 @@ pub use crate::editing::together::Share;
   calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
   calotype filter --all sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
+  calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
   calotype filter --all style:starry --together
   /filter sunset.jpg sepia
   /filter --all resize:1024 --by bob --name 'IMG*'")]
@@ -67,7 +69,7 @@ pub struct Arguments {
     #[arg(long)]
     pub all: bool,
     /// Have the job service at this address make them
-    #[arg(long, value_name = "URL", requires = "all")]
+    #[arg(long, value_name = "URL")]
     pub lab: Option<String>,
     /// Have members who share work help
     #[arg(long, conflicts_with = "lab")]
@@ -82,7 +84,9 @@ impl Arguments {
         let usage = |message: &str, hint: &str| Failure::new(Code::Usage, message, hint);
         let (album, recipe, mut select) = (context.album(), self.recipe, self.select);
         // Only the form of the recipe is checked here. The node reads it in full.
-        recipe.parse::<Draft>().map_err(|wrong| usage(&wrong.to_string(), &wrong.hint()))?;
+        if self.lab.is_none() || !names_algorithm(&recipe) {
+            recipe.parse::<Draft>().map_err(|wrong| usage(&wrong.to_string(), &wrong.hint()))?;
+        }
         match (self.image, self.all) {
             (None, true) => {
                 // Without `--filter`, only originals are filtered.
@@ -104,8 +108,10 @@ impl Arguments {
             )),
             (Some(name), false) => {
                 let new_name = self.new_name.map(|name| check::image_name(&name)).transpose()?;
-                let request = Filter { album, name, recipe, new_name, together: self.together };
-                Ok(DoorTask::Ask(request.into()))
+                Ok(DoorTask::Ask(match self.lab {
+                    Some(lab) => FilterAtLab { album, name, recipe, new_name, lab }.into(),
+                    None => Filter { album, name, recipe, new_name, together: self.together }.into(),
+                }))
             }
         }
     }
@@ -120,6 +126,16 @@ pub struct Filter {
     /// Whether members who share work help.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub together: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FilterAtLab {
+    pub album: Option<String>,
+    pub name: String,
+    pub recipe: String,
+    pub new_name: Option<String>,
+    /// Address of the job service that makes the version.
+    pub lab: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -140,22 +156,13 @@ impl Command for Filter {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
-        let find_source = move |node: &mut Node| {
-            let view = image_named(album_here(node, id)?, &self.name)?;
-            if node.engine.is_here(&view.image.hash) {
-                return Ok((view.name, view.image));
-            }
-            let message = format!("{} is not downloaded yet", view.name);
-            let hint = "/sync fetches what online members have";
-            Err(Failure::new(Code::NotFound, message, hint))
-        };
-        let (source_name, source) = node.with(find_source).await??;
+        let (source_name, source) = find_source(node, id, self.name).await?;
         let version = match self.together {
             true => {
                 let image_count = 1;
                 let shared_work = SharedWork::begin(node, id, recipe.clone(), image_count).await;
                 let (image, maker) = ((source_name.clone(), source), VersionMaker::Together(shared_work));
-                filter_one(node, recipe, image, progress_sender, &maker).await?
+                filter_one(node, image, progress_sender, &maker).await?
             }
             false => {
                 make_version(node, &source, recipe, progress_sender, progress_reporter(progress_sender))
@@ -165,6 +172,36 @@ impl Command for Filter {
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
         add_version(node, id, source_name, version, new_name).await
     }
+}
+
+impl Command for FilterAtLab {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let FilterAtLab { album, name, recipe, new_name, lab } = self;
+        let id = require_right_to_add(node, album.clone()).await?;
+        let order = Order::read(node, album.as_deref(), &recipe).await?;
+        let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+        let (source_name, source) = find_source(node, id, name).await?;
+        let lab = Lab::open(&lab, order).await?;
+        let maker = VersionMaker::Lab(lab.clone());
+        let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
+        lab.leave().await;
+        let version = version?.ok_or_else(|| FilterError::Cancelled.failure())?;
+        add_version(node, id, source_name, version, new_name).await
+    }
+}
+
+/// Finds the image that a name means, with its full name. Its bytes must be here.
+async fn find_source(node: &Handle, id: AlbumId, name: String) -> Result<(String, Image)> {
+    let find = move |node: &mut Node| {
+        let view = image_named(album_here(node, id)?, &name)?;
+        if node.engine.is_here(&view.image.hash) {
+            return Ok((view.name, view.image));
+        }
+        let message = format!("{} is not downloaded yet", view.name);
+        let hint = "/sync fetches what online members have";
+        Err(Failure::new(Code::NotFound, message, hint))
+    };
+    node.with(find).await?
 }
 
 /// Adds a finished version of the image named `source` to the album.
@@ -207,26 +244,31 @@ impl FilterMany {
         progress_sender: &ProgressSender,
     ) -> Result<(FilteredImages, Option<CommandId>)> {
         let id = require_right_to_add(node, self.album.clone()).await?;
-        let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
-        let recipe_text = recipe.to_string();
+        let order = match self.lab {
+            Some(_) => Order::read(node, self.album.as_deref(), &self.recipe).await?,
+            None => Order::Filters(read_recipe(node, self.album.as_deref(), &self.recipe).await?),
+        };
+        let recipe_text = order.to_string();
         let select = self.select;
         let find_images = move |node: &mut Node| plan(node, album_here(node, id)?, &select, recipe_text);
         let (mut report, images) = node.with(find_images).await??;
-        let maker = match &self.lab {
-            Some(url) if !images.is_empty() => VersionMaker::Lab(Lab::open(url, recipe.clone()).await?),
-            None if self.together => {
+        let maker = match (&self.lab, order) {
+            (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(url, order).await?),
+            (None, Order::Filters(recipe)) if self.together => {
                 let image_count = images.len() as u64;
-                VersionMaker::Together(SharedWork::begin(node, id, recipe.clone(), image_count).await)
+                VersionMaker::Together(SharedWork::begin(node, id, recipe, image_count).await)
             }
-            _ => VersionMaker::ThisMachine,
+            (_, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
+            // There is no image for it.
+            (_, Order::Algorithm(_)) => return Ok((report, None)),
         };
-        let made = filter_images(node, recipe, images, progress_sender, &maker).await;
+        let made = filter_images(node, images, progress_sender, &maker).await;
         report.failed.extend(made.failed);
         report.left = made.left;
         match maker {
             VersionMaker::Lab(lab) => lab.leave().await,
             VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
-            VersionMaker::ThisMachine => {}
+            VersionMaker::ThisMachine(_) => {}
         }
         let outcome = add_images(node, id, made.versions, IfKnown::LeaveOut).await?;
         let known_versions = outcome.known.into_iter();

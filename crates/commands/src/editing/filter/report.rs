@@ -2,7 +2,7 @@
 //! A *version* is the image that a recipe of filters makes of a *source* image.
 
 use crate::editing::together::{self, Share};
-use crate::images::entries::version_text;
+use crate::images::entries::{unverifiable_mark, version_text};
 use crate::prelude::*;
 use crate::ui::failure;
 
@@ -82,7 +82,8 @@ impl Show for FilteredImage {
             let open = format!("/open {}", as_argument(&self.image.name));
             return page_with_next(format!("{name} is {recipe} of {source} already"), open);
         }
-        let out = format!("made {name}: {recipe} of {source} ({})", human::bytes(self.image.size));
+        let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
+        let out = format!("made {name}: {recipe} of {source} ({size}){mark}");
         let name = as_argument(&self.image.name);
         page_with_next(out, format!("/open {name}, /save {name} PATH, /rateImage {name} 5"))
     }

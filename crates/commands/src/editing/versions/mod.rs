@@ -20,6 +20,7 @@ use versions::VersionError;
 
 pub use self::recipe::read_recipe;
 pub use self::storing::store_version;
+pub(crate) use self::storing::store_version_as;
 use crate::prelude::*;
 use crate::progress::report_progress;
 

@@ -7,6 +7,7 @@ use crdt::id::Digest;
 use crdt::limits::IMAGE_NAME_BYTES_MAX;
 use decoder::explain::ExplainedError as _;
 use filters::Recipe;
+use lab_client::AlgorithmCall;
 
 use crate::prelude::*;
 
@@ -17,7 +18,16 @@ pub async fn store_version(
     recipe: &Recipe,
     version: versions::Version,
 ) -> Result<Image> {
-    let recipe_text = recipe.to_string();
+    store_version_as(node, source, recipe.to_string(), version).await
+}
+
+/// As [`store_version`], with any text for the recipe.
+pub(crate) async fn store_version_as(
+    node: &Handle,
+    source: &Image,
+    recipe_text: String,
+    version: versions::Version,
+) -> Result<Image> {
     let blobs = node.blobs.clone();
     let files = vec![version.bytes, version.preview];
     let stored = blocking(move || blobs.import_many(files)).await;
@@ -66,7 +76,11 @@ fn version_name(source: &str, recipe: &str, extension: &str) -> String {
         };
         typed_part.replace([':', ','], "-")
     };
-    let recipe_in_name = recipe.split('+').map(step_in_name).collect::<Vec<_>>().join("+");
+    let recipe_in_name = match AlgorithmCall::parse(recipe) {
+        // Its text may have anything that a name cannot.
+        Ok(call) if AlgorithmCall::is_in(recipe) => call.name,
+        _ => recipe.split('+').map(step_in_name).collect::<Vec<_>>().join("+"),
+    };
     let mut name = format!("{stem}.{recipe_in_name}");
     while name.len() + 1 + extension.len() > IMAGE_NAME_BYTES_MAX {
         name.pop();
