@@ -87,8 +87,8 @@ everything() {
   step "tests"
   "${tests[@]}"
 
-  step "packages, demos"
-  for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh; do
+  step "packages, demos, the lab's page"
+  for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh scripts/e2e/lab_browser.sh; do
     bash "$script"
   done
 

@@ -25,7 +25,7 @@ pub struct DataLocation {
     /// Folder for the service's data (default: calotype-lab in $XDG_DATA_HOME or ~/.local/share)
     #[arg(long, value_name = "FOLDER", env = "CALOTYPE_LAB_DATA")]
     data: Option<PathBuf>,
-    /// PostgreSQL database to use instead of the folder
+    /// PostgreSQL database to use instead of the folder. As with psql, the PG… variables and ~/.pgpass count too
     #[arg(long, value_name = "URL", env = "CALOTYPE_LAB_DATABASE", hide_env_values = true)]
     database: Option<String>,
     /// Bucket of an object store for pictures and songs, which are in the database otherwise; its address and keys are read from

@@ -74,7 +74,8 @@ impl Equalize {
 /// must not choose which file is replaced.
 fn default_out(from: &Path, result_name: &str) -> PathBuf {
     let stem = from.file_stem().unwrap_or_default().to_string_lossy();
-    let ending = result_name.rsplit('.').next().filter(|ending| ["jpg", "gif", "webp"].contains(ending));
+    let ending =
+        result_name.rsplit('.').next().filter(|ending| ["jpg", "gif", "webp", "mp4"].contains(ending));
     let ending = ending.unwrap_or("png");
     format!("{stem}-EQUALIZED.{ending}").into()
 }

@@ -20,9 +20,18 @@ pub fn internal(message: impl Into<String>) -> Error {
     new(Code::Internal, message, "please report this")
 }
 
-/// Makes an error from one of the libraries for pictures and files, with the code and the hint that people get for it.
+/// Makes an error from one of the libraries for pictures and files. Their hints are for people who have an album, so most are
+/// replaced.
 pub fn explained(error: &impl ExplainedError) -> Error {
-    Error(error.failure())
+    let failure = error.failure();
+    let hint = match failure.code {
+        Code::NotAnImage => "use JPEG, PNG, HEIC, WebP, GIF or TIFF; for a film MP4, MOV, MKV, WebM or AVI",
+        Code::TooLarge => "scale it down, or cut it shorter",
+        Code::Damaged => "copy it again from where it came, or save it anew",
+        Code::Usage => "change the recipe",
+        _ => &failure.hint,
+    };
+    new(failure.code, &failure.message, hint)
 }
 
 impl From<Failure> for Error {

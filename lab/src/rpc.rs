@@ -4,6 +4,7 @@
 //! |---|---|---|---|
 //! | `hello` | the worker, first of all | [`Hello`] | [`Welcome`] |
 //! | `beat` | the worker, every second | [`MachineLoad`] | none |
+//! | `bye` | the worker, when it is told to end; its jobs go back to the queue | none | none |
 //! | `run` | the service | [`RunParams`] | the job's output, or an [`RpcError`] |
 //! | `stop` | the service, for a job that is no longer this worker's | the id of the job's `run` request | none |
 
@@ -78,6 +79,12 @@ pub struct Hello {
     /// its own. Workers that send no name count as being on the same machine.
     #[serde(default, rename = "host")]
     pub machine_name: String,
+    /// The names of the algorithms that it offers.
+    #[serde(default)]
+    pub algorithms: Vec<String>,
+    /// What it can do that not every worker can: [`FRAMES`](crate::needs::FRAMES), [`FFMPEG`](crate::needs::FFMPEG).
+    #[serde(default)]
+    pub abilities: Vec<String>,
 }
 
 /// The answer to [`Hello`].
@@ -100,6 +107,13 @@ pub struct MachineLoad {
     pub memory_used_bytes: u64,
     /// The graphics processors.
     pub gpus: Vec<Gpu>,
+}
+
+impl MachineLoad {
+    /// Bytes of memory that no program uses, if that is known.
+    pub fn free_memory(&self) -> Option<u64> {
+        (self.memory_bytes > 0).then(|| self.memory_bytes.saturating_sub(self.memory_used_bytes))
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
-//! The command `calotype-lab serve`: runs the service. It opens the data and listens for HTTP. Then it does three things
-//! side by side, until SIGINT or SIGTERM: it serves connections, removes stored bytes that nobody needs any more, and keeps
-//! worker processes running on this machine.
+//! The command `calotype-lab serve`: runs the service. It opens the data and listens for HTTP. Then it does four things
+//! side by side, until SIGINT or SIGTERM: it serves connections, removes stored bytes that nobody needs any more, fills the
+//! folders of `--images`, and keeps worker processes running on this machine.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -19,10 +19,12 @@ use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::data_location::{DataLocation, OpenedBy};
 use crate::error::{self, Result};
+use crate::folders::{self, Folders};
 use crate::http::{self, TrustLocal};
 use crate::state::Lab;
 use crate::studio::Studio;
@@ -48,6 +50,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(600);
   calotype-lab serve
   calotype-lab serve --http 0.0.0.0:8480 --workers 0
   calotype-lab serve --trust-local=no
+  calotype-lab serve --images ~/results
   calotype-lab serve --database postgres://lab@db.local/lab
   calotype-lab serve --database postgres://lab@db.local/lab --bytes s3://pictures")]
 pub struct Serve {
@@ -60,6 +63,9 @@ pub struct Serve {
     trust_local: TrustLocal,
     #[command(flatten)]
     location: DataLocation,
+    /// Also keep the results as files: a folder in DIR for each workload, with the results under the names of their uploads
+    #[arg(long, value_name = "DIR")]
+    images: Option<PathBuf>,
     /// How many workers to start on this machine
     #[arg(long, value_name = "N", default_value_t = 1)]
     workers: usize,
@@ -77,7 +83,8 @@ impl Serve {
         let mut terminate = signal(SignalKind::terminate())?;
         // This loads the user's models for songs only to check them, as nobody sees the errors of the workers started below.
         drop(Studio::new(self.models.as_deref()).await?);
-        let (lab, location) = self.location.open(OpenedBy::Service).await?;
+        let (mut lab, location) = self.location.open(OpenedBy::Service).await?;
+        lab.folders = self.images.map(Folders::open).transpose()?.map(Arc::new);
         let listener = TcpListener::bind(self.http).await.map_err(|error| {
             let hint = "another program may be using the port; for any free port, use --http 127.0.0.1:0";
             error::new(Code::Unreachable, format!("cannot listen on {}: {error}", self.http), hint)
@@ -97,12 +104,14 @@ impl Serve {
         let connections = TaskTracker::new();
         let workers = keep_workers(address, self.workers, self.models.as_deref(), &lab.own_workers_token);
         tokio::select! {
-            () = accept_connections(listener, router, &connections) => {}
+            () = accept_connections(listener, router, &connections, &lab.stopping) => {}
             () = sweep_now_and_then(&lab) => {}
+            () = folders::keep_up_to_date(&lab) => {}
             failure = workers => return failure,
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
         }
+        lab.stopping.cancel();
         connections.close();
         let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, connections.wait()).await;
         Ok(())
@@ -138,7 +147,12 @@ fn write_ready_file(file: &Path, address: SocketAddr) -> Result<()> {
 }
 
 /// Accepts connections and serves each in a task.
-async fn accept_connections(listener: TcpListener, router: axum::Router, connections: &TaskTracker) {
+async fn accept_connections(
+    listener: TcpListener,
+    router: axum::Router,
+    connections: &TaskTracker,
+    stopping: &CancellationToken,
+) {
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok(permit) = permits.clone().acquire_owned().await else { return };
@@ -162,8 +176,18 @@ async fn accept_connections(listener: TcpListener, router: axum::Router, connect
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT);
         let connection = http.serve_connection(TokioIo::new(stream), service).with_upgrades();
+        let stopping = stopping.clone();
         connections.spawn(async move {
-            if let Err(error) = connection.await {
+            let mut connection = std::pin::pin!(connection);
+            let ended = match stopping.run_until_cancelled(connection.as_mut()).await {
+                Some(ended) => ended,
+                // Closes it at once if it only waits for another request.
+                None => {
+                    connection.as_mut().graceful_shutdown();
+                    connection.await
+                }
+            };
+            if let Err(error) = ended {
                 tracing::debug!("{error}");
             }
             drop(permit);

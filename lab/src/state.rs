@@ -11,8 +11,10 @@ use jobs::{Db, DbError, Sql};
 use messages::Secret;
 use rand::RngCore as _;
 use tokio::sync::{Semaphore, broadcast};
+use tokio_util::sync::CancellationToken;
 
 use crate::error::{Error, Result, internal};
+use crate::folders::{self, Folders};
 use crate::storage::Storage;
 use crate::{accounts, records, songs, storage, worker_list};
 
@@ -41,6 +43,10 @@ pub struct Lab {
     pub upload_memory: Arc<Semaphore>,
     /// The token of the workers that this service starts itself. It is in no database, so it ends with the service.
     pub own_workers_token: Secret,
+    /// Cancelled when the service is told to end.
+    pub stopping: CancellationToken,
+    /// Only with the option `--images`.
+    pub folders: Option<Arc<Folders>>,
 }
 
 /// Makes the channel for bells. The second value is for the database, which calls it with the topic of each bell.
@@ -57,7 +63,17 @@ impl Lab {
         let password_checks = Arc::new(Semaphore::new(PASSWORD_CHECKS_MAX));
         let upload_memory = Arc::new(Semaphore::new(UPLOAD_MEMORY_MIB));
         let own_workers_token = accounts::random_token();
-        let lab = Lab { db, storage, bells, password_checks, upload_memory, own_workers_token };
+        let stopping = CancellationToken::new();
+        let lab = Lab {
+            db,
+            storage,
+            bells,
+            password_checks,
+            upload_memory,
+            own_workers_token,
+            stopping,
+            folders: None,
+        };
         let db = Arc::clone(&lab.db);
         blocking(move || {
             jobs::queue::prepare(&*db)?;
@@ -65,6 +81,7 @@ impl Lab {
             worker_list::prepare(&*db)?;
             records::prepare(&*db)?;
             songs::prepare(&*db)?;
+            folders::prepare(&*db)?;
             storage::prepare(&*db)
         })
         .await??;

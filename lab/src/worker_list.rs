@@ -2,24 +2,35 @@
 //! share this database. The service that a worker is connected to refreshes the worker's row every second
 //! (`worker_connection`). If that service crashes, the row grows old and is no longer listed.
 
-use jobs::{Db, DbError, Sql, Value};
+use std::collections::BTreeSet;
+
+use jobs::{Db, DbError, Sql, Value, queue};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Result;
+use crate::needs;
 use crate::rpc::MachineLoad;
 use crate::state::Lab;
 
 /// How long a worker is listed after its service has last recorded it as connected, in milliseconds. The service does so
 /// every second.
 const SILENT_MS_MAX: i64 = 5_000;
+/// No job is left to a worker whose row is older than this, in milliseconds: its service may have been killed.
+const FRESH_MS_MAX: i64 = 2_500;
 /// A row that nobody has refreshed for this many milliseconds is deleted.
 const ABANDONED_AFTER_MS: i64 = 3_600_000;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
-const MIGRATIONS: &[&str] = &["
+const MIGRATIONS: &[&str] = &[
+    "
     CREATE TABLE worker (id TEXT PRIMARY KEY, seen BIGINT NOT NULL, info TEXT NOT NULL);
     CREATE INDEX worker_seen ON worker (seen)
-"];
+",
+    "
+    ALTER TABLE worker ADD COLUMN busy BIGINT;
+    ALTER TABLE worker ADD COLUMN memory BIGINT
+",
+];
 
 pub fn prepare(db: &dyn Db) -> std::result::Result<(), DbError> {
     db.migrate("workers", MIGRATIONS)
@@ -34,14 +45,61 @@ pub struct WorkerInfo {
     pub running_jobs: Vec<String>,
     #[serde(flatten)]
     pub load: MachineLoad,
+    #[serde(default)]
+    pub algorithms: Vec<String>,
+    #[serde(default)]
+    pub abilities: Vec<String>,
 }
 
-/// Records that the worker with this id is connected now.
-pub fn refresh(sql: &mut dyn Sql, id: &str, info: &WorkerInfo) -> std::result::Result<(), DbError> {
-    let insert_or_update = "INSERT INTO worker (id, seen, info) VALUES ($1, now_ms(), $2)
-        ON CONFLICT (id) DO UPDATE SET seen = now_ms(), info = $2";
+/// Records that the worker with this id is connected now, how busy its machine is in percent, and how many bytes of memory it has
+/// for further jobs.
+pub fn refresh(
+    sql: &mut dyn Sql,
+    id: &str,
+    info: &WorkerInfo,
+    busy: u8,
+    memory: u64,
+) -> std::result::Result<(), DbError> {
+    let insert_or_update =
+        "INSERT INTO worker (id, seen, info, busy, memory) VALUES ($1, now_ms(), $2, $3, $4)
+        ON CONFLICT (id) DO UPDATE SET seen = now_ms(), info = $2, busy = $3, memory = $4";
     let info = Value::Text(serde_json::to_string(info).unwrap_or_default());
-    sql.execute(insert_or_update, &[id.into(), info]).map(drop)
+    let memory = i64::try_from(memory).unwrap_or(i64::MAX);
+    sql.execute(insert_or_update, &[id.into(), info, i64::from(busy).into(), memory.into()]).map(drop)
+}
+
+/// Another worker that could take a job.
+pub struct OtherWorker {
+    pub worker: queue::Worker,
+    /// How busy its machine is, in percent.
+    pub busy: i64,
+    /// It runs fewer jobs than it can.
+    pub has_room: bool,
+    /// How long ago it got the newest of its running jobs, in milliseconds.
+    pub last_job_ms: i64,
+}
+
+/// The workers other than `id` whose machines are at most `busy_max` percent busy.
+pub fn less_busy(
+    sql: &mut dyn Sql,
+    id: &str,
+    busy_max: i64,
+) -> std::result::Result<Vec<OtherWorker>, DbError> {
+    let select = "SELECT worker.id, worker.info, worker.busy, worker.memory, count(job.id), COALESCE(now_ms() - max(job.begun), 0)
+        FROM worker LEFT JOIN job ON job.worker = worker.id AND job.state = 0 AND job.worker IS NOT NULL
+        WHERE worker.id <> $1 AND worker.busy <= $2 AND worker.seen > now_ms() - $3 GROUP BY worker.id";
+    let mut others = Vec::new();
+    for row in sql.query(select, &[id.into(), busy_max.into(), FRESH_MS_MAX.into()])? {
+        let Ok(info) = serde_json::from_str::<WorkerInfo>(&row.text(1)?) else { continue };
+        let (name, memory, tags) = (row.text(0)?, row.int(3)? as u64, needs::tags_of(&info));
+        others.push(OtherWorker {
+            worker: queue::Worker { name, memory, tags, machine: String::new() },
+            busy: row.int(2)?,
+            has_room: row.int(4)? < info.jobs_max as i64,
+            last_job_ms: row.int(5)?,
+        });
+    }
+    Ok(others)
 }
 
 /// Removes the row of this worker, and those that crashed services have left.
@@ -50,11 +108,20 @@ pub fn remove(sql: &mut dyn Sql, id: &str) -> std::result::Result<(), DbError> {
     sql.execute(delete, &[id.into(), ABANDONED_AFTER_MS.into()]).map(drop)
 }
 
+/// The workers that are connected to any of the services on this database.
+pub fn list(sql: &mut dyn Sql) -> std::result::Result<Vec<WorkerInfo>, DbError> {
+    let rows =
+        sql.query("SELECT info FROM worker WHERE seen > now_ms() - $1 ORDER BY id", &[SILENT_MS_MAX.into()])?;
+    Ok(rows.iter().filter_map(|row| serde_json::from_str(&row.text(0).ok()?).ok()).collect())
+}
+
 impl Lab {
-    /// The workers that are connected to any of the services on this database.
     pub async fn workers(&self) -> Result<Vec<WorkerInfo>> {
-        let select = "SELECT info FROM worker WHERE seen > now_ms() - $1 ORDER BY id";
-        let rows = self.run(move |sql| sql.query(select, &[SILENT_MS_MAX.into()])).await?;
-        Ok(rows.iter().filter_map(|row| serde_json::from_str(&row.text(0).ok()?).ok()).collect())
+        self.run(list).await
+    }
+
+    /// The names of the algorithms that connected workers offer.
+    pub async fn algorithms(&self) -> Result<BTreeSet<String>> {
+        Ok(self.workers().await?.into_iter().flat_map(|worker| worker.algorithms).collect())
     }
 }

@@ -26,4 +26,5 @@ sheet() {
 
 sheet 4 240 docs/pictures/styles.jpg style:{starry,watercolor,poster,glass,ink,wave,fresco,copper,patches,haze,jungle}
 mapfile -t all < <("$bin/calotype" filters --json | grep -o '"choices":\[[^]]*' | grep -o '"[a-z]*"' | tail -n +2 | tr -d '"')
+# The page of the lab shows these tiles too (lab/src/page/styles.js).
 sheet 9 128 docs/pictures/all-styles.jpg "${all[@]/#/style:}"

@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # Clicks through the page of the job service in a real browser: log in, drop a song, play and mix its parts, drop pictures, try filters, fetch the results,
-# a mistake, a phone.
+# a mistake, a phone. Then, with services of its own: styles, a film, and what goes wrong (lab_mishaps.py).
 #
 #   scripts/e2e/lab_browser.sh [FOLDER]    leaves its screenshots in FOLDER
 #
-# Needs chromium (or CHROMIUM=…) and python3; ends with 77 where there are none. CALOTYPE_LAB names the program.
+# Needs chromium (or CHROMIUM=…), python3 and ffmpeg. CALOTYPE_LAB names the program.
 set -euo pipefail
+source "$(dirname "$0")/../lib/skip.sh"
 for name in "${CHROMIUM:-chromium}" chromium-browser google-chrome; do
   BROWSER="$(command -v "$name")" && break
-done || { echo "lab_browser.sh: not run: needs chromium"; exit 77; }
-command -v python3 >/dev/null || { echo "lab_browser.sh: not run: needs python3"; exit 77; }
+done || skip "no chromium here"
+command -v python3 >/dev/null || skip "no python3 here"
+command -v ffmpeg >/dev/null || skip "no ffmpeg here"
 here="$(cd "$(dirname "$0")/.." && pwd)"
-CALOTYPE_LAB="$(realpath "${CALOTYPE_LAB:-$here/../target/debug/calotype-lab}")"
+CALOTYPE_LAB="$(realpath "${CALOTYPE_LAB:-${CARGO_TARGET_DIR:-$here/../target}/debug/calotype-lab}")"
 shots="${1:-}"
 [ -z "$shots" ] || { mkdir -p "$shots"; shots="$(cd "$shots" && pwd)"; }
 
@@ -25,4 +27,5 @@ python3 "$here/lib/gallery.py" paint "$work/pictures" 5 >/dev/null
 song="$work/Cats - Nine Lives.wav"
 python3 "$here/lib/lab_page.py" song "$song" 20
 python3 "$here/lib/lab_page.py" "$BROWSER" "$work/profile" "http://$address/" "$shots" "$song" "$work"/pictures/*.png
+python3 "$here/lib/lab_mishaps.py" "$BROWSER" "$CALOTYPE_LAB" "$work" "$shots" "$work"/pictures/*.png
 echo "all held"

@@ -67,6 +67,7 @@ def listen(it, shots, files, path):
     it.shoot(shots, "song-phone")
     it.width(1280, 800)
     it.eval("[...document.querySelectorAll('#songs .head button')].at(-1).click()")
+    it.click("#remove")
     it.until("the song is gone", "!document.querySelector('#songs li')")
 
 
@@ -114,6 +115,7 @@ def main(program, profile, url, shots, music, *pictures):
         it.click("#trouble")
         it.until("the mistake is closed", "document.querySelector('#trouble').hidden")
         it.click("#workloads .head button")
+        it.click("#remove")
         it.until("the workload is gone", "!document.querySelector('#workloads li')")
         it.click("#leave")
         it.until("the way in again", "!document.querySelector('#enter').hidden")

@@ -32,6 +32,12 @@ impl IntoResponse for Error {
         }
         let error = json!({ "code": failure.code, "message": failure.message, "hint": failure.hint });
         let mut answer = (status, Json(json!({ "error": error }))).into_response();
+        if failure.code == Code::Auth {
+            // RFC 9110, 15.5.2.
+            answer
+                .headers_mut()
+                .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer realm=\"calotype-lab\""));
+        }
         if failure.code == Code::Busy {
             let seconds = failure.retry_after_ms.map_or(1, |ms| ms.div_ceil(1_000));
             answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(seconds));

@@ -64,7 +64,7 @@ impl FromRequestParts<Lab> for AccountOrLocal {
 
 /// Whether a web page sends this request. Any page on the internet can make its visitor's browser send requests to this machine,
 /// so pages need a token.
-fn is_from_web_page(headers: &HeaderMap) -> bool {
+pub fn is_from_web_page(headers: &HeaderMap) -> bool {
     // Browsers send `none` if no page is the cause, but a typed address, for example.
     let fetch_site = headers.get("sec-fetch-site").map(|site| site.as_bytes());
     headers.contains_key(header::ORIGIN) || fetch_site.is_some_and(|site| site != b"none")

@@ -20,10 +20,14 @@ pub fn file_answer(
     hash: &str,
     bytes: Vec<u8>,
 ) -> Response {
-    // Browsers display pictures only. Any other kind of file is offered as a download.
-    let media = if media.starts_with("image/") { media } else { "application/octet-stream" };
+    // Browsers display pictures and films only. Any other kind of file is offered as a download.
+    let media = if media.starts_with("image/") || media.starts_with("video/") {
+        media
+    } else {
+        "application/octet-stream"
+    };
     let bytes = Bytes::from(bytes);
-    let file_headers = FileHeaders { name, media, tag: hash, size: bytes.len(), never_changes: true };
+    let file_headers = FileHeaders { name, media, tag: hash, size: Some(bytes.len()), never_changes: true };
     file_headers.answer(request_headers, |range| Body::from(bytes.slice(range)))
 }
 
@@ -34,8 +38,8 @@ pub struct FileHeaders<'a> {
     pub media: &'a str,
     /// For the ETag header: changes whenever the bytes do.
     pub tag: &'a str,
-    /// Size of the whole file, in bytes.
-    pub size: usize,
+    /// Size of the whole file, in bytes. If it is not known, the whole file is sent.
+    pub size: Option<usize>,
     /// The bytes at this address stay the same for ever, so browsers need not ask again.
     pub never_changes: bool,
 }
@@ -59,9 +63,11 @@ impl FileHeaders<'_> {
             (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
         ];
         let known_tags = request_header(header::IF_NONE_MATCH);
-        if known_tags.is_some_and(|known_tags| known_tags.split(',').any(|known| known.trim() == tag)) {
+        // A proxy that compresses makes tags weak, and those count too (RFC 9110, 13.1.2).
+        if known_tags.is_some_and(|known| known.trim() == "*" || known.contains(&tag)) {
             return (StatusCode::NOT_MODIFIED, headers).into_response();
         }
+        let Some(size) = size else { return (headers, body(0..usize::MAX)).into_response() };
         // A client that has a part of an older file needs the whole new one.
         let is_unchanged = request_header(header::IF_RANGE).is_none_or(|known| known == tag);
         match request_header(header::RANGE).filter(|_| is_unchanged).map(|range| parse_range(range, size)) {

@@ -10,12 +10,12 @@ use lab_client::File;
 use messages::Code;
 use serde::Deserialize;
 
-use super::Account;
 use super::images::{UploadOptions, id_for_request, missing_file, picture_answer};
 use super::upload::{Form, FormContent};
+use super::{Account, download};
 use crate::error::{self, Result};
-use crate::records::{self, NewWorkload};
-use crate::state::{Lab, id_of_key};
+use crate::records::{self, FrameProgress, NewWorkload};
+use crate::state::{Lab, NEW_JOBS, id_of_key};
 
 /// Most pictures that [`list_named`] lists.
 const NAMED_MAX: i64 = 100;
@@ -45,7 +45,7 @@ pub async fn equalize(
         account: account.clone(),
         name: "equalize".into(),
         recipe: "equalize".into(),
-        is_for_album: false,
+        ..NewWorkload::default()
     };
     lab.run(move |sql| {
         records::add_workload(sql, &new_workload)?;
@@ -81,6 +81,41 @@ pub async fn show(
     Path(id): Path<String>,
 ) -> Result<Json<File>> {
     lab.run(move |sql| records::find_file(sql, &account, &id)).await.map(Json)
+}
+
+/// `POST /files/ID/retry`: begins anew with a picture that was given up or cancelled.
+pub async fn retry(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Path(id): Path<String>,
+) -> Result<Json<File>> {
+    let file = lab.run(move |sql| {
+        records::retry_file(sql, &account, &id)?;
+        records::find_file(sql, &account, &id)
+    });
+    let file = file.await?;
+    lab.ring_bell(NEW_JOBS);
+    Ok(Json(file))
+}
+
+/// `GET /files/ID/frames`: how many frames of a film or a clip are painted.
+pub async fn frames(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Path(id): Path<String>,
+) -> Result<Json<FrameProgress>> {
+    lab.run(move |sql| records::frame_progress(sql, &account, &id)).await.map(Json)
+}
+
+/// `GET /files/ID/frames/NUMBER`: a painted frame.
+pub async fn frame(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Path((id, number)): Path<(String, i64)>,
+    headers: HeaderMap,
+) -> Result<Response> {
+    let hash = lab.run(move |sql| records::find_frame(sql, &account, &id, number)).await?;
+    Ok(download::file_answer(&headers, &format!("{number}.png"), "image/png", &hash, lab.load(&hash).await?))
 }
 
 /// `GET /files/ID/content`: the result of the work on this picture.

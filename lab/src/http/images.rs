@@ -80,7 +80,7 @@ impl Lab {
         let name = file.name.rsplit(['/', '\\']).next().unwrap_or_default();
         let name: String = name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect();
         // Bands are cut from the first frame only.
-        let bands_max = if header.has_more_frames { 1 } else { BANDS_MAX.min(header.height.into()) };
+        let bands_max = if header.has_more_frames { 1 } else { BANDS_MAX.min(header.height.max(1).into()) };
         let bands = bands.clamp(1, bands_max) as i64;
         let upload = Upload { id, workload, account, name, hash, size, header, bands, is_awaited };
         self.run(move |sql| records::add_image(sql, &upload)).await?;

@@ -49,6 +49,7 @@ pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
         .route("/workloads", get(workloads::list).post(workloads::create))
         .route("/workloads/{id}", get(workloads::show).delete(workloads::cancel))
         .route("/workloads/{id}/files", get(workloads::files))
+        .route("/workloads/{id}/retry", post(workloads::retry))
         .route("/workloads/{id}/zip", get(zip_file::zip))
         .route("/images", post(images::upload))
         .route("/images/{id}", get(images::bytes))
@@ -58,6 +59,9 @@ pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
         .route("/files/{id}", get(files::show))
         .route("/files/{id}/events", get(events::events))
         .route("/files/{id}/content", get(files::content))
+        .route("/files/{id}/retry", post(files::retry))
+        .route("/files/{id}/frames", get(files::frames))
+        .route("/files/{id}/frames/{number}", get(files::frame))
         // Songs may be larger than other requests, as none is ever whole in memory. `music::upload` has the limit.
         .route("/music", get(music::list).post(music::upload).layer(DefaultBodyLimit::disable()))
         .route("/music/{id}", get(music::show).post(music::start).delete(music::cancel))

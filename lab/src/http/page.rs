@@ -7,18 +7,23 @@ use axum::routing::get;
 use crate::state::Lab;
 
 /// The path of each file, its Content-Type and its content.
-const FILES: [(&str, &str, &str); 6] = [
-    ("/", "text/html; charset=utf-8", include_str!("../page/index.html")),
-    ("/page.css", "text/css; charset=utf-8", include_str!("../page/page.css")),
-    ("/page.js", "text/javascript; charset=utf-8", include_str!("../page/page.js")),
-    ("/music.js", "text/javascript; charset=utf-8", include_str!("../page/music.js")),
-    ("/icon.svg", "image/svg+xml", include_str!("../page/icon.svg")),
-    ("/openapi.json", "application/json", include_str!("../page/openapi.json")),
+const FILES: [(&str, &str, &[u8]); 10] = [
+    ("/", "text/html; charset=utf-8", include_bytes!("../page/index.html")),
+    ("/page.css", "text/css; charset=utf-8", include_bytes!("../page/page.css")),
+    ("/page.js", JAVASCRIPT, include_bytes!("../page/page.js")),
+    ("/common.js", JAVASCRIPT, include_bytes!("../page/common.js")),
+    ("/music.js", JAVASCRIPT, include_bytes!("../page/music.js")),
+    ("/styles.js", JAVASCRIPT, include_bytes!("../page/styles.js")),
+    ("/workloads.js", JAVASCRIPT, include_bytes!("../page/workloads.js")),
+    ("/styles.jpg", "image/jpeg", include_bytes!("../../../docs/pictures/all-styles.jpg")),
+    ("/icon.svg", "image/svg+xml", include_bytes!("../page/icon.svg")),
+    ("/openapi.json", "application/json", include_bytes!("../page/openapi.json")),
 ];
+const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 /// The Content-Security-Policy: the page may load its own files only. `blob:` is for pictures that it shows before they are
 /// uploaded.
 const ALLOWED_SOURCES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; \
-                     base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+                     media-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 pub fn router() -> Router<Lab> {
     FILES.into_iter().fold(Router::new(), |router, (path, content_type, text)| {

@@ -14,7 +14,7 @@ use super::Account;
 use super::events::wait_for_end;
 use super::images::{UploadOptions, missing_file, picture_answer};
 use super::upload::{Form, FormContent, UploadedFile};
-use super::workloads::parse_recipe;
+use super::workloads::read_recipe;
 use crate::error::{self, Result, internal};
 use crate::records::{self, NewWorkload};
 use crate::state::{JOBS_CANCELLED, Lab, new_id};
@@ -29,7 +29,7 @@ pub async fn preview(
 ) -> Result<Response> {
     let headers = request.headers().clone();
     let mut form = Form::read(&lab, request, FormContent::FieldsAndFile).await?;
-    let recipe = parse_recipe(form.get("filter"))?;
+    let recipe = read_recipe(&lab, form.get("filter")).await?;
     let file = form.file.take().ok_or_else(missing_file)?;
     // In a task of its own: if the user closes the connection, this function ends, and the picture must be removed all the same.
     let preview = tokio::spawn(make_preview(lab, account, recipe, file, headers));
@@ -51,7 +51,7 @@ async fn make_preview(
         // Without a name the workload shows in no list.
         name: String::new(),
         recipe,
-        is_for_album: false,
+        ..NewWorkload::default()
     };
     lab.run(move |sql| records::add_workload(sql, &new_workload)).await?;
     let preview = filter_picture(&lab, &account, &workload, file, &headers).await;

@@ -2,7 +2,7 @@
 //! hangs. Also the one that lists the filters.
 
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use jobs::{Row, Sql};
@@ -10,6 +10,7 @@ use lab_client::WorkloadStatus;
 use serde_json::{Value, json};
 
 use super::Account;
+use super::workloads::IdsQuery;
 use crate::error::Result;
 use crate::records;
 use crate::state::Lab;
@@ -18,11 +19,17 @@ use crate::state::Lab;
 const WORKLOADS_MAX: i64 = 100;
 
 /// `GET /status`: all workers, and the account's unfinished workloads (groups of pictures with one filter).
-pub async fn status(State(lab): State<Lab>, Account(account): Account) -> Result<Json<Value>> {
+pub async fn status(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Query(query): Query<IdsQuery>,
+) -> Result<Json<Value>> {
     let workers = lab.workers().await?;
-    let mut workloads = lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX)).await?;
-    workloads
-        .retain(|workload| matches!(workload.status, WorkloadStatus::Scheduling | WorkloadStatus::Running));
+    let mut workloads =
+        lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX, query.ids())).await?;
+    workloads.retain(|state| {
+        matches!(state.workload.status, WorkloadStatus::Scheduling | WorkloadStatus::Running)
+    });
     Ok(Json(json!({
         "system_name": "calotype-lab",
         "version": env!("CARGO_PKG_VERSION"),
@@ -78,8 +85,8 @@ pub async fn healthz(State(lab): State<Lab>) -> Result<&'static str> {
     Ok("ok\n")
 }
 
-/// `GET /filters`: the filters that a recipe can name.
-pub async fn filters() -> Json<Value> {
+/// `GET /filters`: the filters that a recipe can name, and then the algorithms that connected workers offer.
+pub async fn filters(State(lab): State<Lab>) -> Result<Json<Value>> {
     // The parameters of `transfer` are computed from a second picture, which the service does not take.
     let filters = filters::catalog().iter().filter(|filter| filter.name != "transfer");
     let descriptions = filters.map(|filter| {
@@ -95,5 +102,9 @@ pub async fn filters() -> Json<Value> {
         }
         description
     });
-    Json(descriptions.collect())
+    let algorithms = lab.algorithms().await?.into_iter().map(|name| {
+        let description = "a program that a worker offers";
+        json!({ "name": name, "parameters": "TEXT", "example": format!("{name}:"), "description": description, "algorithm": true })
+    });
+    Ok(Json(descriptions.chain(algorithms).collect()))
 }

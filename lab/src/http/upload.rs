@@ -12,11 +12,12 @@ use axum::extract::{DefaultBodyLimit, FromRequest as _, Multipart, Request};
 use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap};
 use http_body_util::LengthLimitError;
-use messages::Code;
+use messages::{Code, Failure};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::BODY_BYTES_MAX;
 use crate::error::{self, Error, Result, internal};
+use crate::kinds::frames::MP4;
 use crate::records::PictureHeader;
 use crate::state::{Lab, blocking};
 
@@ -178,13 +179,40 @@ pub async fn read_body(body: Body, bytes_max: u64) -> Result<Vec<u8>> {
 }
 
 /// Reads the header of a picture's file, on a thread that may block. Gives the file back together with it. The pixels are
-/// decoded later, by a worker.
+/// decoded later, by a worker. Of a film the service reads only the first bytes.
 pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHeader)> {
+    if let Some(format) = video::video_format(&bytes) {
+        let media = match format {
+            "matroska" => "video/x-matroska",
+            "avi" => "video/x-msvideo",
+            _ => MP4,
+        };
+        return Ok((
+            bytes,
+            PictureHeader { media, width: 0, height: 0, decoded_bytes: 0, has_more_frames: true },
+        ));
+    }
     blocking(move || {
         let probe = codec::probe(&bytes, &codec::Limits::default());
-        let probe = probe.map_err(|error| crate::error::explained(&error))?;
+        let probe = probe.map_err(|error| match error {
+            // Its own text says what an album does with such a file.
+            codec::CodecError::OnlyKept { what } => Error(Failure {
+                message: format!("{what} files cannot be filtered"),
+                ..error::explained(&error).0
+            }),
+            _ => error::explained(&error),
+        })?;
         let codec::Probe { media, width, height, decoded_bytes, frames_ignored, .. } = probe;
-        Ok((bytes, PictureHeader { media, width, height, decoded_bytes, has_more_frames: frames_ignored }))
+        Ok((
+            bytes,
+            PictureHeader {
+                media: media.mime(),
+                width,
+                height,
+                decoded_bytes,
+                has_more_frames: frames_ignored,
+            },
+        ))
     })
     .await?
 }

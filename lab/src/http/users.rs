@@ -3,6 +3,7 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
@@ -10,12 +11,24 @@ use base64::engine::general_purpose::STANDARD;
 use messages::{Code, Secret};
 use serde_json::{Value, json};
 
+use super::auth::is_from_web_page;
 use super::{Account, COOKIE, bearer, is_trusted};
 use crate::error::{self, Result, internal};
 use crate::state::Lab;
 
 /// Logs in by HTTP Basic. A body is ignored, as some clients send one with every request.
-pub async fn login(State(lab): State<Lab>, request: Request) -> Result<Response> {
+pub async fn login(State(lab): State<Lab>, request: Request) -> Response {
+    // At this challenge a browser would lay a dialog of its own over the page.
+    let wants_challenge = !is_from_web_page(request.headers());
+    let mut answer = check_login(lab, request).await.into_response();
+    if answer.status() == StatusCode::UNAUTHORIZED && wants_challenge {
+        let challenge = HeaderValue::from_static("Basic realm=\"calotype-lab\", charset=\"UTF-8\"");
+        answer.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
+    }
+    answer
+}
+
+async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let (user, password) = basic_login(request.headers()).ok_or_else(|| {
         error::new(
             Code::Auth,
@@ -25,8 +38,10 @@ pub async fn login(State(lab): State<Lab>, request: Request) -> Result<Response>
     })?;
     // On the service's own machine, the first login with a new name creates its account.
     let may_create_account = is_trusted(request.extensions(), request.headers());
+    let is_https = request.headers().get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    let secure = if is_https { "; Secure" } else { "" };
     let token = lab.login(&user, password, may_create_account).await?;
-    let cookie = format!("{COOKIE}={}; Path=/; HttpOnly; SameSite=Strict", token.0);
+    let cookie = format!("{COOKIE}={}; Path=/; HttpOnly; SameSite=Strict{secure}", token.0);
     let cookie =
         HeaderValue::from_str(&cookie).map_err(|_| internal("a token cannot be written into a header"))?;
     Ok(([(header::SET_COOKIE, cookie)], Json(json!({ "user": user, "token": token }))).into_response())

@@ -4,50 +4,95 @@
 
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
-use filters::Recipe;
-use lab_client::{File, Workload};
+use filters::{Recipe, RecipeError};
+use lab_client::{AlgorithmCall, File, WorkloadStatus};
+use messages::Code;
 use serde::Deserialize;
 
 use super::Account;
 use super::images::id_for_request;
 use super::upload::{Form, FormContent};
-use crate::error::{Result, explained};
-use crate::records::{self, NewWorkload};
-use crate::state::{JOBS_CANCELLED, Lab};
+use crate::error::{self, Result};
+use crate::records::{self, FileQuery, Ids, NewWorkload, WorkloadState};
+use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS};
+use crate::{folders, kinds, needs};
 
 /// The recipe of a workload that names none.
 const DEFAULT_RECIPE: &str = "grayscale";
 /// Most workloads in a list.
 const WORKLOADS_MAX: i64 = 100;
-/// Most files in one answer. `after` asks for the next ones.
-const FILES_MAX: i64 = 500;
 
 /// `POST /workloads`. With `results=versions` the results are made as an album needs them.
 pub async fn create(
     State(lab): State<Lab>,
     Account(account): Account,
     request: Request,
-) -> Result<Json<Workload>> {
+) -> Result<Json<WorkloadState>> {
     let id = id_for_request(&account, request.headers());
     let form = Form::read(&lab, request, FormContent::FieldsOnly).await?;
-    let recipe = parse_recipe(form.get("filter"))?;
+    let recipe = read_recipe(&lab, form.get("filter")).await?;
+    let given = form.get("filter").unwrap_or_default().to_owned();
+    let tags = needs::parse_tags(form.get("tags").unwrap_or_default())?;
     let is_for_album = form.get("results") == Some("versions");
-    let name = form.get("workload_name").map_or_else(|| format!("{recipe} {}", &id[..6]), str::to_owned);
+    let default_name = || format!("{} {}", kinds::short_recipe(&recipe), &id[..6]);
+    let name = form.get("workload_name").map_or_else(default_name, str::to_owned);
     let name: String = name.chars().filter(|c| !c.is_control()).take(200).collect();
-    let new_workload = NewWorkload { id, account, name, recipe, is_for_album };
-    lab.run(move |sql| records::add_workload(sql, &new_workload)).await.map(Json)
+    let new_workload = NewWorkload { id, account, name, recipe, given, tags, is_for_album };
+    let state = lab.run(move |sql| {
+        records::add_workload(sql, &new_workload)?;
+        records::find_workload(sql, &new_workload.account, &new_workload.id, Ids::Listed)
+    });
+    let state = state.await?;
+    folders::catch_up(&lab).await;
+    Ok(Json(state))
 }
 
-pub async fn list(State(lab): State<Lab>, Account(account): Account) -> Result<Json<Vec<Workload>>> {
-    lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX)).await.map(Json)
+#[derive(Clone, Copy, Deserialize)]
+pub struct IdsQuery {
+    /// With `false`, `filtered_images` stays empty. That is for those who ask often.
+    ids: Option<bool>,
+}
+
+impl IdsQuery {
+    pub fn ids(self) -> Ids {
+        if self.ids == Some(false) { Ids::LeftOut } else { Ids::Listed }
+    }
+}
+
+pub async fn list(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Query(query): Query<IdsQuery>,
+) -> Result<Json<Vec<WorkloadState>>> {
+    lab.run(move |sql| records::list_workloads(sql, &account, WORKLOADS_MAX, query.ids())).await.map(Json)
 }
 
 pub async fn show(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
-) -> Result<Json<Workload>> {
-    lab.run(move |sql| records::find_workload(sql, &account, &id)).await.map(Json)
+    Query(query): Query<IdsQuery>,
+) -> Result<Json<WorkloadState>> {
+    let state = lab.run(move |sql| records::find_workload(sql, &account, &id, query.ids())).await?;
+    if state.workload.status == WorkloadStatus::Completed {
+        folders::catch_up(&lab).await;
+    }
+    Ok(Json(state))
+}
+
+/// `POST /workloads/ID/retry`: begins anew with all its pictures that were given up or cancelled.
+pub async fn retry(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Path(id): Path<String>,
+) -> Result<Json<WorkloadState>> {
+    let state = lab.run(move |sql| {
+        records::retry_workload(sql, &account, &id)?;
+        records::find_workload(sql, &account, &id, Ids::Listed)
+    });
+    let state = state.await?;
+    lab.ring_bell(NEW_JOBS);
+    Ok(Json(state))
 }
 
 #[derive(Deserialize)]
@@ -62,18 +107,12 @@ pub async fn cancel(
     Account(account): Account,
     Path(id): Path<String>,
     Query(CancelQuery { forget }): Query<CancelQuery>,
-) -> Result<Json<Workload>> {
+) -> Result<Json<WorkloadState>> {
     let cancelled = lab.run(move |sql| records::cancel_workload(sql, &account, &id, forget)).await?;
     // This notice reaches all services, so that their workers stop the cancelled jobs at once.
     lab.ring_bell(JOBS_CANCELLED);
+    folders::catch_up(&lab).await;
     Ok(Json(cancelled))
-}
-
-#[derive(Deserialize)]
-pub struct AfterQuery {
-    /// The id of the last file of the answer before.
-    #[serde(default)]
-    after: String,
 }
 
 /// `GET /workloads/ID/files`: the uploaded pictures, each with how far the work on it is.
@@ -81,18 +120,40 @@ pub async fn files(
     State(lab): State<Lab>,
     Account(account): Account,
     Path(id): Path<String>,
-    Query(AfterQuery { after }): Query<AfterQuery>,
+    Query(query): Query<FileQuery>,
 ) -> Result<Json<Vec<File>>> {
-    lab.run(move |sql| records::list_files(sql, &account, &id, &after, FILES_MAX)).await.map(Json)
+    lab.run(move |sql| records::list_files(sql, &account, &id, &query)).await.map(Json)
 }
 
-/// Checks a recipe, and returns it in its usual spelling. Capitals matter only in the letters after `style:` that encode a
-/// picture's style. `blur` without a radius means `blur:2`, as older clients send it.
-pub fn parse_recipe(text: Option<&str>) -> Result<String> {
+/// Checks what a user has given as the filter, and returns it in its usual spelling. It is a recipe, or `NAME:TEXT` for an algorithm
+/// that a worker offers now, or `algorithm:NAME:TEXT` for any algorithm.
+pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
     let text = text.unwrap_or(DEFAULT_RECIPE).trim();
+    if AlgorithmCall::is_in(text) {
+        return Ok(AlgorithmCall::parse(text)?.to_string());
+    }
+    let wrong = match parse_recipe(text) {
+        Ok(recipe) => return Ok(recipe),
+        Err(wrong) => wrong,
+    };
+    let algorithms = lab.algorithms().await?;
+    if algorithms.contains(&text.split(':').next().unwrap_or_default().trim().to_ascii_lowercase()) {
+        return Ok(AlgorithmCall::parse(text)?.to_string());
+    }
+    let hint = match &wrong {
+        RecipeError::UnknownFilter { .. } if !algorithms.is_empty() => {
+            format!("{}; the workers' algorithms are {}", wrong.hint(), Vec::from_iter(algorithms).join(", "))
+        }
+        _ => wrong.hint(),
+    };
+    Err(error::new(Code::Usage, wrong.to_string(), hint))
+}
+
+/// Capitals matter only in the letters after `style:` that encode a picture's style. `blur` without a radius means `blur:2`, as
+/// older clients send it.
+fn parse_recipe(text: &str) -> std::result::Result<String, RecipeError> {
     let text = if text.eq_ignore_ascii_case("blur") { "blur:2" } else { text };
-    let recipe: Recipe = text.parse().map_err(|error| explained(&error))?;
-    Ok(recipe.to_string())
+    Ok(text.parse::<Recipe>()?.to_string())
 }
 
 #[cfg(test)]
@@ -102,8 +163,8 @@ mod tests {
     #[test]
     fn capitals_matter_only_in_a_described_style() {
         let described_style = format!("style:{}", "aB".repeat(50));
-        assert_eq!(parse_recipe(Some(&described_style)).unwrap(), described_style);
-        assert_eq!(parse_recipe(Some("Grayscale+FLIP:H")).unwrap(), "grayscale+flip:h");
-        assert_eq!(parse_recipe(Some("Blur")).unwrap(), "blur:2");
+        assert_eq!(parse_recipe(&described_style).unwrap(), described_style);
+        assert_eq!(parse_recipe("Grayscale+FLIP:H").unwrap(), "grayscale+flip:h");
+        assert_eq!(parse_recipe("Blur").unwrap(), "blur:2");
     }
 }

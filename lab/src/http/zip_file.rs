@@ -5,7 +5,7 @@
 //! from which the answer's body reads.
 
 use std::collections::HashSet;
-use std::io::Write;
+use std::io::{Seek, SeekFrom, Write};
 
 use axum::body::{Body, Bytes};
 use axum::extract::{Path, State};
@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use messages::Code;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
-use zip::write::SimpleFileOptions;
+use zip::write::{PreparedZipFile, SimpleFileOptions};
 use zip::{CompressionMethod, ZipWriter};
 
 use super::{Account, download};
@@ -69,17 +69,50 @@ fn write_zip(
     results: &[StoredPicture],
     load: impl Fn(&str) -> Result<Vec<u8>>,
 ) -> Result<()> {
-    let mut zip = ZipWriter::new_stream(out);
+    // Not `new_stream`: that puts each size behind its file, which Java's ZipInputStream refuses for stored files.
+    let mut zip = ZipWriter::new(ForwardOnly { out, position: 0 });
     let mut names = HashSet::new();
     let zip_error = |error: zip::result::ZipError| internal(error.to_string());
     for stored in results {
         let bytes = load(&stored.hash)?;
         let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
-        zip.start_file(unique_name(&mut names, &stored.name), options).map_err(zip_error)?;
-        zip.write_all(&bytes)?;
+        let options = options.last_modified_time(local_time(stored.created).unwrap_or_default());
+        let file = PreparedZipFile::from_data(unique_name(&mut names, &stored.name), options, &bytes);
+        zip.add_prepared_file(file.map_err(zip_error)?).map_err(zip_error)?;
     }
-    zip.finish().map_err(zip_error)?.into_inner().flush()?;
+    zip.finish().map_err(zip_error)?.flush()?;
     Ok(())
+}
+
+/// A ZIP file states its times without a zone. They are in that of this machine.
+fn local_time(ms: i64) -> Option<zip::DateTime> {
+    let time = jiff::tz::TimeZone::system().to_datetime(jiff::Timestamp::from_millisecond(ms).ok()?);
+    let [month, day, hour, minute, second] =
+        [time.month(), time.day(), time.hour(), time.minute(), time.second()].map(|number| number as u8);
+    zip::DateTime::from_date_and_time(time.year() as u16, month, day, hour, minute, second).ok()
+}
+
+/// Tells a writer where it is, and refuses to go anywhere else.
+struct ForwardOnly<W> {
+    out: W,
+    position: u64,
+}
+
+impl<W: Write> Write for ForwardOnly<W> {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.out.write(bytes).inspect(|written| self.position += *written as u64)
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        self.out.flush()
+    }
+}
+
+impl<W> Seek for ForwardOnly<W> {
+    fn seek(&mut self, to: SeekFrom) -> std::io::Result<u64> {
+        let stays = [SeekFrom::Current(0), SeekFrom::End(0), SeekFrom::Start(self.position)].contains(&to);
+        if stays { Ok(self.position) } else { Err(std::io::ErrorKind::NotSeekable.into()) }
+    }
 }
 
 /// Gives the second `a.png` the name `a (2).png`, and so on.
@@ -114,8 +147,12 @@ mod tests {
 
     #[tokio::test]
     async fn a_zip_file_without_all_its_pictures_breaks_off() {
-        let picture =
-            |name: &str| StoredPicture { name: name.into(), media: "image/png".into(), hash: name.into() };
+        let picture = |name: &str| StoredPicture {
+            name: name.into(),
+            media: "image/png".into(),
+            hash: name.into(),
+            created: 0,
+        };
         let results = vec![picture("here.png"), picture("lost.png")];
         let load = |hash: &str| if hash == "here.png" { Ok(vec![7]) } else { Err(internal("it is lost")) };
         assert!(axum::body::to_bytes(zip_body(results, load), usize::MAX).await.is_err());

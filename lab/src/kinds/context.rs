@@ -1,11 +1,21 @@
 //! What a job can use while it runs on a worker. Above all it loads its input from the service and stores its output there,
 //! by HTTP. The service keeps such bytes under their BLAKE3 hash, so the JSON of jobs names only hashes.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use decoder::Decoder;
 use lab_client::Client;
+use messages::Code;
 
 use crate::error::{Result, internal};
 use crate::studio::Studio;
+use crate::worker::algorithms::Algorithms;
+
+/// The pauses before a request is sent again. Behind a proxy it may reach a service that has just ended, which is not the job's
+/// fault.
+const RETRY_PAUSES: [Duration; 3] =
+    [Duration::from_millis(100), Duration::from_secs(1), Duration::from_secs(3)];
 
 #[derive(Clone)]
 pub struct JobContext {
@@ -13,6 +23,7 @@ pub struct JobContext {
     pub decoder: Decoder,
     /// Reads songs and takes them apart, in child processes.
     pub studio: Studio,
+    pub algorithms: Arc<Algorithms>,
     pub client: Client,
     /// The path of the service's stored bytes. Those with the hash `HASH` are at `PATH/HASH`.
     pub bytes_path: String,
@@ -23,7 +34,7 @@ pub struct JobContext {
 
 impl JobContext {
     pub(super) async fn load(&self, hash: &str) -> Result<Vec<u8>> {
-        let bytes = self.client.get(&format!("{}/{hash}", self.bytes_path)).await?.bytes().await?;
+        let bytes = self.request("GET", hash, &[]).await?;
         match blake3::hash(&bytes).to_hex().as_str() == hash {
             true => Ok(bytes),
             false => Err(internal("the server sent other bytes than it was asked for")),
@@ -42,8 +53,21 @@ impl JobContext {
 
     async fn put(&self, bytes: &[u8], query: &str) -> Result<String> {
         let hash = blake3::hash(bytes).to_hex().to_string();
-        let path = format!("{}/{hash}?{query}", self.bytes_path);
-        self.client.send("PUT", &path, &[], bytes).await?.bytes().await?;
+        self.request("PUT", &format!("{hash}?{query}"), bytes).await?;
         Ok(hash)
+    }
+
+    async fn request(&self, method: &str, hash_and_query: &str, body: &[u8]) -> Result<Vec<u8>> {
+        let path = format!("{}/{hash_and_query}", self.bytes_path);
+        let mut pauses = RETRY_PAUSES.into_iter();
+        loop {
+            let answer = async { self.client.send(method, &path, &[], body).await?.bytes().await };
+            match (answer.await, pauses.next()) {
+                (Err(failure), Some(pause)) if failure.code == Code::Unreachable => {
+                    tokio::time::sleep(pause).await
+                }
+                (answer, _) => return Ok(answer?),
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! The usual kind of work on a picture: one job applies a *recipe* (a chain of filters, such as `blur:2+sepia`) to the
-//! whole picture, or to each frame of a *clip* (an animated GIF or WebP).
+//! whole picture, or to each frame of a *clip* (an animated GIF or WebP) that is for an album or a preview. Other clips are shared
+//! among workers (`frames`).
 //!
 //! The service calls [`plan`] twice: first without outputs, to get the job, and then with the job's output, to get the
 //! result. A worker calls [`run_job`].
@@ -19,7 +20,8 @@ use versions::VersionError;
 use versions::clip::{BoundedFile, OpenedClip};
 
 use super::{
-    JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
+    JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, frames, from_json, result_media,
+    to_json,
 };
 use crate::error::{Result, explained, internal};
 use crate::state::blocking;
@@ -34,12 +36,15 @@ pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
 
 /// The input of the job.
 #[derive(Serialize, Deserialize)]
-struct JobInput {
-    hash: String,
-    recipe: String,
+pub(super) struct JobInput {
+    pub hash: String,
+    pub recipe: String,
     /// Make the result as the album program does, as it is for an album.
     #[serde(default, rename = "version")]
-    is_for_album: bool,
+    pub is_for_album: bool,
+    /// If it is a clip, only cut it into pieces. A worker of the first release does not know this, and returns a result.
+    #[serde(default, rename = "cut")]
+    pub cuts_clip: bool,
 }
 
 fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<Box<PictureResult>>> {
@@ -49,6 +54,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
                 hash: task.hash.clone(),
                 recipe: task.recipe.clone(),
                 is_for_album: task.is_for_album,
+                cuts_clip: false,
             };
             let only_job = JobPosition { stage, index: 0 };
             Ok(NextStage::Jobs(vec![task.new_job(KIND.name, only_job, task.memory, &input)]))
@@ -59,17 +65,31 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
 }
 
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
-    let JobInput { hash, recipe, is_for_album } = from_json(&input)?;
+    let JobInput { hash, recipe, is_for_album, cuts_clip } = from_json(&input)?;
     let recipe: Recipe = recipe.parse().map_err(|error| explained(&error))?;
     let file = context.load(&hash).await?;
     let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
     let (media, has_more_frames) = (picture.decoded.probe.media, picture.decoded.probe.frames_ignored);
+    let make_result = if is_for_album { make_version } else { make_file };
     let (bytes, result) = if has_more_frames && versions::clip::may_be_clip(&file) {
         drop(picture);
-        filter_clip(file, media, recipe, is_for_album, &context).await?
+        let stop = CancellationToken::new();
+        let _stop_on_drop = stop.clone().drop_guard();
+        let stop_reading = stop.clone();
+        let clip =
+            versions::clip::open(&context.decoder, &file, async move || stop_reading.cancelled().await);
+        match clip.await.map_err(|error| explained(&error))? {
+            Some(clip) if cuts_clip => return frames::cut_clip(clip, media, recipe, &context).await,
+            Some(clip) => filter_clip(clip, media, recipe, is_for_album, stop).await?,
+            None => {
+                // It says that it is animated, and has one frame.
+                let mut picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
+                picture.decoded.probe.frames_ignored = false;
+                blocking(move || make_result(&picture.decoded, &recipe)).await??
+            }
+        }
     } else {
         drop(file);
-        let make_result = if is_for_album { make_version } else { make_file };
         blocking(move || make_result(&picture.decoded, &recipe)).await??
     };
     let hash = context.store(&bytes).await?;
@@ -77,9 +97,9 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
 }
 
 /// A file, and its description, whose `hash` is still empty.
-type ResultFile = (Vec<u8>, PictureResult);
+pub(super) type ResultFile = (Vec<u8>, PictureResult);
 
-fn result_file(
+pub(super) fn result_file(
     bytes: Vec<u8>,
     media: Media,
     (width, height): (u32, u32),
@@ -89,12 +109,12 @@ fn result_file(
     (bytes, PictureResult { hash: String::new(), size, media, width, height, note, version: None })
 }
 
-fn damage_note(why: &str) -> String {
+pub(super) fn damage_note(why: &str) -> String {
     format!("the source is damaged: {why}")
 }
 
 /// What the user should know about the result of a still picture.
-fn still_note(source: &Decoded) -> Option<String> {
+pub(super) fn still_note(source: &Decoded) -> Option<String> {
     let only_first = "the source has several frames or pages; only the first was filtered";
     let only_first = source.probe.frames_ignored.then(|| only_first.to_owned());
     source.damaged.as_deref().map(damage_note).or(only_first)
@@ -135,26 +155,14 @@ fn version_file(album_version: versions::Version, note: Option<String>) -> Resul
     (bytes, PictureResult { version: Some(version), ..result })
 }
 
-/// Filters all frames of a GIF or WebP. That can take minutes, so it stops when the job is dropped.
+/// Filters all frames of a GIF or WebP. That can take minutes, so `stop` ends it.
 async fn filter_clip(
-    file: Vec<u8>,
+    clip: OpenedClip,
     media: Media,
     recipe: Recipe,
     is_for_album: bool,
-    context: &JobContext,
+    stop: CancellationToken,
 ) -> Result<ResultFile> {
-    let stop = CancellationToken::new();
-    let _stop_on_drop = stop.clone().drop_guard();
-    let stop_reading = stop.clone();
-    let clip = versions::clip::open(&context.decoder, &file, async move || stop_reading.cancelled().await);
-    let Some(clip) = clip.await.map_err(|error| explained(&error))? else {
-        // It says that it is animated, and has one frame.
-        let mut picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
-        picture.decoded.probe.frames_ignored = false;
-        let make_result = if is_for_album { make_version } else { make_file };
-        return blocking(move || make_result(&picture.decoded, &recipe)).await?;
-    };
-    drop(file);
     let go_on = move || if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
     let made = blocking(move || match is_for_album {
         true => make_clip_version(clip, &recipe, go_on),

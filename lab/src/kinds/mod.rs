@@ -1,4 +1,4 @@
-//! The kinds of work: `filter`, `equalize` and `separate`. Each says into which jobs the work on a picture or a song is
+//! The kinds of work: `filter`, `equalize`, `frames`, `algorithm` and `separate`. Each says into which jobs the work on a picture or a song is
 //! divided, what a worker does for a job, and how the outputs become the result.
 //!
 //! The work on one picture or one song is a *task*. It has *stages*, one after the other. The *jobs* of a stage can run at the same
@@ -7,18 +7,20 @@
 //! The service calls a kind's `plan` to get the jobs of each stage. A worker calls its `run_job` for each job that it gets.
 //! To add a kind, write its file with a `KIND`, and put that into [`PICTURE_KINDS`] or [`SONG_KINDS`].
 
+mod algorithm;
 mod bands;
 mod context;
 mod cut_song;
 mod equalize;
 mod filter;
+pub mod frames;
 pub mod separate;
 
 use std::pin::Pin;
 
 use codec::Media;
 use jobs::queue::{Job, Needs};
-use lab_client::Version;
+use lab_client::{AlgorithmCall, Version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -27,7 +29,8 @@ use crate::error::{Result, internal};
 pub use context::JobContext;
 
 /// The kinds of work on pictures. The first one that can do a task is used.
-const PICTURE_KINDS: [&Kind<PictureTask, Box<PictureResult>>; 2] = [&equalize::KIND, &filter::KIND];
+const PICTURE_KINDS: [&Kind<PictureTask, Box<PictureResult>>; 4] =
+    [&algorithm::KIND, &frames::KIND, &equalize::KIND, &filter::KIND];
 const SONG_KINDS: [&Kind<SongTask, ()>; 1] = [&separate::KIND];
 
 type JobFuture = Pin<Box<dyn Future<Output = Result<Value>> + Send>>;
@@ -62,6 +65,18 @@ pub struct PictureTask {
     pub bands: i64,
     /// Memory that the work on the whole picture takes, in bytes.
     pub memory: u64,
+    /// The tags that its workload asks for.
+    pub tags: Vec<String>,
+    pub motion: Motion,
+}
+
+/// Whether the frames of a file are shared among workers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Motion {
+    /// It is a still picture, or one job does all its frames.
+    None,
+    Clip,
+    Film,
 }
 
 /// The work on a song.
@@ -109,6 +124,11 @@ pub fn kind_for_task(task: &PictureTask) -> &'static Kind<PictureTask, Box<Pictu
     PICTURE_KINDS.into_iter().find(|kind| (kind.can_do)(task)).unwrap_or(&filter::KIND)
 }
 
+/// The kind of work with which a task was begun.
+pub fn kind_named(name: &str) -> &'static Kind<PictureTask, Box<PictureResult>> {
+    PICTURE_KINDS.into_iter().find(|kind| kind.name == name).unwrap_or(&filter::KIND)
+}
+
 /// Finds what a worker does for jobs of this kind.
 pub fn find_job_function(name: &str) -> Option<JobFunction> {
     let picture_jobs = PICTURE_KINDS.into_iter().map(|kind| (kind.name, kind.run_job));
@@ -117,9 +137,9 @@ pub fn find_job_function(name: &str) -> Option<JobFunction> {
 }
 
 impl PictureTask {
-    /// Makes a job of this task, for any worker that has this much memory free.
+    /// Makes a job of this task, for a worker that has its tags and this much memory free.
     fn new_job(&self, kind: &str, position: JobPosition, memory: u64, input: &impl Serialize) -> Job {
-        new_job(&self.id, kind, position, Needs { memory, tags: Vec::new() }, input)
+        new_job(&self.id, kind, position, Needs { memory, tags: self.tags.clone() }, input)
     }
 }
 
@@ -151,9 +171,25 @@ fn result_media(source: Media, raster: &filters::Raster) -> Media {
 /// The name of a result's file: `scan.jpg` becomes `scan-EQUALIZED.jpg` or `scan-blur-2.jpg`.
 pub fn result_name(recipe: &str, name: &str, result: &PictureResult) -> String {
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-    let ending = Media::from_mime(&result.media).map_or("png", Media::extension);
-    let suffix = if recipe == "equalize" { "EQUALIZED".to_owned() } else { recipe_for_file_name(recipe) };
-    format!("{stem}-{suffix}.{ending}")
+    let suffix = if recipe == "equalize" {
+        "EQUALIZED".to_owned()
+    } else {
+        recipe_for_file_name(short_recipe(recipe).as_str())
+    };
+    format!("{stem}-{suffix}.{}", ending_for(&result.media))
+}
+
+/// The ending for the name of a result's file.
+pub fn ending_for(media: &str) -> &'static str {
+    if media == frames::MP4 { "mp4" } else { Media::from_mime(media).map_or("png", Media::extension) }
+}
+
+/// A recipe for use in names: of an algorithm only the name.
+pub fn short_recipe(recipe: &str) -> String {
+    match AlgorithmCall::parse(recipe) {
+        Ok(call) if AlgorithmCall::is_in(recipe) => call.name,
+        _ => recipe.to_owned(),
+    }
 }
 
 fn recipe_for_file_name(recipe: &str) -> String {

@@ -11,9 +11,6 @@ use std::time::Duration;
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper::{Method, Request, StatusCode, Uri};
-use hyper_rustls::HttpsConnector;
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
 use messages::Code;
 use rusty_s3::{Bucket, Credentials, S3Action};
 use tokio::time::{Instant, sleep, timeout};
@@ -40,10 +37,8 @@ pub struct Objects {
     credentials: Credentials,
     /// What all names begin with: empty, or ending with a slash.
     folder: String,
-    client: HttpClient,
+    client: lab_client::Http,
 }
-
-type HttpClient = Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
 
 /// Why a request has failed.
 enum RequestFailure {
@@ -111,13 +106,27 @@ impl Objects {
         let uri: Uri = url.parse().map_err(|error| permanent(Code::Internal, format!("{error}"), ""))?;
         let request = Request::builder().method(method).uri(uri).body(Full::new(body));
         let request = request.map_err(|error| permanent(Code::Internal, error.to_string(), ""))?;
-        let no_answer = |error: &dyn std::error::Error| {
-            // hyper says "client error (Connect)"; what went wrong is in its cause.
-            let cause = std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error);
-            RequestFailure::Temporary(cause.to_string())
-        };
-        let answer = self.client.request(request).await.map_err(|error| no_answer(&error))?;
+        let answer = self.client.request(request).await.map_err(|error| match trust::tls_error(&error) {
+            Some(error) => {
+                let why = format!(
+                    "no secure connection to the object store at {}: {}",
+                    self.address(),
+                    trust::explain(error)
+                );
+                permanent(
+                    Code::Denied,
+                    why,
+                    "check AWS_ENDPOINT_URL; name a certificate of your own in AWS_CA_BUNDLE",
+                )
+            }
+            None => RequestFailure::Temporary(lab_client::first_cause(&error)),
+        })?;
         let status = answer.status();
+        let region = answer
+            .headers()
+            .get("x-amz-bucket-region")
+            .and_then(|region| region.to_str().ok())
+            .map(str::to_owned);
         // Each object came in a request to this service, so none is longer than such a request can be.
         let body_max = if status.is_success() { BODY_BYTES_MAX as usize } else { REFUSAL_BYTES_MAX };
         let body = Limited::new(answer.into_body(), body_max).collect().await;
@@ -134,13 +143,36 @@ impl Objects {
         }
         let text =
             body.map(|body| String::from_utf8_lossy(&body.to_bytes()).into_owned()).unwrap_or_default();
-        Err(self.refusal(status, &text))
+        Err(self.refusal(status, region.as_deref(), &text))
     }
 
-    /// Sorts an answer that is no success by whether another attempt can help. `text` is its body.
-    fn refusal(&self, status: StatusCode, text: &str) -> RequestFailure {
+    /// Sorts an answer that is no success by whether another attempt can help. `region` is the bucket's, if a header names it, and
+    /// `text` the body.
+    fn refusal(&self, status: StatusCode, region: Option<&str>, text: &str) -> RequestFailure {
         let reason = refusal_reason(text).unwrap_or_else(|| status.to_string());
         let why = format!("the object store at {} refuses: {reason}", self.address());
+        // Amazon answers all of these with 400, or with a redirection.
+        match (content_of(text, "Code"), region.or_else(|| content_of(text, "Region"))) {
+            (Some("RequestTimeout"), _) => return RequestFailure::Temporary(why),
+            (Some("ExpiredToken" | "InvalidToken" | "InvalidTokenId"), _) => {
+                return permanent(
+                    Code::Denied,
+                    why,
+                    "start the service with a new AWS_SESSION_TOKEN and its keys",
+                );
+            }
+            (_, Some(region))
+                if !region.is_empty() && region != self.bucket.region() && status.as_u16() <= 400 =>
+            {
+                let region = terminal::clean(region);
+                return permanent(
+                    Code::Internal,
+                    why,
+                    &format!("the bucket is in {region}: set AWS_REGION={region}"),
+                );
+            }
+            _ => {}
+        }
         match status {
             StatusCode::NOT_FOUND => {
                 permanent(Code::NotFound, why, "is the bucket there? calotype-lab does not make it")
@@ -162,13 +194,14 @@ fn permanent(code: Code, why: String, hint: &str) -> RequestFailure {
     RequestFailure::Permanent(error::new(code, why, hint))
 }
 
+fn content_of<'a>(xml: &'a str, element: &str) -> Option<&'a str> {
+    let (_, rest) = xml.split_once(&format!("<{element}>"))?;
+    Some(rest.split_once(&format!("</{element}>"))?.0)
+}
+
 /// The reason in an answer like `<Error><Code>NoSuchBucket</Code><Message>…</Message></Error>`.
 fn refusal_reason(text: &str) -> Option<String> {
-    let content_of = |element: &str| {
-        let (_, rest) = text.split_once(&format!("<{element}>"))?;
-        Some(rest.split_once(&format!("</{element}>"))?.0)
-    };
-    let (code, message) = (content_of("Code")?, content_of("Message").unwrap_or_default());
+    let (code, message) = (content_of(text, "Code")?, content_of(text, "Message").unwrap_or_default());
     let reason = format!("{message} ({code})").chars().filter(|c| !c.is_control()).take(300).collect();
     Some(reason)
 }

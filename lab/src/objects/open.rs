@@ -1,21 +1,12 @@
 //! Opens an object store that speaks S3, for the option `--bytes s3://BUCKET[/FOLDER]`. The store's address, its region and
 //! the keys come from the environment variables that Amazon's own programs read.
 
-use std::time::Duration;
-
-use hyper_rustls::HttpsConnectorBuilder;
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
 use messages::Code;
 use rusty_s3::{Bucket, Credentials, UrlStyle};
 
-use super::{HttpClient, Objects};
+use super::Objects;
 use crate::error::{self, Result};
 use crate::state::new_id;
-
-/// How long connecting to the store may take.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Objects {
     /// Opens the store, and writes and removes a small object, so that wrong settings show at the start. `variable` reads an
@@ -25,7 +16,7 @@ impl Objects {
         let setting = |name: &str| variable(name).filter(|value| !value.trim().is_empty());
         let credentials = read_credentials(setting)?;
         let bucket = locate_bucket(bucket_name, setting)?;
-        let client = new_http_client(&bucket)?;
+        let client = lab_client::http(trusted_certificates(&bucket, setting)?);
         let objects = Objects { bucket, credentials, folder, client };
         let trial_name = format!("trial-{}", new_id());
         objects.put(&trial_name, b"calotype-lab can write here".to_vec()).await?;
@@ -80,28 +71,17 @@ fn locate_bucket(name: &str, setting: impl Fn(&str) -> Option<String>) -> Result
     Bucket::new(endpoint, style, name.to_owned(), region).map_err(|error| wrong_address(error.to_string()))
 }
 
-fn new_http_client(bucket: &Bucket) -> Result<HttpClient> {
-    let mut connector = HttpConnector::new();
-    connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-    connector.set_nodelay(true);
-    connector.enforce_http(false);
-    let tls = HttpsConnectorBuilder::new();
-    // In a plain container there may be no certificates of authorities. Without TLS none are needed.
-    let tls = if bucket.base_url().scheme() == "https" {
-        tls.with_provider_and_native_roots(rustls::crypto::ring::default_provider()).map_err(|error| {
-            let hint = "install them (Debian: ca-certificates)";
-            error::new(
-                Code::Usage,
-                format!("there are no certificates of authorities on this machine: {error}"),
-                hint,
-            )
-        })?
-    } else {
-        let no_certificates = rustls::RootCertStore::empty();
-        tls.with_tls_config(
-            rustls::ClientConfig::builder().with_root_certificates(no_certificates).with_no_client_auth(),
-        )
-    };
-    let connector = tls.https_or_http().enable_http1().wrap_connector(connector);
-    Ok(Client::builder(TokioExecutor::new()).build(connector))
+fn trusted_certificates(
+    bucket: &Bucket,
+    setting: impl Fn(&str) -> Option<String>,
+) -> Result<trust::Certificates> {
+    match setting("AWS_CA_BUNDLE") {
+        _ if bucket.base_url().scheme() != "https" => Ok(Vec::new()),
+        Some(file) => trust::read_certificates(file.as_ref())
+            .map_err(|why| error::new(Code::Usage, why, "check AWS_CA_BUNDLE")),
+        None => Some(trust::system_certificates()).filter(|trusted| !trusted.is_empty()).ok_or_else(|| {
+            let why = "there are no certificates of authorities on this machine";
+            error::new(Code::Usage, why, "install them (Debian: ca-certificates)")
+        }),
+    }
 }

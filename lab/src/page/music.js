@@ -1,5 +1,6 @@
-// Songs on the page: uploading, progress, and playing and mixing their stems: vocals, drums, bass and the rest. Uses the helpers of page.js.
-'use strict';
+// Songs on the page: uploading, progress, and playing and mixing their stems: vocals, drums, bass and the rest.
+
+import { askForRefresh, byId, eventHandler, makeElement, refusalText, reportError, requestButton, sendRequest, showRefusal } from './common.js';
 
 const STEMS = ['vocals', 'drums', 'bass', 'other'];
 const RATE = 44100;
@@ -14,11 +15,11 @@ const AHEAD_SECONDS = 9;
 // The loudest that a slider can make a stem, in percent.
 const PERCENT_MAX = 150;
 
-const isSong = file => file.type.startsWith('audio/') || /\.(mp3|flac|wav|og[ga]|m4a|aac|aiff?)$/i.test(file.name);
+export const isSong = file => file.type.startsWith('audio/') || /\.(mp3|flac|wav|og[ga]|m4a|aac|aiff?)$/i.test(file.name);
 const formatTime = seconds => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`;
 
 // Uploads a song, shows the progress, and has the song taken apart.
-async function uploadSong(file) {
+export async function uploadSong(file) {
   const bar = makeElement('progress', { max: 100, value: 0 });
   const line = makeElement('p', { textContent: 'uploading' });
   const item = makeElement('li', {}, makeElement('div', { className: 'head' }, makeElement('h2', { textContent: file.name }), line), bar);
@@ -30,9 +31,9 @@ async function uploadSong(file) {
     });
     await sendRequest(`/music/${song.music_id}`, { method: 'POST' });
   } catch (error) {
-    showError(`${file.name}: ${error.message}`);
+    showRefusal(file.name, error.message);
   }
-  await refresh().catch(error => showError(error.message));
+  askForRefresh();
   item.remove();
 }
 
@@ -47,9 +48,8 @@ function sendFile(file, showProgress) {
     request.responseType = 'json';
     request.upload.addEventListener('progress', event => showProgress(event.loaded / (event.total || 1)));
     request.addEventListener('load', () => {
-      const error = request.response?.error;
       if (request.status === 200) done(request.response);
-      else failed(new Error(error ? `${error.message} (${error.hint})` : `the service answered with status ${request.status}`));
+      else failed(new Error(refusalText(request.status, request.response)));
     });
     request.addEventListener('error', () => failed(new Error('the service refused the file or does not answer')));
     request.send(file);
@@ -57,7 +57,7 @@ function sendFile(file, showProgress) {
 }
 
 // Shows the current state of all songs. Returns whether any is being worked on.
-async function refreshSongs() {
+export async function refreshSongs() {
   const songs = await (await sendRequest('/music?progress=true')).json();
   const list = byId('songs');
   const oldItems = new Map([...list.children].map(item => [item.dataset.id, item]));
@@ -85,14 +85,7 @@ function describeState(song) {
 }
 
 function drawSong(item, song) {
-  const button = (text, method, query = '') => {
-    const element = makeElement('button', { textContent: text });
-    element.addEventListener('click', eventHandler(async () => {
-      await sendRequest(`/music/${song.music_id}${query}`, { method });
-      await refresh();
-    }));
-    return element;
-  };
+  const button = (text, method, query = '', question = '') => requestButton(text, method, `/music/${song.music_id}${query}`, question);
   const about = [song.band, describeState(song)].filter(Boolean).join(' · ');
   const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: song.name || 'untitled song' }), makeElement('p', { textContent: about }));
   const parts = [head];
@@ -101,7 +94,7 @@ function drawSong(item, song) {
     parts.push(makeElement('progress', { max: 100, value: song.progress }));
   } else {
     if (song.status !== 'done') head.append(button(song.status === 'new' ? 'Take apart' : 'Try again', 'POST'));
-    head.append(button('Remove', 'DELETE', '?forget=true'));
+    head.append(button('Remove', 'DELETE', '?forget=true', `Remove “${song.name || 'untitled song'}” with its parts?`));
   }
   if (song.error) parts.push(makeElement('p', { className: song.status === 'failed' ? 'bad' : '', textContent: song.error }));
   item.player?.stop();
@@ -244,7 +237,7 @@ class Player {
         this.pieces.set(key, piece);
         this.startPiece(stem, number, piece).catch(error => {
           this.stop();
-          showError(error.message);
+          reportError(error);
         });
       }
     }

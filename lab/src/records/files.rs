@@ -7,10 +7,13 @@
 use jobs::{Row, Sql};
 use lab_client::{File, FileStatus};
 use messages::Code;
+use serde::Deserialize;
 
 use super::workloads::stored_workload;
 use crate::error::{self, Error, Result};
 
+/// Most files in one list. `after` asks for the next ones.
+const FILES_MAX: u32 = 500;
 /// The columns that [`file_from_row`] reads. `made` is the result of the picture, if it has one.
 const SELECT_FILE: &str =
     "SELECT image.id, image.name, image.state, image.progress, image.error, image.result, made.name
@@ -29,22 +32,35 @@ pub fn find_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<File> {
     Ok(file)
 }
 
-/// The originals of a workload, from the one after `after` on. They are sorted by id. That is the order of upload, except for ids
-/// that are derived from a client's Idempotency-Key header.
-pub fn list_files(
-    sql: &mut dyn Sql,
-    account: &str,
-    workload: &str,
-    after: &str,
-    listed_max: i64,
-) -> Result<Vec<File>> {
+/// Which originals of a workload to list.
+#[derive(Deserialize)]
+pub struct FileQuery {
+    /// The id of the last file of the answer before.
+    #[serde(default)]
+    after: String,
+    status: Option<FileStatus>,
+    limit: Option<u32>,
+}
+
+/// The originals of a workload, sorted by id. That is the order of upload, except for ids that are derived from a client's
+/// Idempotency-Key header.
+pub fn list_files(sql: &mut dyn Sql, account: &str, workload: &str, query: &FileQuery) -> Result<Vec<File>> {
     // This fails unless the workload is the account's.
     stored_workload(sql, account, workload)?;
     let select = format!(
-        "{SELECT_FILE} WHERE image.workload = $1 AND image.type = 'original' AND image.id > $2 ORDER BY image.id LIMIT $3"
+        "{SELECT_FILE} WHERE image.workload = $1 AND image.type = 'original' AND image.id > $2 AND ($4 = '' OR image.state = $4)
+        ORDER BY image.id LIMIT $3"
     );
-    let rows = sql.query(&select, &[workload.into(), after.into(), listed_max.into()])?;
-    rows.iter().map(file_from_row).collect()
+    let listed_max = i64::from(query.limit.unwrap_or(FILES_MAX).min(FILES_MAX));
+    // The table has the words of the JSON.
+    let status = serde_json::json!(query.status);
+    let values = [
+        workload.into(),
+        (&query.after).into(),
+        listed_max.into(),
+        status.as_str().unwrap_or_default().into(),
+    ];
+    sql.query(&select, &values)?.iter().map(file_from_row).collect()
 }
 
 /// All pictures of an account with this name, newest first. Uploads and results both count.
@@ -84,26 +100,30 @@ pub struct StoredPicture {
     pub name: String,
     pub media: String,
     pub hash: String,
+    /// When it was stored, in milliseconds since 1970.
+    pub created: i64,
+}
+
+fn stored_picture(row: &Row) -> Result<StoredPicture> {
+    Ok(StoredPicture { name: row.text(0)?, media: row.text(1)?, hash: row.text(2)?, created: row.int(3)? })
 }
 
 pub fn find_stored_picture(sql: &mut dyn Sql, account: &str, id: &str) -> Result<StoredPicture> {
-    let select = "SELECT name, media, hash FROM image WHERE id = $1 AND account = $2";
+    let select = "SELECT name, media, hash, created FROM image WHERE id = $1 AND account = $2";
     let rows = sql.query(select, &[id.into(), account.into()])?;
-    let row = rows.first().ok_or_else(|| image_not_found(id))?;
-    Ok(StoredPicture { name: row.text(0)?, media: row.text(1)?, hash: row.text(2)? })
+    stored_picture(rows.first().ok_or_else(|| image_not_found(id))?)
 }
 
 /// The filtered pictures of a workload, for a ZIP file.
 pub fn list_results(sql: &mut dyn Sql, account: &str, workload: &str) -> Result<Vec<StoredPicture>> {
     // This fails unless the workload is the account's.
     stored_workload(sql, account, workload)?;
-    let select = "SELECT name, media, hash FROM image WHERE workload = $1 AND type = 'filtered' ORDER BY id";
+    let select =
+        "SELECT name, media, hash, created FROM image WHERE workload = $1 AND type = 'filtered' ORDER BY id";
     let rows = sql.query(select, &[workload.into()])?;
-    rows.iter()
-        .map(|row| Ok(StoredPicture { name: row.text(0)?, media: row.text(1)?, hash: row.text(2)? }))
-        .collect()
+    rows.iter().map(stored_picture).collect()
 }
 
-fn image_not_found(id: &str) -> Error {
+pub(super) fn image_not_found(id: &str) -> Error {
     error::new(Code::NotFound, format!("you have no image {id:?}"), "POST /images uploads one")
 }

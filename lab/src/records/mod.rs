@@ -4,19 +4,26 @@
 //! * `workloads.rs`: a *workload* is a recipe, such as `blur:2`, and the pictures that it is applied to.
 //! * `work.rs`: the way of one picture from its upload to its result. That work is a *task* of the job queue.
 //! * `files.rs`: looks pictures up.
+//! * `frames.rs`: the painted frames of films and clips that are not done yet.
 
 mod files;
+mod frames;
 mod work;
 mod workloads;
 
 use jobs::{Db, DbError};
 
-pub use files::{StoredPicture, find_file, find_stored_picture, list_files, list_files_named, list_results};
+pub use files::{
+    FileQuery, StoredPicture, find_file, find_stored_picture, list_files, list_files_named, list_results,
+};
+pub use frames::{FrameProgress, find_frame, frame_progress};
 pub use work::{
     PictureHeader, Upload, accept_output, add_image, keep_bytes_for_task, record_failure, record_start,
+    retry_file, retry_workload,
 };
 pub use workloads::{
-    NewWorkload, add_workload, cancel_workload, find_workload, list_workloads, reopen_workload,
+    Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload, list_workloads,
+    reopen_workload,
 };
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
@@ -24,7 +31,7 @@ pub use workloads::{
 /// `image` has the uploaded pictures (`type` is `original`) and the results (`filtered`). An original names its result in
 /// `result`, and a result names its original in `source`. `image.parts` is the number of bands of rows that the picture is
 /// cut into. The table `part` is something else: it lists the bytes that workers have stored for running tasks.
-/// `workload.versions` is 1 if the results are for an album.
+/// `workload.versions` is 1 if the results are for an album, and `workload.given` is the recipe as the user wrote it.
 const MIGRATIONS: &[&str] = &["
     CREATE TABLE workload (
         id TEXT PRIMARY KEY, account TEXT NOT NULL, name TEXT NOT NULL, recipe TEXT NOT NULL, versions BIGINT NOT NULL,
@@ -44,6 +51,13 @@ const MIGRATIONS: &[&str] = &["
     CREATE TABLE part (task TEXT NOT NULL, hash TEXT NOT NULL);
     CREATE INDEX part_task ON part (task);
     CREATE INDEX part_hash ON part (hash)
+", "
+    ALTER TABLE workload ADD COLUMN given TEXT;
+    ALTER TABLE workload ADD COLUMN tags TEXT;
+    ALTER TABLE image ADD COLUMN frames BIGINT NOT NULL DEFAULT 0;
+    ALTER TABLE image ADD COLUMN frames_done BIGINT NOT NULL DEFAULT 0;
+    CREATE TABLE frame (task TEXT NOT NULL, number BIGINT NOT NULL, hash TEXT NOT NULL, PRIMARY KEY (task, number));
+    CREATE INDEX image_result ON image (created, id) WHERE type = 'filtered'
 "];
 
 pub fn prepare(db: &dyn Db) -> Result<(), DbError> {

@@ -8,15 +8,20 @@
 //! 2. [`record_start`] notes that a worker has taken a job.
 //! 3. [`accept_output`] takes each job's output. After the last one of a stage it queues the next stage.
 //! 4. After the last stage it records the result, as a second row of `image`. Or [`record_failure`] ends the task.
+//! 5. [`retry_file`] begins anew with a picture that has no result.
 
 use jobs::queue::{self, Lease, Stage};
 use jobs::{Sql, Value};
+use lab_client::AlgorithmCall;
 use messages::Code;
 
-use super::workloads::stored_workload;
+use super::files::image_not_found;
+use super::workloads::{StoredWorkload, reopen_workload, split_tags, stored_workload};
 use crate::error::{self, Result, internal};
-use crate::kinds::{self, NextStage, PictureResult, PictureTask};
+use crate::kinds::{self, Motion, NextStage, PictureResult, PictureTask, frames};
+use crate::needs::FRAMES;
 use crate::state::new_id;
+use crate::worker_list::{self, WorkerInfo};
 
 /// The number of a task's first stage.
 const FIRST_STAGE: i64 = 0;
@@ -41,10 +46,10 @@ pub struct Upload {
     pub is_awaited: bool,
 }
 
-/// What the header of a picture's file says.
+/// What the header of a picture's file says. Of a film only the type is known.
 #[derive(Clone, Copy, Debug)]
 pub struct PictureHeader {
-    pub media: codec::Media,
+    pub media: &'static str,
     pub width: u32,
     pub height: u32,
     /// Size of the decoded pixels, in bytes.
@@ -68,29 +73,79 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
     // The file of a filtered clip grows in memory, and can be many times as large as a lossy source.
     let clip_bytes = (upload.size as u64 * 16).min(versions::clip::BYTES_MAX as u64);
     let memory = if upload.header.has_more_frames { memory + clip_bytes } else { memory };
-    let task = PictureTask {
-        id: upload.id.clone(),
-        hash: upload.hash.clone(),
-        recipe: workload.recipe,
-        is_for_album: workload.is_for_album,
-        bands: upload.bands,
-        memory,
+    let motion = match motion_of(upload.header.media) {
+        Motion::Film if workload.is_for_album || AlgorithmCall::is_in(&workload.recipe) => {
+            return Err(error::new(
+                Code::NotAnImage,
+                "this is a film, and only pictures can be used here",
+                "use a picture",
+            ));
+        }
+        Motion::Clip if !upload.header.has_more_frames || workload.is_for_album || upload.is_awaited => {
+            Motion::None
+        }
+        motion => motion,
     };
-    let kind = kinds::kind_for_task(&task);
-    let is_new = insert_original(sql, upload, kind.name, memory)?;
-    if !is_new {
+    let StoredWorkload { recipe, is_for_album, tags, .. } = workload;
+    let (id, hash, bands) = (upload.id.clone(), upload.hash.clone(), upload.bands);
+    let task = PictureTask { id, hash, recipe, is_for_album, bands, memory, tags, motion };
+    let kind = kinds::kind_for_task(&task).name;
+    let is_new = insert_original(sql, upload, kind, memory)?;
+    let rank = if upload.is_awaited { AWAITED_RANK } else { NORMAL_RANK };
+    let (account, workload, name) = (upload.account.clone(), upload.workload.clone(), upload.name.clone());
+    if is_new {
+        begin(sql, &Original { account, workload, name, kind: kind.into(), task }, rank)
+    } else {
+        Ok(())
+    }
+}
+
+/// How the frames of a file of this type are shared among workers, if it has several.
+fn motion_of(media: &str) -> Motion {
+    match media {
+        "image/gif" | "image/webp" => Motion::Clip,
+        _ if media.starts_with("video/") => Motion::Film,
+        _ => Motion::None,
+    }
+}
+
+/// Queues the first stage.
+fn begin(sql: &mut dyn Sql, original: &Original, rank: i64) -> Result<()> {
+    let Original { account, workload, task, kind, .. } = original;
+    // Every kind of work has jobs in its first stage.
+    if let NextStage::Jobs(mut jobs) = (kinds::kind_named(kind).plan)(task, FIRST_STAGE, &[])? {
+        // A worker of the first release filters only the first frame of a clip. It gets one only if there is no other worker.
+        let can_do_frames = |worker: &WorkerInfo| worker.abilities.iter().any(|ability| ability == FRAMES);
+        if kind == frames::KIND.name && worker_list::list(sql)?.iter().any(can_do_frames) {
+            jobs.iter_mut().for_each(|job| job.needs.tags.push(FRAMES.into()));
+        }
+        let stage = Stage { owner: account, workload, task: &task.id, number: FIRST_STAGE, rank };
+        queue::add_jobs(sql, &stage, &jobs)?;
+    }
+    Ok(())
+}
+
+/// Begins the work on a picture anew, with all its attempts, if it was given up or cancelled. Otherwise nothing changes.
+pub fn retry_file(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
+    let original = find_original(sql, id)?.filter(|original| original.account == account);
+    let original = original.ok_or_else(|| image_not_found(id))?;
+    let set_queued =
+        "UPDATE image SET state = 'queued', progress = 0, error = NULL, frames = 0, frames_done = 0
+        WHERE id = $1 AND state IN ('failed', 'cancelled')";
+    if sql.execute(set_queued, &[id.into()])? == 0 {
         return Ok(());
     }
-    match (kind.plan)(&task, FIRST_STAGE, &[])? {
-        NextStage::Jobs(jobs) => {
-            let rank = if upload.is_awaited { AWAITED_RANK } else { NORMAL_RANK };
-            let Upload { account, workload, id, .. } = upload;
-            let stage = Stage { owner: account, workload, task: id, number: FIRST_STAGE, rank };
-            Ok(queue::add_jobs(sql, &stage, &jobs)?)
-        }
-        // Every kind of work has jobs in its first stage.
-        NextStage::Done(_) => Ok(()),
-    }
+    reopen_workload(sql, &original.workload)?;
+    queue::forget_task(sql, id)?;
+    begin(sql, &original, NORMAL_RANK)
+}
+
+/// [`retry_file`] for all pictures of a workload.
+pub fn retry_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> {
+    // This fails unless the workload is the account's.
+    stored_workload(sql, account, id)?;
+    let select = "SELECT id FROM image WHERE workload = $1 AND type = 'original' AND state IN ('failed', 'cancelled') ORDER BY id";
+    sql.query(select, &[id.into()])?.iter().try_for_each(|row| retry_file(sql, account, &row.text(0)?))
 }
 
 /// Adds the row of an uploaded picture. Returns `false` if there is one with this id already.
@@ -105,7 +160,7 @@ fn insert_original(sql: &mut dyn Sql, upload: &Upload, kind: &str, memory: u64) 
         Value::from(&upload.workload),
         Value::from(&upload.account),
         Value::from(&upload.name),
-        header.media.mime().into(),
+        header.media.into(),
         Value::from(&upload.hash),
         upload.size.into(),
         i64::from(header.width).into(),
@@ -135,23 +190,31 @@ pub fn keep_bytes_for_task(sql: &mut dyn Sql, task: &str, hash: &str) -> Result<
 /// work on the picture has ended.
 pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &serde_json::Value) -> Result<bool> {
     let outputs_of_stage = queue::finish_job(sql, lease, &output.to_string())?;
-    let Some(Original { account, name: original_name, task }) = find_original(sql, &lease.task)? else {
+    let Some(Original { account, name: original_name, kind, task, .. }) = find_original(sql, &lease.task)?
+    else {
         // The picture was removed meanwhile.
         return Ok(true);
     };
+    let has_frames = kind == frames::KIND.name;
+    if has_frames && let Some(news) = frames::news_in(lease.stage, output)? {
+        super::frames::record_news(sql, &lease.task, news)?;
+    }
     let Some(outputs) = outputs_of_stage else { return Ok(false) };
     let outputs = outputs.iter().map(|text| parse_output(text)).collect::<Result<Vec<_>>>()?;
-    let kind = kinds::kind_for_task(&task);
+    let kind = kinds::kind_named(&kind);
     let next_stage = lease.stage + 1;
     match (kind.plan)(&task, next_stage, &outputs)? {
         NextStage::Jobs(jobs) => {
             let Lease { workload, task, .. } = lease;
-            // The later stages of a picture must not wait behind all other pictures again.
-            let rank = AWAITED_RANK;
+            // The later stages of a picture must not wait behind all other pictures again. But the pieces of a film are so many that
+            // all other users would wait for them.
+            let rank = if has_frames && jobs.len() > 1 { NORMAL_RANK } else { AWAITED_RANK };
             let stage = Stage { owner: &account, workload, task, number: next_stage, rank };
             queue::add_jobs(sql, &stage, &jobs)?;
-            let progress = Value::from(100 * next_stage / kind.stages);
-            sql.execute("UPDATE image SET progress = $2 WHERE id = $1", &[Value::from(task), progress])?;
+            if !has_frames {
+                let progress = Value::from(100 * next_stage / kind.stages);
+                sql.execute("UPDATE image SET progress = $2 WHERE id = $1", &[Value::from(task), progress])?;
+            }
             Ok(false)
         }
         NextStage::Done(result) => {
@@ -165,12 +228,16 @@ pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &serde_json::Valu
 /// An uploaded picture that is being worked on.
 struct Original {
     account: String,
+    workload: String,
     name: String,
+    /// The name of its kind of work.
+    kind: String,
     task: PictureTask,
 }
 
 fn find_original(sql: &mut dyn Sql, id: &str) -> Result<Option<Original>> {
-    let select = "SELECT image.account, image.name, image.hash, image.memory, image.parts, workload.recipe, workload.versions
+    let select = "SELECT image.account, image.name, image.hash, image.memory, image.parts, workload.recipe, workload.versions,
+            workload.tags, image.media, image.workload, image.kind
         FROM image JOIN workload ON workload.id = image.workload WHERE image.id = $1";
     let rows = sql.query(select, &[id.into()])?;
     let Some(row) = rows.first() else { return Ok(None) };
@@ -181,8 +248,16 @@ fn find_original(sql: &mut dyn Sql, id: &str) -> Result<Option<Original>> {
         bands: row.int(4)?,
         recipe: row.text(5)?,
         is_for_album: row.int(6)? == 1,
+        tags: split_tags(&row.text(7)?),
+        motion: motion_of(&row.text(8)?),
     };
-    Ok(Some(Original { account: row.text(0)?, name: row.text(1)?, task }))
+    Ok(Some(Original {
+        account: row.text(0)?,
+        workload: row.text(9)?,
+        name: row.text(1)?,
+        kind: row.text(10)?,
+        task,
+    }))
 }
 
 fn parse_output(text: &str) -> Result<serde_json::Value> {
@@ -233,8 +308,9 @@ pub fn record_failure(sql: &mut dyn Sql, task: &str, why: &str) -> Result<()> {
     delete_task_data(sql, task)
 }
 
-/// Deletes what only the work on a picture needed: its jobs, and its list of stored bytes.
+/// Deletes what only the work on a picture needed: its jobs, and its lists of stored bytes.
 fn delete_task_data(sql: &mut dyn Sql, task: &str) -> Result<()> {
     sql.execute("DELETE FROM part WHERE task = $1", &[task.into()])?;
+    sql.execute("DELETE FROM frame WHERE task = $1", &[task.into()])?;
     Ok(queue::delete_task(sql, task)?)
 }

@@ -5,19 +5,26 @@
 //! `image`, and its unfinished work is jobs in the queue. Each function runs in the caller's transaction.
 
 use jobs::{DbError, Sql, Value, queue};
-use lab_client::{Workload, WorkloadStatus};
+use lab_client::{AlgorithmCall, Workload, WorkloadStatus};
 use messages::Code;
+use serde::Serialize;
 
 use crate::error::{self, Error, Result};
+use crate::needs;
+use crate::worker_list::{self, WorkerInfo};
 
 /// A new workload: what should be done with its pictures.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct NewWorkload {
     pub id: String,
     pub account: String,
     /// If empty, the workload is in no list.
     pub name: String,
     pub recipe: String,
+    /// The recipe as the user wrote it, if they did.
+    pub given: String,
+    /// Only workers with all of these get its jobs.
+    pub tags: Vec<String>,
     /// The results are for an album. The column is called `versions`, as an album calls a filtered picture a version.
     pub is_for_album: bool,
 }
@@ -25,63 +32,123 @@ pub struct NewWorkload {
 /// What the table `workload` has about a workload.
 pub(super) struct StoredWorkload {
     name: String,
+    given: String,
     pub recipe: String,
+    pub tags: Vec<String>,
     pub is_cancelled: bool,
     pub is_for_album: bool,
 }
 
-/// Records a workload, unless there is one with this id already, and describes it.
-pub fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<Workload> {
-    let insert = "INSERT INTO workload (id, account, name, recipe, versions, created, cancelled)
-        VALUES ($1, $2, $3, $4, $5, now_ms(), 0) ON CONFLICT DO NOTHING";
-    let NewWorkload { id, account, name, recipe, is_for_album } = new_workload;
-    let is_for_album = Value::from(i64::from(*is_for_album));
-    sql.execute(insert, &[id.into(), account.into(), name.into(), recipe.into(), is_for_album])?;
-    find_workload(sql, account, id)
+/// What the routes say about a workload.
+#[derive(Serialize)]
+pub struct WorkloadState {
+    #[serde(flatten)]
+    pub workload: Workload,
+    /// The recipe in full: `blur:2`, where `filter` is `blur`.
+    recipe: String,
+    tags: Vec<String>,
+    /// How many results it has.
+    done: i64,
+    /// Of the films and clips that are being worked on.
+    frames: i64,
+    frames_done: i64,
+    /// The worker that its jobs need, if none such is connected.
+    waiting_for: Option<String>,
 }
 
-/// Describes a workload. Its status is not stored, but follows from its jobs and pictures.
-pub fn find_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<Workload> {
-    let StoredWorkload { name, recipe, is_cancelled, .. } = stored_workload(sql, account, id)?;
-    let jobs = queue::count_jobs(sql, id)?;
-    let select_results = "SELECT id FROM image WHERE workload = $1 AND type = 'filtered' ORDER BY id";
-    let results = sql.query(select_results, &[id.into()])?;
-    let count = "SELECT count(*), count(CASE WHEN state = 'failed' THEN 1 END) FROM image
-        WHERE workload = $1 AND type = 'original'";
-    let counts = sql.query(count, &[id.into()])?;
-    let (images, failed) =
-        counts.first().map_or(Ok((0, 0)), |row| Ok::<_, DbError>((row.int(0)?, row.int(1)?)))?;
-    let status = if is_cancelled {
-        WorkloadStatus::Cancelled
-    } else if jobs.running == 0 && jobs.waiting == 0 && images > 0 {
-        WorkloadStatus::Completed
-    } else if jobs.running == 0 && results.is_empty() {
-        WorkloadStatus::Scheduling
-    } else {
-        WorkloadStatus::Running
-    };
-    Ok(Workload {
-        workload_id: id.to_owned(),
-        filter: recipe,
-        workload_name: name,
-        status,
-        running_jobs: jobs.running,
-        filtered_images: results.iter().map(|row| row.text(0)).collect::<std::result::Result<_, _>>()?,
-        images,
-        failed,
-    })
+/// Whether a description lists the ids of the results. They can be 100,000.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ids {
+    Listed,
+    LeftOut,
+}
+
+/// Records a workload, unless there is one with this id already.
+pub fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<()> {
+    let insert = "INSERT INTO workload (id, account, name, recipe, versions, given, tags, created, cancelled)
+        VALUES ($1, $2, $3, $4, $5, $6, $7, now_ms(), 0) ON CONFLICT DO NOTHING";
+    let NewWorkload { id, account, name, recipe, given, tags, is_for_album } = new_workload;
+    let (is_for_album, tags) = (Value::from(i64::from(*is_for_album)), Value::Text(tags.join(",")));
+    sql.execute(
+        insert,
+        &[id.into(), account.into(), name.into(), recipe.into(), is_for_album, given.into(), tags],
+    )?;
+    Ok(())
+}
+
+pub fn find_workload(sql: &mut dyn Sql, account: &str, id: &str, ids: Ids) -> Result<WorkloadState> {
+    let workers = worker_list::list(sql)?;
+    describe(sql, account, id, ids, &workers)
 }
 
 /// An account's workloads, newest first, as ids sort by time. Only an id that is derived from a client's Idempotency-Key
 /// header may stand anywhere.
-pub fn list_workloads(sql: &mut dyn Sql, account: &str, listed_max: i64) -> Result<Vec<Workload>> {
+pub fn list_workloads(
+    sql: &mut dyn Sql,
+    account: &str,
+    listed_max: i64,
+    ids: Ids,
+) -> Result<Vec<WorkloadState>> {
     let select = "SELECT id FROM workload WHERE account = $1 AND name <> '' ORDER BY id DESC LIMIT $2";
-    let rows = sql.query(select, &[account.into(), listed_max.into()])?;
-    rows.iter().map(|row| find_workload(sql, account, &row.text(0)?)).collect()
+    let (rows, workers) = (sql.query(select, &[account.into(), listed_max.into()])?, worker_list::list(sql)?);
+    rows.iter().map(|row| describe(sql, account, &row.text(0)?, ids, &workers)).collect()
+}
+
+/// Describes a workload. Its status is not stored, but follows from its jobs and pictures.
+fn describe(
+    sql: &mut dyn Sql,
+    account: &str,
+    id: &str,
+    ids: Ids,
+    workers: &[WorkerInfo],
+) -> Result<WorkloadState> {
+    let StoredWorkload { name, given, recipe, tags, is_cancelled, .. } = stored_workload(sql, account, id)?;
+    let jobs = queue::count_jobs(sql, id)?;
+    let count = "SELECT count(*), count(CASE WHEN state = 'failed' THEN 1 END), count(result),
+            count(CASE WHEN state IN ('queued', 'running') THEN 1 END),
+            CAST(COALESCE(sum(CASE WHEN state = 'running' THEN frames END), 0) AS BIGINT),
+            CAST(COALESCE(sum(CASE WHEN state = 'running' THEN frames_done END), 0) AS BIGINT)
+        FROM image WHERE workload = $1 AND type = 'original'";
+    let counts = sql.query(count, &[id.into()])?;
+    let count = |column| counts.first().map_or(Ok(0), |row| row.int(column));
+    let (images, failed, done, unfinished) = (count(0)?, count(1)?, count(2)?, count(3)?);
+    let select_results = "SELECT id FROM image WHERE workload = $1 AND type = 'filtered' ORDER BY id";
+    let results = if ids == Ids::Listed { sql.query(select_results, &[id.into()])? } else { Vec::new() };
+    let status = if is_cancelled {
+        WorkloadStatus::Cancelled
+    } else if unfinished == 0 && images > 0 {
+        WorkloadStatus::Completed
+    } else if jobs.running == 0 && done == 0 && count(4)? == 0 {
+        WorkloadStatus::Scheduling
+    } else {
+        WorkloadStatus::Running
+    };
+    let mut wanted = Vec::new();
+    if jobs.waiting > 0 {
+        wanted.extend(queue::waiting_needs(sql, id)?.into_iter().map(|needs| needs.tags));
+    } else if images == 0 && !is_cancelled {
+        let call = AlgorithmCall::parse(&recipe).ok().filter(|_| AlgorithmCall::is_in(&recipe));
+        wanted.push(tags.iter().cloned().chain(call.map(|call| needs::algorithm_tag(&call.name))).collect());
+    }
+    let workload = Workload {
+        workload_id: id.to_owned(),
+        filter: if given.is_empty() { recipe.clone() } else { given },
+        workload_name: name,
+        status,
+        running_jobs: if status == WorkloadStatus::Completed { 0 } else { jobs.running },
+        filtered_images: results
+            .iter()
+            .map(|row| row.text(0))
+            .collect::<std::result::Result<_, DbError>>()?,
+        images,
+        failed,
+    };
+    let waiting_for = wanted.iter().find_map(|tags| needs::missing_worker(tags, workers));
+    Ok(WorkloadState { workload, recipe, tags, done, frames: count(4)?, frames_done: count(5)?, waiting_for })
 }
 
 /// Cancels the work that is not done yet. With `forget`, also removes the workload and its pictures.
-pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<Workload> {
+pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<WorkloadState> {
     // An account can cancel only its own workloads.
     stored_workload(sql, account, id)?;
     queue::cancel_workload(sql, id)?;
@@ -89,14 +156,14 @@ pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool)
     let cancel_unfinished =
         "UPDATE image SET state = 'cancelled' WHERE workload = $1 AND state IN ('queued', 'running')";
     sql.execute(cancel_unfinished, &[id.into()])?;
-    let cancelled = find_workload(sql, account, id)?;
+    // These tables list the bytes that workers have stored while they worked on a picture.
+    for table in ["part", "frame"] {
+        let delete = format!("DELETE FROM {table} WHERE task IN (SELECT id FROM image WHERE workload = $1)");
+        sql.execute(&delete, &[id.into()])?;
+    }
+    let cancelled = find_workload(sql, account, id, Ids::Listed)?;
     if forget {
-        // `part` lists the bytes that workers have stored while they worked on a picture.
-        for delete in [
-            "DELETE FROM part WHERE task IN (SELECT id FROM image WHERE workload = $1)",
-            "DELETE FROM image WHERE workload = $1",
-            "DELETE FROM workload WHERE id = $1",
-        ] {
+        for delete in ["DELETE FROM image WHERE workload = $1", "DELETE FROM workload WHERE id = $1"] {
             sql.execute(delete, &[id.into()])?;
         }
     }
@@ -110,7 +177,8 @@ pub fn reopen_workload(sql: &mut dyn Sql, id: &str) -> Result<()> {
 
 /// Finds an account's workload, or says that there is none.
 pub(super) fn stored_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<StoredWorkload> {
-    let select = "SELECT name, recipe, cancelled, versions FROM workload WHERE id = $1 AND account = $2";
+    let select =
+        "SELECT name, recipe, cancelled, versions, given, tags FROM workload WHERE id = $1 AND account = $2";
     let rows = sql.query(select, &[id.into(), account.into()])?;
     let row = rows.first().ok_or_else(|| workload_not_found(id))?;
     Ok(StoredWorkload {
@@ -118,7 +186,14 @@ pub(super) fn stored_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Res
         recipe: row.text(1)?,
         is_cancelled: row.int(2)? == 1,
         is_for_album: row.int(3)? == 1,
+        given: row.text(4)?,
+        tags: split_tags(&row.text(5)?),
     })
+}
+
+/// Reads the column `tags`.
+pub(super) fn split_tags(text: &str) -> Vec<String> {
+    text.split(',').filter(|tag| !tag.is_empty()).map(str::to_owned).collect()
 }
 
 fn workload_not_found(id: &str) -> Error {

@@ -1,5 +1,4 @@
-//! Connects a worker to the service, in three steps: a TCP connection, the WebSocket on it, and the request `hello`, in
-//! which the worker describes itself.
+//! Connects a worker to the service, in two steps: the WebSocket, and the request `hello`, in which the worker describes itself.
 //!
 //! The code of an error tells the caller what to do. After [`Code::Unreachable`] it tries again; after any other code the
 //! worker ends.
@@ -8,93 +7,89 @@ use std::time::Duration;
 
 use futures_util::{SinkExt as _, StreamExt as _};
 use lab_client::Client;
-use messages::Code;
+use messages::{Code, Secret};
 use serde::Deserialize as _;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
-use tokio_tungstenite::client_async_with_config;
-use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
-use tokio_tungstenite::tungstenite::handshake::client::Request;
-use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
-use tokio_tungstenite::tungstenite::{Error as WsError, Message as WsMessage};
+use tokio_tungstenite::tungstenite::Message as WsMessage;
+use tokio_tungstenite::tungstenite::handshake::client::generate_key;
+use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 
-use super::machine::{self, LoadMeter};
-use super::{Socket, TOKEN_VARIABLE, Worker};
+use super::{Socket, TOKEN_VARIABLE, Worker, machine};
 use crate::error::{self, Error, Result};
-use crate::rpc::{Hello, MESSAGE_BYTES_MAX, Message, Welcome};
-use crate::studio::Studio;
+use crate::kinds::JobContext;
+use crate::needs;
+use crate::rpc::{Hello, MESSAGE_BYTES_MAX, MachineLoad, Message, Welcome};
 
-/// How long the service may take to accept a connection, to open the WebSocket, and to answer `hello`.
+/// How long the service may take to open the WebSocket, and to answer `hello`.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Worker {
-    /// Connects to the service at `self.controller`. Returns the socket and the service's answer to `hello`.
-    pub(super) async fn connect_to_service(&self, studio: &Studio) -> Result<(Socket, Welcome)> {
-        // The client only parses the address here.
-        let client = Client::new(&self.controller)?;
-        let stream = self.open_tcp(client.address()).await?;
-        let request = self.websocket_request(client.address())?;
-        let mut socket = self.open_websocket(request, stream).await?;
-        let hello = self.describe_worker(studio).await;
+    /// Connects to the service. Returns the socket and the service's answer to `hello`.
+    pub(super) async fn connect_to_service(
+        &self,
+        context: &JobContext,
+        load: MachineLoad,
+    ) -> Result<(Socket, Welcome)> {
+        let client = match self.read_token()? {
+            Some(token) => context.client.clone().with_token(token),
+            None => context.client.clone(),
+        };
+        let mut socket = self.open_websocket(&client).await?;
+        let hello = self.describe_worker(context, load);
         let welcome = self.say_hello(&mut socket, hello).await?;
         Ok((socket, welcome))
     }
 
-    async fn open_tcp(&self, address: &str) -> Result<TcpStream> {
-        let stream = timeout(CONNECT_TIMEOUT, TcpStream::connect(address))
-            .await
-            .map_err(|_| self.unreachable("it did not accept the connection in time"))?
-            .map_err(|error| self.unreachable(error))?;
-        stream.set_nodelay(true)?;
-        Ok(stream)
-    }
-
-    /// The HTTP request that opens the WebSocket. It carries the token from `--token-file` or from the environment, if
-    /// there is one.
-    fn websocket_request(&self, address: &str) -> Result<Request> {
-        let request = format!("ws://{address}/worker").into_client_request();
-        let mut request = request.map_err(|error| {
-            error::new(Code::Usage, error.to_string(), "write it as --controller HOST:PORT")
+    /// The token from `--token-file` or from the environment, if there is one.
+    fn read_token(&self) -> Result<Option<Secret>> {
+        let Some(file) = &self.token_file else {
+            return Ok(std::env::var(TOKEN_VARIABLE).ok().map(Secret));
+        };
+        let text = std::fs::read_to_string(file).map_err(|error| {
+            let hint = "`calotype-lab user worker-token > FILE` writes one on the service's machine";
+            error::new(Code::Internal, format!("cannot read {}: {error}", file.display()), hint)
         })?;
-        if let Some(file) = &self.token_file {
-            let token = std::fs::read_to_string(file)?;
-            let authorization = format!("Bearer {}", token.trim())
-                .parse()
-                .map_err(|_| error::new(Code::Usage, format!("{} contains no token", file.display()), ""))?;
-            request.headers_mut().insert("Authorization", authorization);
-        } else if let Ok(token) = std::env::var(TOKEN_VARIABLE)
-            && let Ok(authorization) = format!("Bearer {token}").parse()
+        Ok(Some(Secret(text.trim_start_matches('\u{feff}').trim().to_owned())))
+    }
+
+    async fn open_websocket(&self, client: &Client) -> Result<Socket> {
+        let key = generate_key();
+        // RFC 6455, 4.1.
+        let headers = [
+            ("Connection", "Upgrade"),
+            ("Upgrade", "websocket"),
+            ("Sec-WebSocket-Version", "13"),
+            ("Sec-WebSocket-Key", &key),
+        ];
+        match timeout(CONNECT_TIMEOUT, client.upgrade("/worker", &headers))
+            .await
+            .map_err(|_| self.said_nothing())?
         {
-            request.headers_mut().insert("Authorization", authorization);
-        }
-        Ok(request)
-    }
-
-    async fn open_websocket(&self, request: Request, stream: TcpStream) -> Result<Socket> {
-        let config = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX));
-        let handshake = client_async_with_config(request, stream, Some(config));
-        match timeout(CONNECT_TIMEOUT, handshake).await.map_err(|_| self.said_nothing())? {
-            Ok((socket, _)) => Ok(socket),
-            Err(WsError::Http(answer)) if answer.status().is_client_error() => {
-                let why = format!("{} refuses this worker ({})", self.controller, answer.status());
-                let hint = "make a token on the service's machine: calotype-lab user worker-token";
-                Err(error::new(Code::Auth, why, hint))
+            Ok(connection) => {
+                let config = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX));
+                Ok(Socket::from_raw_socket(connection, Role::Client, Some(config)).await)
             }
-            Err(error) => Err(self.unreachable(error)),
+            Err(refusal) if refusal.code == Code::Auth => {
+                let why = format!("{} refuses this worker: {}", self.controller, refusal.message);
+                Err(error::new(Code::Auth, why, refusal.hint))
+            }
+            Err(failure) => Err(failure.into()),
         }
     }
 
-    async fn describe_worker(&self, studio: &Studio) -> Hello {
-        let load = LoadMeter::new().measure().await;
+    fn describe_worker(&self, context: &JobContext, load: MachineLoad) -> Hello {
         // A worker with neural networks of its own for songs has a tag for them, so that it gets the jobs that need them.
-        let tags = self.tags.iter().map(String::as_str).chain(studio.models_tag()).map(str::to_owned);
+        let tags = self.tags.iter().map(|tag| tag.trim()).chain(context.studio.models_tag());
+        let ffmpeg = video::is_installed().then_some(needs::FFMPEG);
         Hello {
             name: self.worker_name.clone().unwrap_or_else(machine::host_name),
-            tags: tags.collect(),
+            tags: tags.filter(|tag| !tag.is_empty()).map(str::to_owned).collect(),
             jobs_max: self.jobs.map_or(load.cores, usize::from),
             memory: machine::memory_for_jobs(&load),
             load,
             machine_name: machine::host_name(),
+            algorithms: context.algorithms.names(),
+            abilities: [needs::FRAMES].into_iter().chain(ffmpeg).map(str::to_owned).collect(),
         }
     }
 
@@ -117,6 +112,6 @@ impl Worker {
     }
 
     fn said_nothing(&self) -> Error {
-        self.unreachable("it accepted the connection and said nothing")
+        self.unreachable("it said nothing in time")
     }
 }

@@ -60,7 +60,7 @@ async fn keep_worker(
         // Not an argument, as other users of the machine can see those.
         command.env(TOKEN_VARIABLE, &token.0);
         // The pipe closes when this process ends in whatever way, and that ends the worker.
-        command.arg("--until-stdin-ends").stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
+        command.arg("--until-stdin-ends").stdin(Stdio::piped()).stdout(Stdio::null());
         // In its own group, so that Ctrl-C reaches only the service. The service then ends the worker.
         command.process_group(0);
         match command.spawn() {

@@ -8,12 +8,15 @@ use crate::rpc::{Gpu, MachineLoad};
 const GPU_INTERVAL: Duration = Duration::from_secs(10);
 /// How long that program may take.
 const GPU_TIMEOUT: Duration = Duration::from_secs(3);
+/// Shortest time over which the processors are measured. Linux counts their time in hundredths of a second.
+const MEASURED_MIN: Duration = Duration::from_millis(100);
 /// Memory for jobs where it is not known how much is free, in bytes. The largest picture needs as much.
 const ASSUMED_MEMORY: u64 = 4 << 30;
 
 /// Measures the load since the last call. Linux only has totals since it was started, so the last ones are kept here.
 pub struct LoadMeter {
     last_times: ProcessorTimes,
+    last_measured_at: Instant,
     gpus: Vec<Gpu>,
     /// When the graphics processors were last asked.
     gpus_asked_at: Option<Instant>,
@@ -27,7 +30,12 @@ struct ProcessorTimes {
 
 impl LoadMeter {
     pub fn new() -> LoadMeter {
-        LoadMeter { last_times: ProcessorTimes::read(), gpus: Vec::new(), gpus_asked_at: None }
+        LoadMeter {
+            last_times: ProcessorTimes::read(),
+            last_measured_at: Instant::now(),
+            gpus: Vec::new(),
+            gpus_asked_at: None,
+        }
     }
 
     pub async fn measure(&mut self) -> MachineLoad {
@@ -35,6 +43,8 @@ impl LoadMeter {
             self.gpus = ask_gpus().await;
             self.gpus_asked_at = Some(Instant::now());
         }
+        tokio::time::sleep(MEASURED_MIN.saturating_sub(self.last_measured_at.elapsed())).await;
+        self.last_measured_at = Instant::now();
         let times = ProcessorTimes::read();
         let passed = times.total.saturating_sub(self.last_times.total).max(1);
         let cpu = (100 * times.busy.saturating_sub(self.last_times.busy) / passed).min(100) as u8;
@@ -53,10 +63,7 @@ impl LoadMeter {
 
 /// Memory that jobs may take together, in bytes: three quarters of what is free.
 pub fn memory_for_jobs(load: &MachineLoad) -> u64 {
-    match load.memory_bytes {
-        0 => ASSUMED_MEMORY,
-        all => all.saturating_sub(load.memory_used_bytes) / 4 * 3,
-    }
+    load.free_memory().map_or(ASSUMED_MEMORY, |free| free / 4 * 3)
 }
 
 /// This machine's name.

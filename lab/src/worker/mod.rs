@@ -1,31 +1,37 @@
 //! The command `calotype-lab worker`. It connects to a service (`connect.rs`), runs the jobs that it gets
 //! (`running_jobs.rs`), and reports every second how busy the machine is (the *beat*). When the connection ends, it
-//! connects again.
+//! connects again. At SIGINT or SIGTERM it gives its jobs back and ends.
 //!
 //! Pictures and songs are read in child processes, so that a broken file cannot crash the worker. [`Decoder`] starts those
 //! for pictures, and [`Studio`] those for songs.
 
+pub mod algorithms;
 mod connect;
 pub mod local;
 mod machine;
 mod running_jobs;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
 use decoder::Decoder;
 use futures_util::{SinkExt as _, StreamExt as _};
+use hyper::upgrade::Upgraded;
+use hyper_util::rt::TokioIo;
 use lab_client::Client;
 use messages::Code;
-use tokio::net::TcpStream;
+use tokio::signal::unix::{SignalKind, signal};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Message as WsMessage;
+use tokio_util::sync::CancellationToken;
 
 use crate::error::{Result, internal};
 use crate::kinds::JobContext;
-use crate::rpc::{BEAT_INTERVAL, Message, Welcome};
+use crate::rpc::{BEAT_INTERVAL, Message};
 use crate::studio::Studio;
+use algorithms::{Algorithm, Algorithms};
 use machine::LoadMeter;
 use running_jobs::RunningJobs;
 
@@ -33,6 +39,8 @@ use running_jobs::RunningJobs;
 const TOKEN_VARIABLE: &str = "CALOTYPE_LAB_WORKER_TOKEN";
 /// Pause between two attempts to reach the service.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
+/// How long a worker that ends waits for the service to take its jobs back.
+const BYE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Run jobs for a service, on this or another machine
 ///
@@ -40,15 +48,16 @@ const RETRY_PAUSE: Duration = Duration::from_millis(300);
 #[derive(Args)]
 #[command(after_help = "Example:
   calotype-lab worker --controller 192.168.1.5:8480 --token-file token
-  calotype-lab worker --controller 127.0.0.1:8480 --worker-name studio --tags gpu,big")]
+  calotype-lab worker --controller https://lab.example.org --token-file token --tags gpu,big
+  calotype-lab worker --algorithm 'swirl=convert {input} -swirl {text} {output}'")]
 pub struct Worker {
-    /// Address of the service
-    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8480")]
+    /// Address of the service: HOST:PORT, or a URL with http or https
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8480")]
     controller: String,
     /// Name to show in the service's status (default: this machine's name)
     #[arg(long, value_name = "NAME")]
     worker_name: Option<String>,
-    /// Labels to show in the service's status
+    /// Labels of this worker. A workload that asks for tags goes only to workers that have them all
     #[arg(long, value_name = "TAG,TAG", value_delimiter = ',')]
     tags: Vec<String>,
     /// How many jobs to run at once (default: one for each processor)
@@ -60,6 +69,13 @@ pub struct Worker {
     /// Folder with your own models for taking songs apart (docs/sound.md). Give all workers the same ones
     #[arg(long, value_name = "FOLDER")]
     models: Option<PathBuf>,
+    /// Offer a program of your own as the filter NAME:TEXT. In COMMAND, {input} is a PNG file, {output} the file to write, and {text}
+    /// the user's text; without them these are its last three arguments. No shell runs it. May be repeated
+    #[arg(long, value_name = "NAME=COMMAND", value_parser = Algorithm::parse)]
+    algorithm: Vec<Algorithm>,
+    /// How long such a program may take for a picture
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "10m")]
+    algorithm_timeout: Duration,
     /// Crash on purpose after this time, to see how other workers take over its jobs
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     crash_after: Option<Duration>,
@@ -68,7 +84,7 @@ pub struct Worker {
     until_stdin_ends: bool,
 }
 
-type Socket = WebSocketStream<TcpStream>;
+type Socket = WebSocketStream<TokioIo<Upgraded>>;
 
 impl Worker {
     pub async fn run(self) -> Result<()> {
@@ -78,72 +94,116 @@ impl Worker {
                 std::process::abort();
             });
         }
-        if self.until_stdin_ends {
-            // Not a task: when the program ends, the runtime would wait for the read to return.
-            std::thread::spawn(|| {
-                let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
-                std::process::exit(0);
-            });
-        }
-        let studio = Studio::new(self.models.as_deref()).await?;
-        self.work_until_refused(&studio).await
+        let stop = self.stop_when_told()?;
+        let context = JobContext {
+            decoder: Decoder::own(),
+            studio: Studio::new(self.models.as_deref()).await?,
+            algorithms: Arc::new(Algorithms::new(self.algorithm.clone(), self.algorithm_timeout)?),
+            client: Client::new(&self.controller)?,
+            // Each connection sets the first, and each job the second.
+            bytes_path: String::new(),
+            task: String::new(),
+        };
+        self.work(&context, &stop).await?;
+        // Returning would wait for the threads that still compute for stopped jobs.
+        std::process::exit(0)
     }
 
-    /// Works for the service until the service refuses this worker. If the service cannot be reached, tries again for ever.
-    async fn work_until_refused(&self, studio: &Studio) -> Result<()> {
+    /// Returns a token that is cancelled when this worker is to end.
+    fn stop_when_told(&self) -> Result<CancellationToken> {
+        let stop = CancellationToken::new();
+        for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
+            let (mut signal, stop) = (signal(kind)?, stop.clone());
+            tokio::spawn(async move {
+                signal.recv().await;
+                stop.cancel();
+            });
+        }
+        if self.until_stdin_ends {
+            let stop = stop.clone();
+            // Not a task: when the program ends, the runtime would wait for the read to return.
+            std::thread::spawn(move || {
+                let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+                stop.cancel();
+            });
+        }
+        Ok(stop)
+    }
+
+    /// Works for the service until `stop`, or until the service refuses this worker. If the service cannot be reached, tries again
+    /// for ever.
+    async fn work(&self, context: &JobContext, stop: &CancellationToken) -> Result<()> {
         let mut has_warned = false;
+        let mut load_meter = LoadMeter::new();
         loop {
-            match self.connect_to_service(studio).await {
-                Ok((socket, welcome)) => {
+            let connect = async { self.connect_to_service(context, load_meter.measure().await).await };
+            match stop.run_until_cancelled(connect).await {
+                None => return Ok(()),
+                Some(Ok((mut socket, welcome))) => {
                     println!("working for {}", self.controller);
                     has_warned = false;
-                    if let Err(error) = self.run_jobs(socket, welcome, studio).await {
+                    let client = context.client.clone().with_token(welcome.token);
+                    let context = JobContext { client, bytes_path: welcome.bytes_path, ..context.clone() };
+                    let mut running = RunningJobs::default();
+                    let ended = tokio::select! {
+                        // A signal may reach a job's child process too. That must not be reported as the job's failure.
+                        biased;
+                        () = stop.cancelled() => Ok(()),
+                        ended = run_jobs(&mut socket, &mut running, &context, &mut load_meter) => ended,
+                    };
+                    running.stop_all().await;
+                    if stop.is_cancelled() {
+                        let _ = tokio::time::timeout(BYE_TIMEOUT, say_bye(socket)).await;
+                    } else if let Err(error) = ended {
                         tracing::warn!("{}", error.0);
                     }
                 }
-                Err(error) if error.0.code != Code::Unreachable => return Err(error),
-                Err(error) if !has_warned => {
-                    eprintln!("{}; trying again until it does", error.0);
+                Some(Err(error)) if error.0.code != Code::Unreachable => return Err(error),
+                Some(Err(error)) if !has_warned => {
+                    eprintln!("{}; trying again until it does", terminal::clean(&error.0.message));
                     has_warned = true;
                 }
-                Err(_) => {}
+                Some(Err(_)) => {}
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            stop.run_until_cancelled(tokio::time::sleep(RETRY_PAUSE)).await;
         }
     }
+}
 
-    /// Runs jobs and sends beats until the connection ends. Jobs that are still running then are stopped.
-    async fn run_jobs(&self, mut socket: Socket, welcome: Welcome, studio: &Studio) -> Result<()> {
-        let context = JobContext {
-            decoder: Decoder::own(),
-            studio: studio.clone(),
-            client: Client::new(&self.controller)?.with_token(welcome.token),
-            bytes_path: welcome.bytes_path,
-            // `handle_message` sets it for each job.
-            task: String::new(),
+/// Runs jobs and sends beats until the connection ends.
+async fn run_jobs(
+    socket: &mut Socket,
+    running: &mut RunningJobs,
+    context: &JobContext,
+    load_meter: &mut LoadMeter,
+) -> Result<()> {
+    let mut beat = tokio::time::interval_at(tokio::time::Instant::now() + BEAT_INTERVAL, BEAT_INTERVAL);
+    beat.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    loop {
+        let outgoing = tokio::select! {
+            received = socket.next() => match received {
+                Some(Ok(WsMessage::Text(text))) => {
+                    let message: Message = serde_json::from_str(&text)
+                        .map_err(|error| internal(format!("the service sent something that is not JSON-RPC: {error}")))?;
+                    running.handle_message(message, context)
+                }
+                Some(Ok(WsMessage::Ping(_) | WsMessage::Pong(_))) => None,
+                Some(Err(error)) => return Err(internal(format!("the connection to the service ended: {error}"))),
+                _ => return Ok(()),
+            },
+            answer = running.next_answer() => answer,
+            _ = beat.tick() => Some(Message::notification("beat", load_meter.measure().await)),
         };
-        let mut running = RunningJobs::default();
-        let mut load_meter = LoadMeter::new();
-        let mut beat = tokio::time::interval(BEAT_INTERVAL);
-        loop {
-            let outgoing = tokio::select! {
-                received = socket.next() => match received {
-                    Some(Ok(WsMessage::Text(text))) => {
-                        let message: Message = serde_json::from_str(&text)
-                            .map_err(|error| internal(format!("the service sent something that is not JSON-RPC: {error}")))?;
-                        running.handle_message(message, &context)
-                    }
-                    Some(Ok(WsMessage::Ping(_) | WsMessage::Pong(_))) => None,
-                    Some(Err(error)) => return Err(internal(format!("the connection to the service ended: {error}"))),
-                    _ => return Ok(()),
-                },
-                answer = running.next_answer() => answer,
-                _ = beat.tick() => Some(Message::notification("beat", load_meter.measure().await)),
-            };
-            if let Some(message) = outgoing {
-                let sent = socket.send(WsMessage::text(message.to_json())).await;
-                sent.map_err(|error| internal(format!("the connection to the service ended: {error}")))?;
-            }
+        if let Some(message) = outgoing {
+            let sent = socket.send(WsMessage::text(message.to_json())).await;
+            sent.map_err(|error| internal(format!("the connection to the service ended: {error}")))?;
         }
     }
+}
+
+/// Gives the jobs back, and waits until the service closes the connection. Closing it first could lose the message.
+async fn say_bye(mut socket: Socket) {
+    let _ = socket.send(WsMessage::text(Message::notification("bye", ()).to_json())).await;
+    let _ = socket.close(None).await;
+    while let Some(Ok(_)) = socket.next().await {}
 }

@@ -56,6 +56,11 @@ impl RunningJobs {
         }
     }
 
+    /// Stops all jobs, and waits until their child processes are killed and their files removed.
+    pub async fn stop_all(mut self) {
+        self.jobs.shutdown().await;
+    }
+
     /// Waits until a job ends, and returns the answer for it. A job that was stopped gets none. Without jobs it waits for ever.
     pub async fn next_answer(&mut self) -> Option<Message> {
         let Some(ended_job) = self.jobs.join_next_with_id().await else {

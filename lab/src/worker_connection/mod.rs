@@ -4,12 +4,14 @@
 //! 2. A loop reacts to three things: the worker's messages, a timer that ticks every second, and *bells*, which are notices
 //!    from any service on the database. So the worker gets as many jobs as it can run at once, and its results are recorded
 //!    (`queue_access.rs`).
-//! 3. When the connection ends or the worker falls silent, its jobs are freed for others, and its token is revoked.
+//! 3. When the connection ends or the worker falls silent, its jobs are freed for others, and its token is revoked. That costs
+//!    each job an attempt, unless the worker has said `bye` or the service itself is ending.
 //!
 //! The worker has a *lease* on each of its jobs, which runs out after a few seconds unless the loop renews it. The worker
 //! shows that it is alive by sending a *beat* every second.
 
 mod queue_access;
+mod usage;
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -22,8 +24,10 @@ use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
+use self::usage::Usage;
 use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
+use crate::needs::{TAGS_MAX, is_label};
 use crate::rpc::{BEAT_INTERVAL, BEATS_MISSED_MAX, Hello, MachineLoad, Message, Welcome};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, new_id};
 use crate::{songs, worker_list};
@@ -35,15 +39,14 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 const TOKEN_VALIDITY_MS: i64 = 60_000;
 /// Most jobs that a worker gets at once, whatever it claims. Each job costs writes to the database every second.
 const JOBS_MAX: usize = 1_024;
-/// Most tags of a worker.
-const TAGS_MAX: usize = 32;
 
 /// The connection with one worker.
 struct WorkerConnection {
     lab: Lab,
     socket: WebSocket,
-    /// What the worker has said about itself. Each beat updates its `load`.
+    /// What the worker has said about itself.
     hello: Hello,
+    usage: Usage,
     /// Unique among all connections, also of workers with the same name. The queue accepts a result only from the id that
     /// has the lease.
     id: String,
@@ -53,6 +56,7 @@ struct WorkerConnection {
     running: HashMap<String, Lease>,
     /// Ticks of the timer since the worker's last beat.
     missed_beats: u32,
+    has_said_bye: bool,
 }
 
 /// Serves a worker until its connection ends or it falls silent. Then others get its jobs.
@@ -72,12 +76,22 @@ pub async fn serve(lab: Lab, mut socket: WebSocket) {
         return;
     }
     tracing::info!("worker {} has connected", hello.name);
-    let mut connection =
-        WorkerConnection { lab, socket, hello, id, token, running: HashMap::new(), missed_beats: 0 };
+    let (usage, running) = (Usage::new(hello.load.clone(), hello.memory), HashMap::new());
+    let mut connection = WorkerConnection {
+        lab,
+        socket,
+        hello,
+        usage,
+        id,
+        token,
+        running,
+        missed_beats: 0,
+        has_said_bye: false,
+    };
     connection.run().await;
-    let WorkerConnection { lab, hello, id, token, running, .. } = connection;
+    let WorkerConnection { lab, hello, id, token, running, has_said_bye, .. } = connection;
     tracing::info!("worker {} has disconnected", hello.name);
-    release_jobs(&lab, id, running).await;
+    release_jobs(&lab, id, running, has_said_bye || lab.stopping.is_cancelled()).await;
     if let Err(error) = lab.logout(&token.0).await {
         tracing::warn!("{}", error.0);
     }
@@ -96,27 +110,25 @@ async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hel
     };
     let hello = Hello::deserialize(message.params)
         .map_err(|error| refusal(&format!("its hello is wrong: {error}")))?;
-    let is_valid = |text: &str| !text.is_empty() && text.len() <= 64 && !text.contains(char::is_control);
-    if hello.tags.len() > TAGS_MAX {
-        return Err(refusal(&format!(
-            "it has {} tags, and at most {TAGS_MAX} are allowed",
-            hello.tags.len()
-        )));
+    let lists = [&hello.tags, &hello.algorithms, &hello.abilities];
+    if lists.iter().any(|list| list.len() > TAGS_MAX) {
+        return Err(refusal(&format!("it has more than {TAGS_MAX} tags or algorithms")));
     }
-    if !is_valid(&hello.name) || !hello.tags.iter().all(|tag| is_valid(tag)) {
+    if !is_label(&hello.name) || !lists.into_iter().flatten().all(|tag| is_label(tag)) {
         return Err(refusal("names and tags must have 1 to 64 bytes"));
     }
     Ok((request_id, Hello { jobs_max: hello.jobs_max.clamp(1, JOBS_MAX), ..hello }))
 }
 
 /// Takes a worker that is gone off the list of workers, and frees the jobs that it was running.
-async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>) {
+async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>, is_orderly_end: bool) {
     let has_freed_jobs = lab.run(move |sql| {
         worker_list::remove(sql, &id)?;
         // A job that kills its workers gets only a few attempts. But the jobs that take a song apart into its voices run in a
         // child process, and so cannot have killed this worker. They are given back, and the attempt does not count.
-        let mut song_jobs = running.values().filter(|lease| songs::song_of_task(&lease.task).is_some());
-        song_jobs.try_for_each(|lease| queue::give_back_job(sql, lease))?;
+        let mut blameless =
+            running.values().filter(|lease| is_orderly_end || songs::song_of_task(&lease.task).is_some());
+        blameless.try_for_each(|lease| queue::give_back_job(sql, lease))?;
         queue::release_worker(sql, &id)?;
         Ok::<_, DbError>(!running.is_empty())
     });
@@ -133,8 +145,10 @@ impl WorkerConnection {
         let mut bells = self.lab.listen_to_bells();
         let mut timer = interval(BEAT_INTERVAL);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
+        let stopping = self.lab.stopping.clone();
+        while !self.has_said_bye && !stopping.is_cancelled() {
             let handled = tokio::select! {
+                () = stopping.cancelled() => return,
                 received = self.socket.recv() => match received {
                     Some(Ok(WsMessage::Text(text))) => self.handle_message(&text).await,
                     Some(Ok(WsMessage::Ping(_) | WsMessage::Pong(_))) => Ok(()),
@@ -178,7 +192,7 @@ impl WorkerConnection {
         })
     }
 
-    /// Handles a message of the worker: a beat, or the answer to a job.
+    /// Handles a message of the worker: a beat, its `bye`, or the answer to a job.
     async fn handle_message(&mut self, text: &str) -> Result<()> {
         let message: Message = serde_json::from_str(text).map_err(|error| {
             error::new(
@@ -187,11 +201,14 @@ impl WorkerConnection {
                 "",
             )
         })?;
+        self.usage.count_time(!self.running.is_empty());
         if message.method.as_deref() == Some("beat") {
             self.missed_beats = 0;
-            if let Ok(load) = MachineLoad::deserialize(message.params) {
-                self.hello.load = load;
-            }
+            let is_news = MachineLoad::deserialize(message.params).is_ok_and(|load| self.usage.report(load));
+            return if is_news { self.renew_leases().await } else { Ok(()) };
+        }
+        if message.method.as_deref() == Some("bye") {
+            self.has_said_bye = true;
             return Ok(());
         }
         // An answer that comes twice, or to a job that this worker does not have, finds no lease and is ignored.
@@ -200,6 +217,10 @@ impl WorkerConnection {
         if let Some(output) = message.result {
             // This also gives the worker new jobs.
             return self.record_output(lease, output).await;
+        }
+        if self.lab.stopping.is_cancelled() {
+            // It may have failed only because this service takes no more requests. Its lease runs out, which costs no attempt.
+            return Ok(());
         }
         let (why, may_succeed_later) = match message.error {
             Some(error) => (error.message, error.data.may_succeed_later),

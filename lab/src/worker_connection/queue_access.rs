@@ -6,17 +6,18 @@
 //! that has ended.
 
 use jobs::copies::copy_slow_job;
-use jobs::queue::{self, FailureOutcome, Lease, TakenJobs};
+use jobs::queue::{self, FailureOutcome, Lease, TakeRules, TakenJobs};
 use jobs::{DbError, Sql};
 use messages::Code;
 
+use super::usage::{Busy, better_workers};
 use super::{TOKEN_VALIDITY_MS, WorkerConnection};
 use crate::accounts::renew_token;
 use crate::error::{Error, Result};
 use crate::rpc::{Message, RunParams};
 use crate::state::NEW_JOBS;
-use crate::tasks;
 use crate::worker_list::{self, WorkerInfo};
+use crate::{needs, tasks};
 
 /// What a worker can take on at the moment.
 struct FreeCapacity {
@@ -25,6 +26,7 @@ struct FreeCapacity {
     jobs_max: usize,
     /// It runs no job at all.
     is_idle: bool,
+    busy: Busy,
 }
 
 impl WorkerConnection {
@@ -55,7 +57,7 @@ impl WorkerConnection {
             // The lease is over: the job was cancelled, or another worker has it by now. The output is dropped.
             Err(error) if error.0.code == Code::Exists => self.give_jobs().await,
             // The database does not answer.
-            Err(error) if error.0.code == Code::Busy => Err(error),
+            Err(error) if matches!(error.0.code, Code::Busy | Code::Unreachable) => Err(error),
             // The output was refused: the worker has not stored the bytes that it names, for example.
             Err(error) => {
                 let may_succeed_later = true;
@@ -90,18 +92,12 @@ impl WorkerConnection {
     /// Refreshes the worker's entry in the list of workers, renews its token and its leases, and tells it to stop jobs that are no
     /// longer its own. Then looks for new jobs, as a bell can get lost.
     pub(super) async fn renew_leases(&mut self) -> Result<()> {
-        let info = WorkerInfo {
-            name: self.hello.name.clone(),
-            tags: self.hello.tags.clone(),
-            jobs_max: self.hello.jobs_max,
-            running_jobs: self.running.values().map(|lease| lease.id.clone()).collect(),
-            load: self.hello.load.clone(),
-        };
+        let (info, busy, memory) = (self.info(), self.usage.busy().in_all, self.memory_left());
         let (worker_id, token) = (self.id.clone(), self.token.clone());
         let leases: Vec<(String, Lease)> =
             self.running.iter().map(|(id, lease)| (id.clone(), lease.clone())).collect();
         let lost_requests = self.lab.run(move |sql| {
-            worker_list::refresh(sql, &worker_id, &info)?;
+            worker_list::refresh(sql, &worker_id, &info, busy, memory)?;
             renew_token(sql, &token, TOKEN_VALIDITY_MS)?;
             let mut lost_requests = Vec::new();
             for (request_id, lease) in &leases {
@@ -113,28 +109,46 @@ impl WorkerConnection {
             Ok::<_, DbError>(lost_requests)
         });
         for request_id in lost_requests.await? {
+            self.usage.count_time(true);
             self.running.remove(&request_id);
             self.send_message(&Message::notification("stop", &request_id)).await?;
         }
         self.give_jobs().await
     }
 
+    fn info(&self) -> WorkerInfo {
+        WorkerInfo {
+            name: self.hello.name.clone(),
+            tags: self.hello.tags.clone(),
+            jobs_max: self.hello.jobs_max,
+            running_jobs: self.running.values().map(|lease| lease.id.clone()).collect(),
+            load: self.usage.load().clone(),
+            algorithms: self.hello.algorithms.clone(),
+            abilities: self.hello.abilities.clone(),
+        }
+    }
+
+    fn memory_left(&self) -> u64 {
+        self.usage.memory_left(self.running.values().map(|lease| lease.memory).sum())
+    }
+
     fn free_capacity(&self) -> FreeCapacity {
-        let memory_in_use: u64 = self.running.values().map(|lease| lease.memory).sum();
         FreeCapacity {
             worker: queue::Worker {
                 name: self.id.clone(),
-                memory: self.hello.memory.saturating_sub(memory_in_use),
-                tags: self.hello.tags.clone(),
+                memory: self.memory_left(),
+                tags: needs::tags_of(&self.info()),
                 machine: self.hello.machine_name.clone(),
             },
             jobs_max: self.hello.jobs_max.saturating_sub(self.running.len()),
             is_idle: self.running.is_empty(),
+            busy: self.usage.busy(),
         }
     }
 
     /// Sends the worker a `run` request for each job that was taken for it. Announces the tasks that have failed for good.
     async fn hand_out(&mut self, taken: TakenJobs) -> Result<()> {
+        self.usage.count_time(!self.running.is_empty());
         for dead_task in taken.dead_tasks {
             self.lab.ring_bell(dead_task.task);
         }
@@ -153,14 +167,16 @@ impl WorkerConnection {
 /// Leases jobs to a worker, and notes in the records that their tasks have begun. On the way the queue may come across jobs
 /// that have no attempt left; their tasks are recorded as failed.
 fn take_jobs(sql: &mut dyn Sql, capacity: &FreeCapacity) -> Result<TakenJobs> {
-    let mut taken = queue::take_jobs(sql, &capacity.worker, capacity.jobs_max)?;
+    let leave_to = better_workers(sql, &capacity.worker.name, capacity.busy)?;
+    let rules = TakeRules { leave_to: &leave_to, spare_expired_leases: true };
+    let mut taken = queue::take_jobs_by(sql, &capacity.worker, capacity.jobs_max, &rules)?;
     for queue::DeadTask { task, error } in &taken.dead_tasks {
         tasks::record_failure(sql, task, error)?;
     }
     for lease in &taken.leases {
         tasks::record_start(sql, &lease.task)?;
     }
-    if capacity.is_idle && taken.leases.is_empty() {
+    if capacity.is_idle && taken.leases.is_empty() && leave_to.is_empty() {
         // With nothing else to do, the worker also runs a job that is slow on another machine. The first result counts.
         taken.leases.extend(copy_slow_job(sql, &capacity.worker)?);
     }

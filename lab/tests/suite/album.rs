@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::service::{Service, png, raster};
 
 /// The program `calotype` of the same build. `None` if it was not built; then the test is skipped.
-fn calotype_program() -> Option<PathBuf> {
+pub fn calotype_program() -> Option<PathBuf> {
     let program = Path::new(env!("CARGO_BIN_EXE_calotype-lab")).with_file_name("calotype");
     let there = program.is_file();
     if !there {
@@ -17,39 +17,55 @@ fn calotype_program() -> Option<PathBuf> {
     there.then_some(program)
 }
 
-#[test]
-fn an_albums_versions_are_made_by_the_service_and_verified() {
-    let Some(program) = calotype_program() else { return };
-    let service = Service::start(1, &[]);
-    let at = |name: &str| service.path().join(name);
-    let run = |words: &[&str]| -> Output {
-        let mut command = Command::new(&program);
+/// A home with an album of five pictures.
+pub struct Album<'a> {
+    program: PathBuf,
+    folder: &'a Path,
+}
+
+impl Album<'_> {
+    pub fn new(folder: &Path) -> Option<Album<'_>> {
+        let album = Album { program: calotype_program()?, folder };
+        std::fs::write(folder.join("pw"), "a password\n").unwrap();
+        album.done(&["register", "ann", "--password-file", "pw"]);
+        album.done(&["create-album", "trip"]);
+        for seed in 0..5 {
+            std::fs::write(folder.join(format!("{seed}.png")), png(&raster(60, 40, seed))).unwrap();
+        }
+        album.done(&["add-image", "0.png", "1.png", "2.png", "3.png", "4.png"]);
+        Some(album)
+    }
+
+    pub fn run(&self, words: &[&str]) -> Output {
+        let at = |name: &str| self.folder.join(name);
+        let mut command = Command::new(&self.program);
         command
             .arg("--home")
             .arg(at("home"))
-            .args(["--no-mdns", "--no-lan", "--json"])
+            .args(["--no-mdns", "--no-lan"])
             .args(words)
-            .current_dir(service.path());
-        command.env("CALOTYPE_CENTRAL_DIR", at("central"));
+            .current_dir(self.folder);
+        command.env("CALOTYPE_CENTRAL_DIR", at("central")).env("XDG_CONFIG_HOME", at("config"));
         command
-            .env("XDG_CONFIG_HOME", at("config"))
-            .env("XDG_RUNTIME_DIR", service.path())
-            .env("HOME", service.path());
+            .env("XDG_RUNTIME_DIR", self.folder)
+            .env("HOME", self.folder)
+            .env("SSL_CERT_FILE", at("lab.crt"));
         command.output().unwrap()
-    };
-    let done = |words: &[&str]| -> Value {
-        let output = run(words);
+    }
+
+    pub fn done(&self, words: &[&str]) -> Value {
+        let output = self.run(&[&["--json"], words].concat());
         let told = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(output.status.success(), "{words:?}: {}{told}", String::from_utf8_lossy(&output.stdout));
         serde_json::from_slice(&output.stdout).unwrap_or_default()
-    };
-    std::fs::write(at("pw"), "a password\n").unwrap();
-    done(&["register", "ann", "--password-file", "pw"]);
-    done(&["create-album", "trip"]);
-    for seed in 0..5 {
-        std::fs::write(at(&format!("{seed}.png")), png(&raster(60, 40, seed))).unwrap();
     }
-    done(&["add-image", "0.png", "1.png", "2.png", "3.png", "4.png"]);
+}
+
+#[test]
+fn an_albums_versions_are_made_by_the_service_and_verified() {
+    let service = Service::start(1, &[]);
+    let Some(album) = Album::new(service.path()) else { return };
+    let done = |words: &[&str]| album.done(words);
     let url = format!("http://{}", service.address);
     let made = done(&["filter", "--all", "sepia+blur:2", "--lab", &url]);
     assert_eq!(made["made"].as_array().unwrap().len(), 5, "{made}");
@@ -63,6 +79,6 @@ fn an_albums_versions_are_made_by_the_service_and_verified() {
     // Without a service the command fails as unreachable.
     let Service { process, .. } = &service;
     process.signal("KILL");
-    let failed = run(&["filter", "--all", "invert", "--lab", &url]);
+    let failed = album.run(&["filter", "--all", "invert", "--lab", &url]);
     assert_eq!(failed.status.code(), Some(6), "{}", String::from_utf8_lossy(&failed.stderr));
 }

@@ -8,6 +8,8 @@ use lab_client::{FileStatus, WorkloadStatus};
 use messages::{Code, Secret};
 
 use crate::classic::send_request;
+use crate::music::{upload_song, wait_for_end, wav_song};
+use crate::readers::{are_installed, output_of};
 use crate::service::{Service, completed, form, png, raster, until, upload, workload};
 
 /// A small PNG whose header claims another size.
@@ -47,7 +49,7 @@ async fn each_mistake_has_its_code_and_a_hint() {
         let (kind, body) = form(id, &file);
         let refused = ann.post("/images", &kind, &body).await.map(|_| ()).unwrap_err();
         assert_eq!(refused.code, code, "{what}: {refused}");
-        assert!(!refused.hint.is_empty(), "{what}");
+        assert!(!refused.hint.is_empty() && !refused.hint.contains("add that"), "{what}");
     }
 
     let refused =
@@ -87,6 +89,42 @@ async fn each_mistake_has_its_code_and_a_hint() {
         Code::Auth
     );
     assert_eq!(completed(&ann, id).await.failed, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn answers_have_the_headers_that_http_asks_for() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let service = Service::start(1, &[]);
+    let head = |path: &str, words: &[&str]| {
+        let mut curl = Command::new("curl");
+        curl.args(["-qsS", "--noproxy", "*", "-D-", "-o/dev/null"])
+            .args(words)
+            .arg(format!("http://{}{path}", service.address));
+        String::from_utf8(output_of(&mut curl)).unwrap().to_lowercase()
+    };
+    assert!(head("/status", &[]).contains("www-authenticate: bearer"));
+    // curl asks without a password first, and follows the challenge.
+    let login = head("/login", &["--anyauth", "-u", "ben:secret"]);
+    assert!(login.contains("set-cookie") && !login.contains("secure"), "{login}");
+    assert!(head("/login", &["-u", "ben:secret", "-H", "X-Forwarded-Proto: https"]).contains("; secure"));
+    assert!(!head("/login", &["-H", "Sec-Fetch-Site: same-origin"]).contains("www-authenticate: basic"));
+
+    let nobody = lab_client::Client::new(&service.address).unwrap();
+    let id = upload_song(&nobody, &wav_song(1.0)).await;
+    nobody.post(&format!("/music/{id}"), "application/json", b"").await.unwrap();
+    wait_for_end(&nobody, id).await;
+    let path = format!("/music/{id}/mix.flac");
+    let whole = nobody.get(&path).await.unwrap();
+    let (tag, whole) = (whole.header("etag").unwrap().to_owned(), whole.bytes().await.unwrap());
+    for (known, status) in [(format!("\"a\", W/{tag}"), "304"), ("*".into(), "304"), ("\"a\"".into(), "200")]
+    {
+        assert_eq!(&head(&path, &["-H", &format!("If-None-Match: {known}")])[9..12], status);
+    }
+    let part = nobody.send("GET", &path, &[("Range", "bytes=30-9029")], b"").await.unwrap();
+    assert_eq!(part.header("content-range").unwrap(), format!("bytes 30-9029/{}", whole.len()));
+    assert!(part.bytes().await.unwrap() == whole[30..9_030]);
 }
 
 /// The service must refuse by the length in the header, before any of the body is sent.

@@ -6,10 +6,10 @@ use std::process::Command;
 use codec::clip::{GifWriter, WebpWriter, frame, rgba};
 use codec::{ClipWriter, Media, Metadata};
 use filters::Raster;
-use lab_client::{Client, File, Workload};
+use lab_client::Workload;
 
 use crate::readers::Pillow;
-use crate::service::{Service, bytes, completed, filtered, upload, workload};
+use crate::service::{Service, bytes, filtered, worked_on, workload};
 
 const SIZE: (u32, u32) = (40, 30);
 const MS: [u32; 4] = [70, 200, 30, 70];
@@ -23,7 +23,7 @@ fn drawn(number: usize) -> Raster {
     frame(SIZE, (0..SIZE.0 * SIZE.1).flat_map(pixel).collect())
 }
 
-fn clip(media: Media, frames: usize) -> Vec<u8> {
+pub fn clip(media: Media, frames: usize) -> Vec<u8> {
     let mut file = Cursor::new(Vec::new());
     let mut writer: Box<dyn ClipWriter> = match media {
         Media::Gif => Box::new(GifWriter::new(&mut file, Some(3))),
@@ -33,13 +33,6 @@ fn clip(media: Media, frames: usize) -> Vec<u8> {
     writer.finish().unwrap();
     drop(writer);
     file.into_inner()
-}
-
-/// The record of a file after the work on it.
-async fn worked_on(client: &Client, workload: &str, file: &[u8]) -> File {
-    let id = upload(client, workload, file).await.image_id;
-    completed(client, workload).await;
-    client.get(&format!("/files/{id}")).await.unwrap().json().await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,12 +3,17 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 mod album;
+mod algorithms;
 mod bad;
 mod bodies;
 mod classic;
 mod clips;
+mod compose;
 mod ending;
 mod equalize;
+mod films;
+mod folders;
+mod hosted;
 mod many;
 mod music;
 mod object_server;
@@ -19,6 +24,7 @@ mod read_back;
 #[path = "../../../proptests/readers/mod.rs"]
 mod readers;
 mod released;
+mod scheduling;
 mod separate;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;

@@ -8,36 +8,38 @@ use lab_client::Client;
 use messages::{Code, Secret};
 use serde_json::Value;
 
+use crate::album::Album;
 use crate::classic::send_request;
 use crate::music::{upload_song, wait_for_end, wav_song};
 use crate::readers::{are_installed, output_of};
 use crate::service::{
-    PATIENCE, PROGRAM, Running, Service, bytes, completed, decoded, filtered, png, raster, until, upload,
-    worker, workload,
+    PATIENCE, PROGRAM, Running, Service, bytes, completed, decoded, filtered, make_certificate, png, raster,
+    reserved_address, until, upload, worker, workload,
 };
 
 const GUIDE: &str = include_str!("../../../docs/lab.md");
 /// The least that passes requests on.
-const BARE_BLOCK: &str = "server { listen 10.8.0.1:8080; location / { proxy_pass http://127.0.0.1:8480; } }";
+const BARE_BLOCK: &str = "server { location / { proxy_pass http://127.0.0.1:8480; } }";
 
 struct Nginx {
     _process: Running,
-    _reserved_port: TcpListener,
-    /// Where it speaks HTTP. It speaks HTTPS on the socket `tls` in the service's folder.
+    _reserved_ports: [TcpListener; 2],
+    /// Where it speaks HTTP.
     address: String,
+    /// The URL where it speaks HTTPS.
+    https: String,
 }
 
 impl Nginx {
-    /// Runs a `server` block, in which only the addresses and the folder of the certificate are replaced.
+    /// Runs a `server` block, in which only the addresses and the folder of the certificate are replaced. It gets one more address,
+    /// without TLS, for the test's own requests.
     async fn start(service: &Service, block: &str) -> Nginx {
-        // nginx cannot choose a free port. So one is held at 127.0.0.1, and nginx takes it at another address of this machine.
-        let reserved_port = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = format!("127.0.0.80:{}", reserved_port.local_addr().unwrap().port());
+        let ((held, address), (also_held, tls_address)) = (reserved_address(), reserved_address());
         let folder = service.path().display();
         let block = block
             .replace("127.0.0.1:8480", &service.address)
-            .replace("10.8.0.1:8080", &address)
-            .replace("listen 443", &format!("listen unix:{folder}/tls"))
+            .replace("server {", &format!("server {{ listen {address};"))
+            .replace("listen 443", &format!("listen {tls_address}"))
             .replace("/etc/ssl/lab", &folder.to_string());
         let temporary =
             ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|it| format!("{it}_temp_path {it};"));
@@ -55,7 +57,12 @@ impl Nginx {
             service.path().join("pid").exists().then_some(())
         })
         .await;
-        Nginx { _process: process, _reserved_port: reserved_port, address }
+        Nginx {
+            _process: process,
+            _reserved_ports: [held, also_held],
+            address: address.to_string(),
+            https: format!("https://{tls_address}"),
+        }
     }
 
     /// Checks that somebody without a password or a token can do nothing.
@@ -95,11 +102,7 @@ async fn everything_works_through_the_nginx_block_of_the_guide() {
     let serve = section.lines().find_map(|line| line.strip_prefix("$ calotype-lab serve ")).unwrap();
     let block = section.split_once("```nginx").unwrap().1.split_once("```").unwrap().0;
     let service = Service::start(0, &serve.split(' ').collect::<Vec<_>>());
-    let certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=lab.example.org \
-        -keyout key.pem -out certificate.pem";
-    let made =
-        Command::new("openssl").args(certificate.split_whitespace()).current_dir(service.path()).output();
-    assert!(made.unwrap().status.success());
+    make_certificate(service.path(), "lab", "-subj /CN=127.0.0.80");
     let nginx = Nginx::start(&service, block).await;
     nginx.assert_keeps_strangers_out().await;
     assert_is_refused_as_worker(&nginx.address).await;
@@ -114,7 +117,18 @@ async fn everything_works_through_the_nginx_block_of_the_guide() {
 
     let token = service.path().join("token");
     std::fs::write(&token, user(&service, &["worker-token"])).unwrap();
-    let _worker = worker(&nginx.address, "far", &["--token-file", token.to_str().unwrap()]);
+    let lab = |words: &[&str]| {
+        let mut command = Command::new(PROGRAM);
+        command.args(words).current_dir(service.path()).env("SSL_CERT_FILE", "lab.crt");
+        command
+    };
+    let words = ["worker", "--controller", &nginx.https, "--token-file", "token"];
+    let distrust = lab(&words).env_remove("SSL_CERT_FILE").output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&distrust.stderr).contains("not from a trusted authority"),
+        "{distrust:?}"
+    );
+    let _worker = Running(lab(&words).spawn().unwrap());
     while events.next_event().await.unwrap().unwrap().name != "done" {}
     assert!(decoded(&bytes(&ann, &format!("/files/{id}/content")).await) == filtered(&source, "invert"));
 
@@ -123,16 +137,27 @@ async fn everything_works_through_the_nginx_block_of_the_guide() {
     ann.post(&format!("/music/{id}"), "application/json", b"").await.unwrap();
     assert_eq!(wait_for_end(&ann, id).await["final"], format!("http://{}/music/{id}/mix.wav", nginx.address));
 
+    let login = service.path().join("config/calotype-lab/login");
+    std::fs::create_dir_all(login.parent().unwrap()).unwrap();
+    std::fs::write(&login, "ann:a password").unwrap();
+    std::fs::write(service.path().join("scan.png"), png(&source)).unwrap();
+    output_of(lab(&["equalize", "scan.png", "--service", &nginx.https, "--login-file"]).arg(login));
+    assert!(
+        decoded(&std::fs::read(service.path().join("scan-EQUALIZED.png")).unwrap())
+            == filtered(&source, "equalize")
+    );
+    if let Some(album) = Album::new(service.path()) {
+        album.done(&["filter", "0.png", "sepia", "--lab", &nginx.https]);
+    }
+
     // As a browser does it: by HTTPS, with the cookie of the login.
     let curl = |words: &[&str]| {
-        let options =
-            "-q -sS --fail --noproxy * --unix-socket tls --cacert certificate.pem -b cookies -c cookies";
+        let options = "-q -sS --fail --noproxy * --cacert lab.crt -b cookies -c cookies";
         output_of(Command::new("curl").args(options.split(' ')).args(words).current_dir(service.path()))
     };
-    curl(&["-u", "ann:a password", "https://lab.example.org/login"]);
-    let done: Value =
-        serde_json::from_slice(&curl(&[&format!("https://lab.example.org/music/{id}")])).unwrap();
-    assert_eq!(done["final"], format!("https://lab.example.org/music/{id}/mix.wav"));
+    curl(&["-u", "ann:a password", &format!("{}/login", nginx.https)]);
+    let done: Value = serde_json::from_slice(&curl(&[&format!("{}/music/{id}", nginx.https)])).unwrap();
+    assert_eq!(done["final"], format!("{}/music/{id}/mix.wav", nginx.https));
     assert_eq!(curl(&[done["final"].as_str().unwrap()]).len(), song.len());
 }
 

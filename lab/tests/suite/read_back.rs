@@ -34,6 +34,12 @@ async fn a_workloads_zip_is_read_back() {
         let archive = service.path().join("results.zip");
         std::fs::write(&archive, bytes(&ann, &format!("/workloads/{id}/zip")).await).unwrap();
         assert_unzips_to(&archive, &results);
+        // As Java's ZipInputStream does, this reads from the front, and needs each size before its file.
+        let mut stream = std::fs::File::open(&archive).unwrap();
+        for _ in &results {
+            let file = zip::read::read_zipfile_from_stream(&mut stream).unwrap().unwrap();
+            assert!(file.size() > 0 && file.last_modified().unwrap().year() > 2020);
+        }
     }
 }
 

@@ -195,6 +195,10 @@ fn hold_to_releases(kind: &str, new_data: impl Fn(&str) -> Data) {
             data.keep(&kept);
         }
         let released = settle(&kept.join("calls.json"), &answers, false);
+        // A correction, not a break: 24355c52 answered `filter=blur` with "blur:2", where clients expect what they gave. That
+        // text now has a key of its own.
+        let blur = &answers["form_workload"]["body"];
+        assert!(recorded.is_some() || [&blur["filter"], &blur["recipe"]] == ["blur", "blur:2"], "{blur}");
         let old_data = new_data(&format!("old{number}"));
         old_data.unpack(&kept);
         settle(&kept.join("looks.json"), &play(release, "looks.txt", &old_data, &released), true);

@@ -98,7 +98,8 @@ impl Service {
     }
 
     pub fn worker(&self, name: &str, words: &[&str]) -> Running {
-        worker(&self.address, name, words)
+        // A worker that is killed leaves its temporary files behind.
+        Running(worker_command(&self.address, name, words).env("TMPDIR", self.path()).spawn().unwrap())
     }
 
     pub async fn login(&self, name: &str) -> Client {
@@ -107,13 +108,14 @@ impl Service {
 }
 
 pub fn worker(address: &str, name: &str, words: &[&str]) -> Running {
-    let process = Command::new(program())
-        .args(["worker", "--controller", address, "--worker-name", name])
-        .args(words)
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn();
-    Running(process.unwrap())
+    Running(worker_command(address, name, words).spawn().unwrap())
+}
+
+fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
+    let mut command = Command::new(program());
+    command.args(["worker", "--controller", address, "--worker-name", name]).args(words);
+    command.stdout(Stdio::null()).stderr(Stdio::null());
+    command
 }
 
 /// A picture. Each seed gives another one.
@@ -156,6 +158,49 @@ pub fn form(workload: &str, file: &[u8]) -> (String, Vec<u8>) {
 pub async fn workload(client: &Client, filter: &str) -> Workload {
     let body = serde_json::json!({ "filter": filter, "workload_name": "test" }).to_string();
     client.post("/workloads", "application/json", body.as_bytes()).await.unwrap().json().await.unwrap()
+}
+
+/// Creates a workload with these fields, and returns its id.
+pub async fn order(client: &Client, fields: serde_json::Value) -> String {
+    let answer = client.post("/workloads", "application/json", fields.to_string().as_bytes()).await.unwrap();
+    answer.json::<Workload>().await.unwrap().workload_id
+}
+
+pub async fn json(client: &Client, path: &str) -> serde_json::Value {
+    client.get(path).await.unwrap().json().await.unwrap()
+}
+
+/// Waits until this many workers are connected.
+pub async fn workers_are(client: &Client, count: usize) {
+    let line = format!("\ncalotype_workers {count}\n");
+    until("the workers", async || {
+        String::from_utf8_lossy(&bytes(client, "/metrics").await).contains(&line).then_some(())
+    })
+    .await;
+}
+
+/// Uploads a file, and returns its record when the work on it has ended.
+pub async fn worked_on(client: &Client, workload: &str, file: &[u8]) -> lab_client::File {
+    let id = upload(client, workload, file).await.image_id;
+    completed(client, workload).await;
+    client.get(&format!("/files/{id}")).await.unwrap().json().await.unwrap()
+}
+
+/// An address for a program that cannot choose a free port: one is held at 127.0.0.1, and the program takes it at another
+/// address of this machine.
+pub fn reserved_address() -> (std::net::TcpListener, std::net::SocketAddr) {
+    let held = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = ([127, 0, 0, 80], held.local_addr().unwrap().port()).into();
+    (held, address)
+}
+
+/// Makes `NAME.crt` and `NAME.key` in a folder, as the manuals of PostgreSQL and nginx do. `words` are for `openssl req`.
+pub fn make_certificate(folder: &Path, name: &str, words: &str) {
+    let words = format!(
+        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {name}.key -out {name}.crt {words}"
+    );
+    let made = Command::new("openssl").args(words.split(' ')).current_dir(folder).output().unwrap();
+    assert!(made.status.success(), "{made:?}");
 }
 
 pub async fn upload(client: &Client, workload: &str, file: &[u8]) -> Image {

@@ -8,7 +8,7 @@ use std::ops::Range;
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::http::header::{self, HeaderMap};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use messages::Code;
 use sound::STEMS;
 use tokio::sync::mpsc;
@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use super::SongNumber;
 use crate::error::{self, Error, Result};
 use crate::http::AccountOrLocal;
-use crate::http::download::{FileHeaders, body_from_pieces, percent_encode};
+use crate::http::download::{FileHeaders, body_from_pieces};
 use crate::listening::{self, SoundFile, Voice};
 use crate::songs::{self, SongInfo, Status};
 use crate::state::Lab;
@@ -52,19 +52,56 @@ pub async fn listen(
     // The ETag must change with the sound: with the stems and their loudness, and with each new run of the work on the song.
     let voices_in_tag: Vec<(i64, i32)> = voices.iter().map(|voice| (voice.stem, voice.percent)).collect();
     let tag = format!("{id}-{}-{voices_in_tag:?}", song.run).replace(' ', "");
-    let sound_file = SoundFile { song: id, frames: song.frames, voices };
+    let new_file = || {
+        let voices = voices_in_tag.iter().map(|&(stem, percent)| Voice { stem, percent }).collect();
+        SoundFile { song: id, frames: song.frames, voices }
+    };
+    let sound_file = new_file();
     if format == "wav" {
-        let size = sound_file.size();
+        let size = Some(sound_file.size());
         let file_headers =
             FileHeaders { name: &name, media: "audio/wav", tag: &tag, size, never_changes: false };
         return Ok(
             file_headers.answer(&headers, |range| body_from_pieces(wav_pieces(lab, sound_file, range)))
         );
     }
-    let pieces = flac_pieces(lab, sound_file);
-    let disposition = format!("inline; filename*=UTF-8''{}", percent_encode(&name));
-    let headers = [(header::CONTENT_TYPE, "audio/flac"), (header::CONTENT_DISPOSITION, disposition.as_str())];
-    Ok((headers, body_from_pieces(pieces)).into_response())
+    // The size of a FLAC file is known only when it is encoded. So for a range it is encoded twice.
+    let mut size = None;
+    if headers.contains_key(header::RANGE) {
+        let (mut pieces, size) = (flac_pieces(lab.clone(), new_file()), size.insert(0));
+        while let Some(piece) = pieces.recv().await {
+            *size += piece?.len();
+        }
+    }
+    let file_headers =
+        FileHeaders { name: &name, media: "audio/flac", tag: &tag, size, never_changes: false };
+    Ok(file_headers
+        .answer(&headers, |range| body_from_pieces(only_range(flac_pieces(lab, sound_file), range))))
+}
+
+/// Passes on a range of the bytes that come through a channel.
+fn only_range(
+    mut all: mpsc::Receiver<std::io::Result<Bytes>>,
+    range: Range<usize>,
+) -> mpsc::Receiver<std::io::Result<Bytes>> {
+    let (sender, pieces) = mpsc::channel(PIECES_AHEAD);
+    tokio::spawn(async move {
+        let mut position = 0;
+        while position < range.end
+            && let Some(piece) = all.recv().await
+        {
+            let part = piece.map(|piece| {
+                let [start, end] =
+                    [range.start, range.end].map(|at| at.saturating_sub(position).min(piece.len()));
+                position += piece.len();
+                piece.slice(start..end)
+            });
+            if sender.send(part).await.is_err() {
+                return;
+            }
+        }
+    });
+    pieces
 }
 
 /// Starts to compute a range of the WAV file's bytes. Returns the channel through which they come.

@@ -1,0 +1,171 @@
+//! The option `serve --images DIR`: keeps a folder in `DIR` for each workload, with its results under the names of their uploads.
+//!
+//! The files are copies of what the service stores anyway. [`Folders::update`] writes those that are missing, and removes those of
+//! removed workloads. At the start it looks at all results, later only at new ones. So a crash or a full disk loses none.
+
+mod names;
+
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use jobs::{Row, Value};
+use messages::Code;
+use tokio::sync::Mutex;
+
+pub use self::names::prepare;
+use crate::error::{self, Error, Result};
+use crate::kinds::ending_for;
+use crate::state::{Lab, blocking};
+
+/// Pause between two updates.
+const UPDATE_PAUSE: Duration = Duration::from_millis(500);
+/// How long a request waits for an update.
+const UPDATE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A result becomes visible a moment after the time that it states. So an update looks back this far, in milliseconds.
+const OVERLAP_MS: i64 = 2_000;
+/// For results that were slower than that, one update in this time looks back twice as far.
+const LONG_LOOK_INTERVAL: Duration = Duration::from_secs(60);
+/// Results that one query reads.
+const RESULTS_AT_ONCE: i64 = 200;
+
+/// The time and the id of a result. Results are read in this order.
+type Position = [Value; 2];
+/// The path and the hash of a result that has no file.
+type Missing = (PathBuf, String);
+
+pub struct Folders {
+    root: PathBuf,
+    progress: Mutex<Progress>,
+}
+
+struct Progress {
+    /// All workloads and results from before this time of the database have their files.
+    complete_until: i64,
+    long_look_at: Instant,
+}
+
+impl Folders {
+    pub fn open(root: PathBuf) -> Result<Folders> {
+        std::fs::create_dir_all(&root).and_then(|()| tempfile::tempfile_in(&root)).map_err(|error| {
+            error::new(
+                Code::Denied,
+                format!("cannot write in {}: {error}", root.display()),
+                "choose another folder: --images DIR",
+            )
+        })?;
+        Ok(Folders {
+            root,
+            progress: Mutex::new(Progress { complete_until: 0, long_look_at: Instant::now() }),
+        })
+    }
+
+    /// Goes on after an error with one file, and returns that at the end. The next update then tries the file again.
+    async fn update(&self, lab: &Lab) -> Result<()> {
+        let mut progress = self.progress.lock().await;
+        let is_long_look = progress.long_look_at.elapsed() > LONG_LOOK_INTERVAL;
+        let since = progress.complete_until
+            - if is_long_look { 2 * LONG_LOOK_INTERVAL.as_millis() as i64 } else { OVERLAP_MS };
+        let root = self.root.clone();
+        let (now, mut outcome) = lab
+            .run(move |sql| {
+                let now = sql.query("SELECT now_ms()", &[])?.first().map_or(Ok(0), |row| row.int(0))?;
+                names::remove_unused(sql, &root)?;
+                // Previews have no name, and an album takes its results away.
+                let select = "SELECT id, name FROM workload WHERE created > $1 AND name <> '' AND versions = 0 ORDER BY created, id";
+                let mut outcome = Ok(());
+                for row in sql.query(select, &[since.into()])? {
+                    let folder = names::folder_of(sql, &root, &row.text(0)?, &row.text(1)?)?;
+                    outcome = outcome.and(std::fs::create_dir_all(&folder).map_err(|error| write_error(&folder, &error)));
+                }
+                Ok::<_, Error>((now, outcome))
+            })
+            .await?;
+        let mut after = [Value::Int(since), "".into()];
+        loop {
+            let (last, missing) = self.find_missing(lab, after).await?;
+            for (path, hash) in missing {
+                outcome = outcome.and(copy_result(lab, &hash, path).await);
+            }
+            let Some(last) = last else { break };
+            after = last;
+        }
+        outcome?;
+        progress.complete_until = now;
+        if is_long_look {
+            progress.long_look_at = Instant::now();
+        }
+        Ok(())
+    }
+
+    /// Looks at the next results. Also returns the position of the last one, if more may follow.
+    async fn find_missing(&self, lab: &Lab, after: Position) -> Result<(Option<Position>, Vec<Missing>)> {
+        let root = self.root.clone();
+        lab.run(move |sql| {
+            let select = "SELECT made.created, made.id, made.hash, made.media, source.name, workload.id, workload.name
+                FROM image AS made JOIN image AS source ON source.id = made.source JOIN workload ON workload.id = made.workload
+                WHERE made.type = 'filtered' AND (made.created, made.id) > ($1, $2) AND workload.name <> '' AND workload.versions = 0
+                ORDER BY made.created, made.id LIMIT $3";
+            let [time, id] = after.clone();
+            let rows = sql.query(select, &[time, id, RESULTS_AT_ONCE.into()])?;
+            let mut missing = Vec::new();
+            for row in &rows {
+                let workload = row.text(5)?;
+                let folder = names::folder_of(sql, &root, &workload, &row.text(6)?)?;
+                let path = names::file_of(sql, &folder, &workload, &row.text(1)?, &row.text(4)?, ending_for(&row.text(3)?))?;
+                if path.symlink_metadata().is_err() {
+                    missing.push((path, row.text(2)?));
+                }
+            }
+            let last = rows.get(RESULTS_AT_ONCE as usize - 1).map(|Row(values)| [values[0].clone(), values[1].clone()]);
+            Ok::<_, Error>((last, missing))
+        })
+        .await
+    }
+}
+
+/// The file gets its name only when it is whole.
+async fn copy_result(lab: &Lab, hash: &str, path: PathBuf) -> Result<()> {
+    let bytes = lab.load(hash).await?;
+    blocking(move || {
+        let write = |folder: &Path| {
+            std::fs::create_dir_all(folder)?;
+            // As for any new file, the umask decides who may read it.
+            let mut file = tempfile::Builder::new()
+                .permissions(std::fs::Permissions::from_mode(0o666))
+                .tempfile_in(folder)?;
+            file.write_all(&bytes)?;
+            file.as_file().sync_data()?;
+            file.persist(&path).map(drop).map_err(|failed| failed.error)
+        };
+        path.parent().map_or(Ok(()), write).map_err(|error| write_error(&path, &error))
+    })
+    .await?
+}
+
+fn write_error(path: &Path, error: &std::io::Error) -> Error {
+    error::new(Code::Denied, format!("cannot write {}: {error}", path.display()), "")
+}
+
+/// Updates the folders for ever, if there are any.
+pub async fn keep_up_to_date(lab: &Lab) {
+    let Some(folders) = &lab.folders else { return std::future::pending().await };
+    let mut has_warned = false;
+    loop {
+        let outcome = folders.update(lab).await;
+        if let (Err(error), false) = (&outcome, has_warned) {
+            tracing::warn!("{}; trying again until it works", error.0.message);
+        }
+        has_warned = outcome.is_err();
+        tokio::time::sleep(if has_warned { UPDATE_TIMEOUT } else { UPDATE_PAUSE }).await;
+    }
+}
+
+/// Updates the folders now. A route calls this before it answers, so that its client finds the files that the answer speaks of.
+pub async fn catch_up(lab: &Lab) {
+    if let Some(folders) = &lab.folders {
+        // `keep_up_to_date` reports errors.
+        let _ = tokio::time::timeout(UPDATE_TIMEOUT, folders.update(lab)).await;
+    }
+}

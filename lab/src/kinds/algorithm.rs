@@ -1,0 +1,66 @@
+//! The kind of work that a program of a worker's owner does (`worker::algorithms`): one job, for a worker that offers it.
+
+use codec::{Media, Metadata};
+use lab_client::AlgorithmCall;
+use messages::Code;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::filter::{result_file, still_note};
+use super::{
+    JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
+};
+use crate::error::{self, Result, explained};
+use crate::needs::algorithm_tag;
+use crate::state::blocking;
+
+pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
+    name: "algorithm",
+    stages: 1,
+    can_do: |task| AlgorithmCall::is_in(&task.recipe),
+    plan,
+    run_job: |input, context| Box::pin(run_job(input, context)),
+};
+
+#[derive(Serialize, Deserialize)]
+struct JobInput {
+    hash: String,
+    recipe: String,
+}
+
+fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<Box<PictureResult>>> {
+    if let [result] = outputs {
+        return from_json(result).map(NextStage::Done);
+    }
+    let input = JobInput { hash: task.hash.clone(), recipe: task.recipe.clone() };
+    let mut job = task.new_job(KIND.name, JobPosition { stage, index: 0 }, task.memory, &input);
+    job.needs.tags.push(algorithm_tag(&AlgorithmCall::parse(&task.recipe)?.name));
+    Ok(NextStage::Jobs(vec![job]))
+}
+
+/// The program gets only pixels, never the user's file. What it writes is decoded as carefully as an upload.
+async fn run_job(input: Value, context: JobContext) -> Result<Value> {
+    let JobInput { hash, recipe } = from_json(&input)?;
+    let call = AlgorithmCall::parse(&recipe)?;
+    let picture =
+        context.decoder.decode(&context.load(&hash).await?).await.map_err(|error| explained(&error))?;
+    let source = &picture.decoded;
+    let (media, metadata, note) = (source.probe.media, source.metadata.clone(), still_note(source));
+    let png = blocking(move || codec::encode_file(Media::Png, &picture.decoded.raster, &Metadata::default()));
+    let written =
+        context.algorithms.run(&call, &png.await?.map_err(|error| explained(&error))?.bytes).await?;
+    let no_picture =
+        |why: String| error::new(Code::Damaged, format!("{} wrote no whole picture: {why}", call.name), "");
+    let made = context.decoder.decode(&written).await.map_err(|error| no_picture(error.to_string()))?;
+    if let Some(why) = &made.decoded.damaged {
+        return Err(no_picture(why.clone()));
+    }
+    let encode = blocking(move || {
+        let raster = &made.decoded.raster;
+        let media = result_media(media, raster);
+        let encoded = codec::encode_file(media, raster, &metadata).map_err(|error| explained(&error));
+        encoded.map(|encoded| result_file(encoded.bytes, media, (raster.width, raster.height), note))
+    });
+    let (bytes, result) = encode.await??;
+    Ok(to_json(PictureResult { hash: context.store(&bytes).await?, ..result }))
+}

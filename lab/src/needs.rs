@@ -1,0 +1,92 @@
+//! What a job can need of a worker besides memory. The queue knows all of it as tags:
+//!
+//! | tag | a worker has it |
+//! |---|---|
+//! | `gpu`, or any other word | by `--tags`; capitals do not matter |
+//! | `algorithm:NAME` | by `--algorithm` |
+//! | [`FRAMES`], [`FFMPEG`] | by itself |
+
+use messages::Code;
+
+use crate::error::{self, Result};
+use crate::worker_list::WorkerInfo;
+
+/// The worker knows the jobs for pieces of clips and films. Those of the first release do not.
+pub const FRAMES: &str = "can:frames";
+/// The worker can read and write films.
+pub const FFMPEG: &str = "can:ffmpeg";
+const ALGORITHM: &str = "algorithm:";
+/// Most tags of a worker or a workload, and most algorithms of a worker.
+pub const TAGS_MAX: usize = 32;
+const TAG_BYTES_MAX: usize = 64;
+
+pub fn algorithm_tag(name: &str) -> String {
+    format!("{ALGORITHM}{name}")
+}
+
+/// Whether a text can be a tag, or the name of a worker.
+pub fn is_label(text: &str) -> bool {
+    !text.is_empty() && text.len() <= TAG_BYTES_MAX && !text.contains(char::is_control)
+}
+
+/// Reads the tags that a workload asks for: `gpu,big`, or a JSON list.
+pub fn parse_tags(text: &str) -> Result<Vec<String>> {
+    let text =
+        serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |list| list.join(","));
+    let mut tags: Vec<String> = text.split(',').map(in_one_spelling).filter(|tag| !tag.is_empty()).collect();
+    tags.sort();
+    tags.dedup();
+    if tags.len() > TAGS_MAX || !tags.iter().all(|tag| is_label(tag)) {
+        let why = format!("a workload may ask for {TAGS_MAX} tags of up to {TAG_BYTES_MAX} bytes each");
+        return Err(error::new(Code::Usage, why, "for example tags=gpu,big"));
+    }
+    Ok(tags)
+}
+
+fn in_one_spelling(tag: &str) -> String {
+    tag.trim().to_lowercase()
+}
+
+/// All tags that a worker has for the queue.
+pub fn tags_of(worker: &WorkerInfo) -> Vec<String> {
+    let given = worker.tags.iter().chain(&worker.abilities).map(|tag| in_one_spelling(tag));
+    given.chain(worker.algorithms.iter().map(|name| algorithm_tag(name))).collect()
+}
+
+/// Describes the worker that is missing, if none of `workers` has all these tags.
+pub fn missing_worker(tags: &[String], workers: &[WorkerInfo]) -> Option<String> {
+    let offers: Vec<Vec<String>> = workers.iter().map(tags_of).collect();
+    if offers.iter().any(|offer| tags.iter().all(|tag| offer.contains(tag))) {
+        return None;
+    }
+    let describe = |tag: &String| match (tag.as_str(), tag.strip_prefix(ALGORITHM)) {
+        (FRAMES, _) => "this version of calotype-lab".to_owned(),
+        (FFMPEG, _) => "ffmpeg".to_owned(),
+        (_, Some(name)) => format!("the algorithm {name}"),
+        _ => format!("the tag {tag}"),
+    };
+    let is_worth_naming = |tag: &&String| *tag != FRAMES || offers.iter().any(|offer| !offer.contains(tag));
+    let wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();
+    Some(if wanted.is_empty() {
+        "a worker".into()
+    } else {
+        format!("a worker with {}", wanted.join(" and "))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tags_are_read_as_people_write_them() {
+        for text in ["gpu,big", " GPU , big,,gpu", r#"["Gpu", "big"]"#] {
+            assert_eq!(parse_tags(text).unwrap(), ["big", "gpu"]);
+        }
+        let many = |count: usize| (0..count).map(|n| format!("{n:064},")).collect::<String>();
+        assert!(parse_tags(&many(TAGS_MAX)).is_ok());
+        assert!(
+            parse_tags(&many(TAGS_MAX + 1)).is_err() && parse_tags(&"a".repeat(TAG_BYTES_MAX + 1)).is_err()
+        );
+    }
+}

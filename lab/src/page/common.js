@@ -1,0 +1,138 @@
+// What all scripts of the page need: elements, requests, notices and questions. Texts from users and their files are always set as
+// text, never as HTML.
+
+const LOST = 'The service does not answer. Is it running?';
+
+/** Tells the page of `refresh` (something has changed at the service) and `logout` (the token is no longer valid). */
+export const pageEvents = new EventTarget();
+
+/** @param {string} id */
+export const byId = id => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Name
+ * @param {Name} name
+ * @param {Partial<HTMLElementTagNameMap[Name]>} properties
+ * @param {(Node | string)[]} content
+ * @returns {HTMLElementTagNameMap[Name]}
+ */
+export function makeElement(name, properties = {}, ...content) {
+  const element = Object.assign(document.createElement(name), properties);
+  element.append(...content);
+  return element;
+}
+
+/** The service could not be asked. `#lost` says so for as long as that lasts. */
+export class LostService extends Error {}
+
+/**
+ * Shows an error. An empty message hides the last one.
+ * @param {string} message
+ */
+export function showError(message) {
+  byId('trouble').hidden = !message;
+  byId('trouble').textContent = message;
+}
+
+/** @param {unknown} error */
+export function reportError(error) {
+  if (!(error instanceof LostService)) showError(error instanceof Error ? error.message : String(error));
+}
+
+/**
+ * The text for a refusal.
+ * @param {number} status
+ * @param {{error?: {message: string, hint: string}} | null} body
+ */
+export function refusalText(status, body) {
+  const { message, hint } = body?.error ?? { message: `the service answered with status ${status}`, hint: '' };
+  return hint ? `${message} (${hint})` : message;
+}
+
+/**
+ * Sends a request with the token. If the service refuses it, throws an error with the service's message.
+ * @param {string} path
+ * @param {Omit<RequestInit, 'headers'> & {headers?: Record<string, string>}} options
+ */
+export async function sendRequest(path, options = {}) {
+  /** @type {Record<string, string>} */
+  const headers = { ...options.headers };
+  const token = sessionStorage.getItem('token');
+  if (token && !headers.Authorization) headers.Authorization = `Bearer ${token}`;
+  const answer = await fetch(path, { ...options, headers }).catch(() => null);
+  const failure = answer && !answer.ok ? await answer.json().catch(() => null) : null;
+  // A proxy answers like this for a service that it cannot reach, and the service for a database.
+  if (!answer || answer.status === 502 || answer.status === 504 || (answer.status === 503 && (!failure || !options.method))) {
+    byId('lost').textContent = failure?.error ? refusalText(503, failure) : LOST;
+    byId('lost').hidden = false;
+    throw new LostService(LOST);
+  }
+  byId('lost').hidden = true;
+  if (answer.ok) return answer;
+  if (answer.status === 401 && path !== '/login') pageEvents.dispatchEvent(new Event('logout'));
+  throw new Error(refusalText(answer.status, failure));
+}
+
+/** @param {string} path */
+export const loadJson = async path => (await sendRequest(path)).json();
+
+/** Has the page show the current state. */
+export const askForRefresh = () => pageEvents.dispatchEvent(new Event('refresh'));
+
+/**
+ * Makes an event handler that shows the errors of `work`.
+ * @param {(event?: Event) => unknown} work
+ */
+export const eventHandler = work => async (/** @type {Event | undefined} */ event = undefined) => {
+  event?.preventDefault();
+  showError('');
+  try {
+    await work(event);
+  } catch (error) {
+    reportError(error);
+  }
+};
+
+/**
+ * A button that sends a request. With a question, it asks that first.
+ * @param {string} text
+ * @param {string} method
+ * @param {string} path
+ */
+export function requestButton(text, method, path, question = '') {
+  const button = makeElement('button', { textContent: text });
+  button.addEventListener('click', eventHandler(async () => {
+    if (question && !(await ask(question))) return;
+    await sendRequest(path, { method });
+    askForRefresh();
+  }));
+  return button;
+}
+
+/**
+ * Asks whether something is to be removed.
+ * @param {string} question
+ * @returns {Promise<boolean>}
+ */
+function ask(question) {
+  const dialog = /** @type {HTMLDialogElement} */ (byId('ask'));
+  byId('question').textContent = question;
+  dialog.returnValue = '';
+  byId('keep').onclick = () => dialog.close();
+  byId('remove').onclick = () => dialog.close('remove');
+  dialog.showModal();
+  return new Promise(answer => dialog.addEventListener('close', () => answer(dialog.returnValue === 'remove'), { once: true }));
+}
+
+/**
+ * Adds a row for a file that was not taken. It stays until it is dismissed.
+ * @param {string} name
+ * @param {string} why
+ */
+export function showRefusal(name, why) {
+  const button = makeElement('button', { textContent: 'Dismiss' });
+  const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: name }), makeElement('p', { textContent: 'not taken' }), button);
+  const item = makeElement('li', { className: 'refused' }, head, makeElement('p', { className: 'bad', textContent: why }));
+  button.addEventListener('click', () => item.remove());
+  byId('uploads').append(item);
+}

@@ -1,0 +1,238 @@
+//! The programs that a worker offers by `--algorithm NAME=COMMAND`, and how one is run for a picture.
+//!
+//! The command is split into arguments once, at the start. A user's text is put into these afterwards, and no shell reads them. So
+//! the text stays within one argument, whatever is in it.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use lab_client::AlgorithmCall;
+use messages::Code;
+use rustix::process::{Pid, Signal, kill_process_group};
+use tokio::io::AsyncReadExt as _;
+use tokio::process::{ChildStderr, Command};
+
+use super::TOKEN_VARIABLE;
+use crate::error::{self, Result, internal};
+use crate::needs::TAGS_MAX;
+
+const INPUT: &str = "{input}";
+const OUTPUT: &str = "{output}";
+const TEXT: &str = "{text}";
+const SHELLS: [&str; 7] = ["sh", "bash", "dash", "ash", "ksh", "zsh", "fish"];
+/// How much of the end of a program's error messages is kept, in bytes.
+const MESSAGES_BYTES_MAX: usize = 2_000;
+/// Longest line of them that the user sees, in characters.
+const MESSAGE_CHARS_MAX: usize = 300;
+
+#[derive(Clone, Debug)]
+pub struct Algorithm {
+    name: String,
+    /// The program and its arguments, with the placeholders.
+    words: Vec<String>,
+}
+
+impl Algorithm {
+    /// Reads `NAME=COMMAND`.
+    pub fn parse(option: &str) -> std::result::Result<Algorithm, String> {
+        let (name, command) = option
+            .split_once('=')
+            .filter(|(name, _)| !name.contains(':'))
+            .ok_or("write it as NAME=COMMAND")?;
+        let name =
+            AlgorithmCall::parse(name).map_err(|wrong| format!("{}: {}", wrong.message, wrong.hint))?.name;
+        if name == "algorithm" || filters::catalog().iter().any(|filter| filter.name == name) {
+            return Err(format!("{name} is the name of a filter; choose another one"));
+        }
+        let mut words = shlex::split(command).ok_or("a quote in the command is not closed")?;
+        let has = |placeholder| words.iter().any(|word| word.contains(placeholder));
+        match (has(INPUT), has(OUTPUT), has(TEXT)) {
+            _ if words.is_empty() => return Err("the command is empty".into()),
+            (false, false, false) => words.extend([INPUT, OUTPUT, TEXT].map(str::to_owned)),
+            (_, false, _) => {
+                return Err(format!("the command must name the file that it writes as {OUTPUT}"));
+            }
+            _ => {}
+        }
+        if !is_installed(&words[0]) {
+            return Err(format!("there is no program {}", words[0]));
+        }
+        if shell_script(&words).is_some_and(|script| script.contains(TEXT)) {
+            return Err(format!("the shell would run the users' text; write sh -c '… \"$1\" …' sh {TEXT}"));
+        }
+        Ok(Algorithm { name, words })
+    }
+
+    /// Refuses a text that the program would take for an option, or by the `@` for a file to read its argument from.
+    fn check_text(&self, text: &str) -> Result<()> {
+        let mut before_end_of_options = self.words.iter().take_while(|word| *word != "--");
+        let is_option =
+            text.starts_with('-') && !text[1..].starts_with(|c: char| c.is_ascii_digit() || c == '.');
+        if (is_option || text.starts_with('@')) && before_end_of_options.any(|word| word.starts_with(TEXT)) {
+            let why = format!("the text for {} must not begin with {}", self.name, &text[..1]);
+            return Err(error::new(Code::Usage, why, ""));
+        }
+        Ok(())
+    }
+}
+
+fn is_installed(program: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    match program.contains('/') {
+        true => Path::new(program).is_file(),
+        false => std::env::split_paths(&path).any(|folder| folder.join(program).is_file()),
+    }
+}
+
+/// What follows the `-c` of a shell, if the command has one.
+fn shell_script(words: &[String]) -> Option<&String> {
+    let is_shell = |word: &String| SHELLS.contains(&word.rsplit('/').next().unwrap_or_default());
+    let is_c = |word: &String| word.starts_with('-') && !word.starts_with("--") && word.contains('c');
+    words
+        .iter()
+        .skip_while(|word| !is_shell(word))
+        .skip_while(|word| !is_c(word))
+        .find(|word| !word.starts_with('-'))
+}
+
+/// Puts the values in place of their placeholders. A placeholder within a value stays as it is.
+fn fill(mut word: &str, values: &[(&str, &std::ffi::OsStr)]) -> OsString {
+    let mut filled = OsString::new();
+    while let Some((at, placeholder, value)) =
+        values.iter().filter_map(|(name, value)| Some((word.find(name)?, name, value))).min()
+    {
+        filled.push(&word[..at]);
+        filled.push(value);
+        word = &word[at + placeholder.len()..];
+    }
+    filled.push(word);
+    filled
+}
+
+/// All algorithms of a worker.
+pub struct Algorithms {
+    all: Vec<Algorithm>,
+    time_max: Duration,
+}
+
+impl Algorithms {
+    pub fn new(all: Vec<Algorithm>, time_max: Duration) -> Result<Algorithms> {
+        let is_first =
+            |(index, one): (usize, &Algorithm)| all[..index].iter().all(|other| other.name != one.name);
+        if all.len() > TAGS_MAX || !all.iter().enumerate().all(is_first) {
+            let why = format!("a worker offers at most {TAGS_MAX} algorithms, each with a name of its own");
+            return Err(error::new(Code::Usage, why, ""));
+        }
+        Ok(Algorithms { all, time_max })
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        self.all.iter().map(|algorithm| algorithm.name.clone()).collect()
+    }
+
+    /// Gives a PNG file to an algorithm, and returns the file that it has written. If this is dropped, the program is killed.
+    pub async fn run(&self, call: &AlgorithmCall, png: &[u8]) -> Result<Vec<u8>> {
+        let name = &call.name;
+        let algorithm = self.all.iter().find(|algorithm| algorithm.name == *name);
+        let algorithm = algorithm.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
+        algorithm.check_text(&call.text)?;
+        let folder = tempfile::Builder::new().prefix("calotype-lab-").tempdir()?;
+        let (input, output) = (folder.path().join("input.png"), folder.path().join("output.png"));
+        tokio::fs::write(&input, png).await?;
+        let values = [(INPUT, input.as_os_str()), (OUTPUT, output.as_os_str()), (TEXT, call.text.as_ref())];
+        let mut command = Command::new(&algorithm.words[0]);
+        command.args(algorithm.words[1..].iter().map(|word| fill(word, &values))).env_remove(TOKEN_VARIABLE);
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
+        let mut child = command.spawn().map_err(|error| internal(format!("cannot start {name}: {error}")))?;
+        let group = ProcessGroup(child.id().and_then(|id| Pid::from_raw(id as i32)));
+        let messages = last_message(child.stderr.take());
+        let wait = async {
+            let status = child.wait().await;
+            // What it has started may still hold the pipe.
+            drop(group);
+            status
+        };
+        let Ok((status, message)) =
+            tokio::time::timeout(self.time_max, async { tokio::join!(wait, messages) }).await
+        else {
+            let why = format!("{name} was stopped after {}", humantime::format_duration(self.time_max));
+            // By this code it is not tried again.
+            return Err(error::new(Code::TooLarge, why, ""));
+        };
+        let (status, message) = (status?, message.replace(&format!("{}/", folder.path().display()), ""));
+        match tokio::fs::metadata(&output).await {
+            _ if !status.success() => Err(internal(format!("{name} failed ({status}){message}"))),
+            Ok(file) if file.len() > store::BLOB_BYTES_MAX => {
+                Err(error::new(Code::TooLarge, format!("{name} wrote a file of {} bytes", file.len()), ""))
+            }
+            Ok(file) if file.is_file() => Ok(tokio::fs::read(&output).await?),
+            _ => Err(error::new(Code::Damaged, format!("{name} wrote no picture{message}"), "")),
+        }
+    }
+}
+
+/// Kills a program and all that it has started, when it is dropped.
+struct ProcessGroup(Option<Pid>);
+
+impl Drop for ProcessGroup {
+    fn drop(&mut self) {
+        if let Some(leader) = self.0 {
+            let _ = kill_process_group(leader, Signal::KILL);
+        }
+    }
+}
+
+/// Reads a program's error messages to their end. Returns the last line after a colon, or nothing.
+async fn last_message(pipe: Option<ChildStderr>) -> String {
+    let Some(mut pipe) = pipe else { return String::new() };
+    let (mut end, mut piece) = (Vec::new(), vec![0; MESSAGES_BYTES_MAX]);
+    while let Ok(length @ 1..) = pipe.read(&mut piece).await {
+        end.extend_from_slice(&piece[..length]);
+        end.drain(..end.len().saturating_sub(MESSAGES_BYTES_MAX));
+    }
+    let text = String::from_utf8_lossy(&end);
+    let line = text.split(['\n', '\r']).rfind(|line| !line.trim().is_empty());
+    let shown =
+        |line: &str| line.chars().filter(|c| !c.is_control()).take(MESSAGE_CHARS_MAX).collect::<String>();
+    line.map(|line| format!(": {}", shown(line))).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_that_cannot_work_or_would_run_the_text_is_refused() {
+        for (option, said) in [
+            ("cp", "NAME=COMMAND"),
+            ("blur=cp", "name of a filter"),
+            ("my algorithm=cp", "no name"),
+            ("a=", "empty"),
+            ("a=cp 'open", "quote"),
+            ("a=cp {input} b.png", "{output}"),
+            ("a=no-such-program", "no program"),
+            ("a={text} {output}", "no program"),
+            ("a=sh -c 'echo {text} > {output}'", "shell"),
+            ("a=env A=b /bin/sh -ec {text} {output}", "shell"),
+        ] {
+            assert!(Algorithm::parse(option).unwrap_err().contains(said), "{option}");
+        }
+        assert!(Algorithm::parse(r#"a=sh -c 'echo "$1" > {output}' sh {text}"#).is_ok());
+    }
+
+    #[test]
+    fn a_text_never_becomes_an_option() {
+        let takes =
+            |command: &str, text| Algorithm::parse(&format!("a={command}")).unwrap().check_text(text).is_ok();
+        for text in ["-write", "--help", "-", "@list"] {
+            assert!(
+                !takes("cp", text)
+                    && takes("cp {output} -- {text}", text)
+                    && takes("cp --to={text} {output}", text)
+            );
+        }
+        assert!(takes("cp", "-30") && takes("cp", "") && takes("cp", "ünï -x"));
+    }
+}

@@ -1,0 +1,98 @@
+//! Programs of a worker's owner, with ImageMagick as one.
+
+use std::process::Command;
+
+use messages::Code;
+use serde_json::json;
+
+use crate::album::Album;
+use crate::readers::{are_installed, output_of};
+use crate::service::{Service, bytes, decoded, json, order, png, raster, until, worked_on, workers_are};
+
+const SWIRL: &str = "--algorithm=Swirl=convert {input} -swirl {text} {output}";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn imagemagick_is_listed_gets_its_jobs_and_its_results_are_not_verifiable() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let service = Service::start(2, &[]);
+    let ann = service.login("ann").await;
+    let _magick = service.worker("magick", &[SWIRL, "--jobs", "1"]);
+    workers_are(&ann, 3).await;
+    let filters = json(&ann, "/filters").await;
+    let listed = filters.as_array().unwrap().last().unwrap();
+    assert_eq!((&listed["name"], &listed["algorithm"]), (&json!("swirl"), &json!(true)));
+    let typo = ann.post("/workloads", "text/plain", b"filter=swril:90").await.err().unwrap();
+    assert!(typo.code == Code::Usage && typo.hint.ends_with("algorithms are swirl"), "{typo:?}");
+
+    let source = png(&raster(60, 40, 0));
+    std::fs::write(service.path().join("source.png"), &source).unwrap();
+    let expected = output_of(
+        Command::new("convert").args(["source.png", "-swirl", "-90", "png:-"]).current_dir(service.path()),
+    );
+    let id = order(&ann, json!({ "filter": "swirl:-90" })).await;
+    for _ in 0..4 {
+        let file = worked_on(&ann, &id, &source).await;
+        assert_eq!(file.result_name.as_deref(), Some("frame-swirl.png"), "{file:?}");
+        assert!(
+            decoded(&bytes(&ann, &format!("/files/{}/content", file.file_id)).await) == decoded(&expected)
+        );
+    }
+
+    let Some(album) = Album::new(service.path()) else { return };
+    let told = |words: &[&str]| {
+        let output = album.run(words);
+        (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    };
+    let (code, text) = told(&["filter", "0.png", "swirl:-90", "--lab", &service.address]);
+    assert!(code == 0 && text.contains("made 0.swirl.png") && text.contains("not verifiable"), "{text}");
+    album.done(&["save", "0.swirl.png", "saved.png"]);
+    assert!(decoded(&std::fs::read(service.path().join("saved.png")).unwrap()) == decoded(&expected));
+    let (code, text) = told(&["verify", "0.swirl.png"]);
+    assert!(code == 7 && text.contains("not verifiable"), "{text}");
+    assert!(told(&["get-images"]).1.contains("not verifiable"));
+    let all = album.done(&["filter", "--all", "swirl:-90", "--lab", &service.address]);
+    assert_eq!([&all["made"], &all["already"]].map(|list| list.as_array().unwrap().len()), [4, 1]);
+    let (code, text) = told(&["filter", "0.png", "swirl:much", "--lab", &service.address]);
+    assert!(code == 1 && text.contains("swirl failed") && text.contains("invalid argument"), "{text}");
+    let (code, text) = told(&["filter", "0.png", "sepai", "--lab", &service.address]);
+    assert!(code == 2 && text.contains("did you mean sepia"), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_text_is_one_argument_and_a_program_has_only_so_much_time() {
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+    let folder = service.path().display();
+    let algorithms = [
+        format!(r#"--algorithm=note=sh -c 'printf "%s\n" "$#" "$3" > {folder}/noted; cp "$1" "$2"' sh"#),
+        format!("--algorithm=hang=sh -c 'sleep 600 & echo $! >> {folder}/child; wait'"),
+        "--algorithm=lazy=true".to_owned(),
+        "--algorithm=scribble=sh -c 'echo words > {output}'".to_owned(),
+    ];
+    let [note, hang, lazy, scribble] = algorithms.each_ref().map(String::as_str);
+    let _workers = [
+        service.worker("a", &[note, lazy, scribble]),
+        service.worker("b", &[hang, "--algorithm-timeout", "1s"]),
+    ];
+    let error_of = async |call: &str| {
+        let id = order(&ann, json!({ "filter": format!("algorithm:{call}") })).await;
+        worked_on(&ann, &id, &png(&raster(9, 9, 1))).await.error.unwrap_or_default()
+    };
+    let read = |name: &str| std::fs::read_to_string(service.path().join(name)).unwrap();
+    let text = "Süd's \"castle\"; $(echo a) `echo b` * {output} | c+d:e";
+    assert_eq!(error_of(&format!("note:{text}")).await, "");
+    assert_eq!(read("noted"), format!("3\n{text}\n"));
+    assert_eq!(error_of("note:--help").await, "the text for note must not begin with -");
+    assert_eq!(error_of("lazy").await, "lazy wrote no picture");
+    assert!(error_of("scribble").await.starts_with("scribble wrote no whole picture"));
+
+    assert_eq!(error_of("hang").await, "hang was stopped after 1s");
+    let child: u32 = read("child").trim().parse().expect("it ran only once");
+    until("the end of the program's child", async || {
+        let state = std::fs::read_to_string(format!("/proc/{child}/stat")).unwrap_or_default();
+        (state.is_empty() || state.contains(") Z")).then_some(())
+    })
+    .await;
+}

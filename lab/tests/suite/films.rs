@@ -1,0 +1,109 @@
+//! Films and clips whose frames many workers paint.
+
+use std::collections::HashSet;
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::json;
+
+use crate::album::calotype_program;
+use crate::readers::{are_installed, output_of};
+use crate::service::{
+    Service, bytes, completed, decoded, json, order, until, upload, worked_on, workers_are,
+};
+
+fn ffmpeg(folder: &Path, words: &str) -> Vec<u8> {
+    output_of(
+        Command::new("ffmpeg")
+            .args(["-nostdin", "-y", "-v", "error"])
+            .args(words.split(' '))
+            .current_dir(folder),
+    )
+}
+
+/// 30 frames that grow brighter, so that the look has to follow.
+const PICTURES: &str = "-f lavfi -i testsrc2=size=48x32:rate=15:duration=2,eq=eval=frame:brightness=t/6-0.2";
+
+/// `calotype apply` paints the frames one after the other with one look. So whatever equals its result is as steady.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_film_and_a_clip_are_what_apply_makes_for_any_number_of_workers() {
+    let Some(calotype) = calotype_program().filter(|_| are_installed(&["ffmpeg"])) else { return };
+    let service = Service::start(0, &[]);
+    let (ann, folder) = (service.login("ann").await, service.path());
+    ffmpeg(folder, &format!("{PICTURES} -f lavfi -i sine=440:duration=2 -pix_fmt yuv420p in.mp4"));
+    ffmpeg(folder, &format!("{PICTURES} in.gif"));
+    let read = |name: &str| std::fs::read(folder.join(name)).unwrap();
+    for ending in ["mp4", "gif"] {
+        let words = ["apply", &format!("in.{ending}"), &format!("applied.{ending}"), "sepia+style:starry"];
+        output_of(Command::new(&calotype).args(words).current_dir(folder).env("HOME", folder));
+    }
+    let mut workers = Vec::new();
+    for count in [1, 3] {
+        workers.resize_with(count, || service.worker("painter", &["--jobs", "1"]));
+        workers_are(&ann, count).await;
+        for ending in ["mp4", "gif"] {
+            let id = order(&ann, json!({ "filter": "sepia+style:starry" })).await;
+            let file = worked_on(&ann, &id, &read(&format!("in.{ending}"))).await;
+            assert_eq!(
+                (file.result_name, file.error),
+                (Some(format!("frame-sepia-style-starry.{ending}")), None)
+            );
+            let result = bytes(&ann, &format!("/files/{}/content", file.file_id)).await;
+            assert!(result == read(&format!("applied.{ending}")), "{ending} by {count}");
+            std::fs::write(folder.join(format!("out.{ending}")), result).unwrap();
+        }
+    }
+    let sound = ffmpeg(folder, "-i out.mp4 -t 2 -ar 8000 -f s16le -");
+    let signs: Vec<bool> =
+        sound.as_chunks::<2>().0.iter().map(|sample| i16::from_le_bytes(*sample) < 0).collect();
+    let waves = signs.windows(2).filter(|pair| pair[0] && !pair[1]).count();
+    assert!(waves.abs_diff(2 * 440) < 10, "{waves}");
+}
+
+/// The workers that paint have no ffmpeg, and the one that has it comes only to read and to write the film.
+#[tokio::test(flavor = "multi_thread")]
+async fn many_workers_paint_a_film_and_its_frames_can_be_seen_before_it_is_done() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let service = Service::start(0, &[]);
+    let (ann, ben) = (service.login("ann").await, service.login("ben").await);
+    let film =
+        ffmpeg(service.path(), "-f lavfi -i testsrc2=size=96x64:rate=25:duration=8 -c:v mpeg4 -f matroska -");
+    let id = order(&ann, json!({ "filter": "style:ink" })).await;
+    let frames = format!("/files/{}/frames", upload(&ann, &id, &film).await.image_id);
+    let _painters = ["a", "b"].map(|name| {
+        let mut worker = Command::new(crate::service::PROGRAM);
+        worker.args(["worker", "--jobs", "1", "--controller", &service.address, "--worker-name", name]);
+        crate::service::Running(worker.env("PATH", "").spawn().unwrap())
+    });
+    workers_are(&ann, 2).await;
+    let reader = service.worker("reader", &["--jobs", "1"]);
+    until("the count of frames", async || (json(&ann, &frames).await["frames"] == 200).then_some(())).await;
+    reader.signal("TERM");
+    let path = format!("/workloads/{id}");
+    until("all frames", async || (json(&ann, &frames).await["frames_done"] == 200).then_some(())).await;
+    assert_eq!(json(&ann, &path).await["waiting_for"], "a worker with ffmpeg");
+    assert_eq!(json(&ann, &frames).await["last"], json!([194, 195, 196, 197, 198, 199]));
+    assert_eq!(decoded(&bytes(&ann, &format!("{frames}/199")).await).width, 96);
+    assert!(ben.get(&format!("{frames}/199")).await.is_err() && ben.get(&frames).await.is_err());
+
+    let db = jobs::Sqlite::open(
+        &service.path().join("data/lab.db"),
+        std::sync::Arc::new(|| 0),
+        std::sync::Arc::new(|_| ()),
+    );
+    let rows = (&db.unwrap() as &dyn jobs::Db)
+        .run(|sql| sql.query("SELECT worker FROM job WHERE stage = 1", &[]))
+        .unwrap();
+    let names: HashSet<String> = rows.iter().map(|row| row.text(0).unwrap()[..2].to_owned()).collect();
+    assert!(names.contains("a#") && names.contains("b#"), "{names:?}");
+
+    let _writer = service.worker("writer", &[]);
+    let result =
+        ann.get(&format!("/images/{}", completed(&ann, &id).await.filtered_images[0])).await.unwrap();
+    assert_eq!(result.header("content-type"), Some("video/mp4"));
+
+    let why = worked_on(&ann, &id, &film[..60]).await.error.unwrap();
+    assert!(why.starts_with("the film cannot be used") && !why.contains("calotype-lab-"), "{why}");
+}

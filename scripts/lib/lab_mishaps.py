@@ -1,0 +1,167 @@
+"""The page of the job service in a real browser: styles, a film, and what goes wrong. It starts the service and the workers itself.
+
+    lab_mishaps.py BROWSER CALOTYPE_LAB FOLDER SHOTS PICTURE…
+"""
+
+import json
+import subprocess
+import sys
+import time
+from contextlib import ExitStack
+from pathlib import Path
+
+from gallery import NARROW, PATIENCE, Browser
+
+ROW = "document.querySelector('#workloads li')"
+
+
+class Lab:
+    """A service without workers of its own. `processes` ends all that it starts."""
+
+    def __init__(self, program: str, folder: Path, processes: ExitStack) -> None:
+        self.program, self.folder, self.processes = program, folder, processes
+        self.address = "127.0.0.1:0"
+        self.serve()
+
+    def run(self, *words: str) -> subprocess.Popen[bytes]:
+        process = subprocess.Popen([self.program, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.processes.callback(process.wait)
+        self.processes.callback(process.terminate)
+        return process
+
+    def serve(self) -> None:
+        ready, end = self.folder / "mishaps-ready", time.monotonic() + PATIENCE
+        ready.unlink(missing_ok=True)
+        data = str(self.folder / "mishaps-data")
+        self.service = self.run("serve", "--http", self.address, "--workers", "0", "--data", data, "--ready-file", str(ready))
+        while not ready.exists():
+            assert self.service.poll() is None and time.monotonic() < end, "the service did not start"
+            time.sleep(0.02)
+        self.address = json.loads(ready.read_text())["http"]
+
+    def worker(self, *words: str) -> subprocess.Popen[bytes]:
+        return self.run("worker", "--controller", self.address, "--jobs", "1", *words)
+
+
+def start(it: Browser, recipe: str, files: list[str]) -> None:
+    it.eval(f"document.querySelector('#recipe').value = {json.dumps(recipe)}")
+    it.choose("#files", files)
+    it.click("#start:enabled")
+
+
+def styles(it: Browser, shots: str) -> None:
+    names = it.eval_later("fetch('/filters').then(a => a.json()).then(all => all.find(f => f.name === 'style').choices)")
+    assert it.eval("[...document.querySelectorAll('#styles button')].map(b => b.innerText)") == names
+    last_corner = """(async () => {
+      const look = getComputedStyle(document.querySelector('#styles button:last-child span')), sheet = new Image();
+      sheet.src = look.backgroundImage.slice(5, -2);
+      await sheet.decode();
+      const [x, y] = look.backgroundPosition.split(' ').map(parseFloat);
+      return [parseFloat(look.width) - x - sheet.width, parseFloat(look.height) - y - sheet.height];
+    })()"""
+    assert it.eval_later(last_corner) == [0, 0], "the last style is not the last tile of the sheet"
+    it.click("#styles button[value='style:starry']")
+    it.until("a style is chosen by its picture", "document.querySelector('#recipe').value === 'style:starry'")
+    assert it.eval("document.querySelector('#styles [aria-pressed=true]').innerText") == "starry"
+    assert "IMAGE" not in it.eval("document.querySelector('#about').innerText")
+    it.shoot(shots, "styles")
+
+
+def refused_files(it: Browser, shots: str, folder: Path) -> None:
+    files = {"notes.png": b"no picture", "notes.mp3": b"no song", "new.avif": b"\0\0\0\x14ftypavif\0\0\0\0avif"}
+    for name, content in files.items():
+        (folder / name).write_bytes(content)
+    start(it, "sepia", [str(folder / name) for name in files])
+    it.until("each refused file has a row that says why", "document.querySelectorAll('#uploads .refused .bad').length === 3")
+    it.until("no row goes on waiting", f"!document.querySelector('main progress:not([hidden])') && !{ROW}")
+    said = it.eval("document.querySelector('#uploads').innerText")
+    assert not any(words in said for words in ("/open", "add that", "album", "are kept", "`calotype ")), said
+    it.shoot(shots, "refused")
+    for _ in files:
+        it.click("#uploads button")
+    it.until("they can be dismissed", "!document.querySelector('#uploads li')")
+
+
+def film(it: Browser, shots: str, lab: Lab) -> None:
+    path = str(lab.folder / "film.mp4")
+    sources = ["-f", "lavfi", "-i", "testsrc2=size=192x108:rate=25:duration=6", "-f", "lavfi", "-i", "sine=duration=6"]
+    subprocess.run(["ffmpeg", "-nostdin", "-v", "error", *sources, "-pix_fmt", "yuv420p", path], check=True)
+    start(it, "style:starry", [path])
+    it.until("it says whom it waits for", f"{ROW}?.innerText.includes('waiting for a worker with ffmpeg')")
+    lab.worker()
+    it.until("frames are shown as they come", "document.querySelector('.frames img')?.naturalWidth === 192 && !document.querySelector('video')")
+    it.shoot(shots, "frames")
+    it.until("the film can be played", "Math.round(document.querySelector('video')?.duration) === 6")
+    it.until("its frames have made room", "!document.querySelector('.frames img')")
+    it.shoot(shots, "film")
+
+
+def removing(it: Browser, shots: str) -> None:
+    it.click("#workloads .actions button")
+    it.until("Remove asks", "document.querySelector('#ask').open && document.querySelector('#question').innerText.includes('film.mp4')")
+    it.shoot(shots, "question")
+    it.key("Enter")
+    it.until("Enter keeps it", "!document.querySelector('#ask').open")
+    it.ask("Page.reload")
+    it.click("#workloads .actions button")
+    it.click("#remove")
+    it.until("it is removed after a yes", f"!{ROW}")
+
+
+def trying_again(it: Browser, shots: str, lab: Lab, pictures: list[str]) -> None:
+    mended = lab.folder / "mended"
+    lab.worker("--algorithm", f"""copy=sh -c 'test -e "$0" && cp "$1" "$2"' '{mended}' {{input}} {{output}}""")
+    it.until("a worker's algorithm is listed", "document.querySelector('#filter option[value=copy]')")
+    start(it, "copy:", pictures[:2])
+    it.until("what was given up says so", f"{ROW}?.innerText.includes('2 failed') && document.querySelectorAll('.failures .bad').length === 2")
+    it.width(390, 844, 2)
+    it.until("nothing wider than a phone", NARROW)
+    it.shoot(shots, "given-up-phone")
+    it.width(1280, 800)
+    mended.touch()
+    assert it.eval("document.querySelector('#workloads .actions button').innerText") == "Try again"
+    it.click("#workloads .actions button")
+    it.until("Try again gives the results", "document.querySelectorAll('.results img').length === 2 && !document.querySelector('.failures .bad')")
+    asked = it.eval("performance.getEntriesByType('resource').map(it => it.name).filter(it => /(workloads|status)(\\?.*)?$/.test(it))")
+    lists = it.eval_later(f"Promise.all({json.dumps(sorted(set(asked)))}.map(it => fetch(it).then(a => a.text())))")
+    with_ids = [text for text in lists if '"filtered_images":["' in text]
+    # The one without a query is the POST that has made the workload.
+    assert sum("?" not in address for address in asked) == len(with_ids) == 1, asked
+    print("  ok: the page asks for no list of ids")
+
+
+def lost_service(it: Browser, shots: str, lab: Lab) -> None:
+    lab.service.kill()
+    lab.service.wait()
+    it.until("a lost service is told", "document.querySelector('#lost').checkVisibility()")
+    it.shoot(shots, "lost")
+    lab.serve()
+    it.until("the notice goes when it is back", "!document.querySelector('footer p:not([hidden])')")
+
+
+def main(browser: str, program: str, work: str, shots: str, *pictures: str) -> None:
+    with ExitStack() as processes:
+        lab = Lab(program, Path(work), processes)
+        it = Browser(browser, f"{work}/mishaps-profile")
+        processes.callback(it.process.wait)
+        processes.callback(it.process.terminate)
+        it.width(1280, 800)
+        it.ask("Page.navigate", url=f"http://{lab.address}/")
+        it.until("the way in", "document.querySelector('#enter')?.hidden === false")
+        it.eval("document.querySelector('#user').value = 'ann'; document.querySelector('#password').value = 'secret'")
+        it.click("#enter button")
+        it.until("the drop zone", "!document.querySelector('main').hidden")
+        styles(it, shots)
+        refused_files(it, shots, Path(work))
+        film(it, shots, lab)
+        removing(it, shots)
+        trying_again(it, shots, lab, list(pictures))
+        it.heard()
+        lost_service(it, shots, lab)
+        # The browser itself notes each request that fails.
+        complaints = [text for text in it.complaints if not text.startswith("Failed to load resource")]
+        assert not complaints, complaints
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
