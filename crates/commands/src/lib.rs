@@ -50,6 +50,7 @@ use cli::{check, door_task, parse, when};
 pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
 use history::{get_or_set, log, restore, seen, trash, undo, why};
+pub use images::show::load_recipe;
 use images::{
     add_image, export, get_images, get_metadata, image_choice, open, rate_image, remove_image, save, select,
     show, watch_folder,

@@ -14,7 +14,7 @@ pub struct FilterInfo {
     pub example: &'static str,
 }
 
-/// A word that a filter takes as its parameter, and what it stands for. Only `style` has such a list so far.
+/// A word that a filter takes as its parameter, and what it stands for. `style` and `background` have such lists.
 pub use painting::StyleInfo as Choice;
 
 impl FilterInfo {

@@ -5,10 +5,15 @@
 //! 1. It parses the text into a [`Draft`].
 //! 2. It calls [`Draft::complete`], with a function that loads each named picture and returns [`PictureFeature::step_from`] it.
 //! 3. It gets a [`Recipe`], which it can apply and store.
+//!
+//! The exception is `background:beach.jpg`, which needs all pixels of the picture. Its name is replaced by hashes, so before step 2
+//! the caller looks up [`Draft::background_name`] and calls [`Draft::set_background`].
 
 use std::str::FromStr;
+use std::sync::Arc;
 
 use crate::backdrop::Backdrop;
+use crate::background::Background;
 use crate::error::{FilterError, RecipeError};
 use crate::limits::RECIPE_BYTES_MAX;
 use crate::palette::Palette;
@@ -20,9 +25,13 @@ use crate::style::Style;
 /// A recipe as people write it. Here `transfer` and `style` may name a picture whose colours or style they take. The name
 /// cannot have a `+`, which would end the step.
 ///
-/// In a [`Recipe`] these names are replaced by numbers, so that its result never depends on another picture.
+/// In a [`Recipe`] these names are replaced by numbers, so that its result does not depend on these pictures. `background` may name
+/// a picture too; a recipe has its hashes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Draft(Vec<DraftStep>);
+pub struct Draft {
+    steps: Vec<DraftStep>,
+    background: Option<Arc<Raster>>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum DraftStep {
@@ -32,6 +41,8 @@ enum DraftStep {
     Picture(PictureFeature, String),
     /// Such a step within `backdrop`, which filters only what is behind a person: `backdrop:transfer:sunset.jpg`.
     PictureInBackdrop(PictureFeature, String),
+    /// `background:beach.jpg`.
+    Background(String),
 }
 
 /// What a step takes of a picture that it names.
@@ -69,22 +80,45 @@ impl FromStr for Draft {
                 Some((feature, name)) if filter.trim().eq_ignore_ascii_case("backdrop") => {
                     Ok(DraftStep::PictureInBackdrop(feature, name.to_owned()))
                 }
-                _ => Step::parse(text).map(DraftStep::Step),
+                _ => Step::parse(text).map(DraftStep::Step).or_else(|error| match parameters.trim() {
+                    name if !name.is_empty() && filter.trim().eq_ignore_ascii_case("background") => {
+                        Ok(DraftStep::Background(name.to_owned()))
+                    }
+                    _ => Err(error),
+                }),
             }
         };
-        parse_steps(text, parse_step).map(Draft)
+        Ok(Draft { steps: parse_steps(text, parse_step)?, background: None })
     }
 }
 
 impl Draft {
     /// The pictures that are named, in order, and what is taken of them.
     pub fn pictures(&self) -> impl Iterator<Item = (PictureFeature, &str)> {
-        self.0.iter().filter_map(|step| match step {
-            DraftStep::Step(_) => None,
+        self.steps.iter().filter_map(|step| match step {
+            DraftStep::Step(_) | DraftStep::Background(_) => None,
             DraftStep::Picture(feature, name) | DraftStep::PictureInBackdrop(feature, name) => {
                 Some((*feature, name.as_str()))
             }
         })
+    }
+
+    /// The name of the picture that `background` puts behind a person. It is not among [`Draft::pictures`].
+    pub fn background_name(&self) -> Option<&str> {
+        self.steps.iter().find_map(|step| match step {
+            DraftStep::Background(name) => Some(name.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Says which picture [`Draft::background_name`] stands for. `file` is the BLAKE3 of its file. Without `picture`, its pixels,
+    /// the recipe needs [`Recipe::with_background`] before it is applied.
+    pub fn set_background(&mut self, file: [u8; 32], picture: Option<Raster>) {
+        let background = Step::Background(Background::picture(file, picture.as_ref()));
+        for step in self.steps.iter_mut().filter(|step| matches!(step, DraftStep::Background(_))) {
+            *step = DraftStep::Step(background);
+        }
+        self.background = picture.map(Arc::new);
     }
 
     /// The names of the pictures whose colours `transfer` takes. Despite its name, this leaves out those of the filter `style`.
@@ -94,10 +128,10 @@ impl Draft {
 
     /// Whether a small copy of a picture shows what the recipe does, whatever the named pictures are ([`Recipe::shows_small`]).
     pub fn shows_small(&self) -> bool {
-        self.0.iter().all(|step| match step {
+        self.steps.iter().all(|step| match step {
             DraftStep::Step(step) => step.shows_small(),
             DraftStep::Picture(feature, _) => *feature == PictureFeature::Colours,
-            DraftStep::PictureInBackdrop(..) => false,
+            DraftStep::PictureInBackdrop(..) | DraftStep::Background(_) => false,
         })
     }
 
@@ -105,7 +139,8 @@ impl Draft {
     /// [`PictureFeature::step_from`] of that picture.
     ///
     /// # Errors
-    /// The first error of `step_from_picture`, or [`RecipeError::TooLong`] if the numbers take too much room.
+    /// The first error of `step_from_picture`, or [`RecipeError::TooLong`] if the numbers take too much room. Another
+    /// [`RecipeError`] if [`Draft::set_background`] was needed and not called.
     pub fn complete<E: From<RecipeError>>(
         self,
         mut step_from_picture: impl FnMut(PictureFeature, &str) -> Result<Step, E>,
@@ -113,13 +148,16 @@ impl Draft {
         let complete_step = |draft_step| match draft_step {
             DraftStep::Step(step) => Ok(step),
             DraftStep::Picture(feature, name) => step_from_picture(feature, &name),
+            // Fails, since no colour has this name.
+            DraftStep::Background(name) => Ok(Step::parse(&format!("background:{name}"))?),
             DraftStep::PictureInBackdrop(feature, name) => {
                 let inner_step = step_from_picture(feature, &name)?;
                 // `Backdrop::new` accepts both `transfer` and `style`, so the fallback is not used.
                 Ok(Backdrop::new(inner_step).map_or(inner_step, Step::Backdrop))
             }
         };
-        let recipe = Recipe(self.0.into_iter().map(complete_step).collect::<Result<_, E>>()?);
+        let steps = self.steps.into_iter().map(complete_step).collect::<Result<_, E>>()?;
+        let recipe = Recipe::new(steps, self.background)?;
         match recipe.to_string().len() {
             bytes if bytes > RECIPE_BYTES_MAX => Err(RecipeError::TooLong { bytes }.into()),
             _ => Ok(recipe),

@@ -179,4 +179,10 @@ pub enum FilterError {
     /// The caller's progress function asked to stop.
     #[error("cancelled")]
     Cancelled,
+    /// The recipe names a picture as its background, and was not given it ([`Recipe::with_background`](crate::Recipe::with_background)).
+    #[error("the picture for the background is not here")]
+    BackgroundMissing,
+    /// The picture that was given as the background has other pixels than the recipe says.
+    #[error("the picture for the background is decoded differently here")]
+    OtherBackground,
 }

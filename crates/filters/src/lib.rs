@@ -63,7 +63,8 @@ mod step_macro;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use filter::{
-    autolevels, backdrop, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate, style,
+    autolevels, backdrop, background, blur, crop, equalize, flip, grayscale, invert, levels, resize, rotate,
+    style,
 };
 use kernels::{
     blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits, median_16_bits,
@@ -74,6 +75,7 @@ use pipeline::{bands, chain, memory, plan, rows, stream, stripes, survey, survey
 
 pub use angle::Angle;
 pub use backdrop::Backdrop;
+pub use background::Background;
 pub use catalog::{Choice, FilterInfo, catalog};
 pub use clip::{ClipFilter, LookFollower};
 pub use crop::Crop;

@@ -7,7 +7,9 @@
 use std::fmt;
 use std::ops::ControlFlow;
 use std::str::FromStr;
+use std::sync::Arc;
 
+use crate::background::PictureId;
 use crate::error::{FilterError, RecipeError};
 use crate::limits::{RECIPE_BYTES_MAX, STEPS_MAX};
 use crate::plan::Plan;
@@ -21,8 +23,26 @@ use crate::{chain, survey_pass};
 /// [`Display`](fmt::Display) writes the *canonical* text: two recipes are equal exactly if their canonical texts are,
 /// and parsing a canonical text gives the same text again. It is never longer than the text that the recipe was read
 /// from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recipe(pub(crate) Vec<Step>);
+#[derive(Clone)]
+pub struct Recipe {
+    steps: Vec<Step>,
+    /// The picture that a step `background` names, once the caller has given it.
+    background: Option<Arc<Raster>>,
+}
+
+impl PartialEq for Recipe {
+    fn eq(&self, other: &Recipe) -> bool {
+        self.steps == other.steps
+    }
+}
+
+impl Eq for Recipe {}
+
+impl fmt::Debug for Recipe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Recipe").field(&self.steps).finish()
+    }
+}
 
 /// How far a recipe has come. It is reported on the caller's thread after each band.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +57,7 @@ impl FromStr for Recipe {
     type Err = RecipeError;
 
     fn from_str(text: &str) -> Result<Recipe, RecipeError> {
-        parse_steps(text, Step::parse).map(Recipe)
+        Recipe::new(parse_steps(text, Step::parse)?, None)
     }
 }
 
@@ -68,21 +88,65 @@ pub(crate) fn parse_steps<T>(
 
 impl fmt::Display for Recipe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let steps: Vec<String> = self.0.iter().map(Step::to_string).collect();
+        let steps: Vec<String> = self.steps.iter().map(Step::to_string).collect();
         f.write_str(&steps.join("+"))
     }
 }
 
+/// The pictures that these steps name as their background.
+fn background_ids(steps: &[Step]) -> impl Iterator<Item = PictureId> {
+    steps.iter().filter_map(|step| match step {
+        Step::Background(background) => background.picture_id(),
+        _ => None,
+    })
+}
+
 impl Recipe {
+    /// Fails if two steps have a picture as their background. The second would only replace the first.
+    pub(crate) fn new(steps: Vec<Step>, background: Option<Arc<Raster>>) -> Result<Recipe, RecipeError> {
+        match background_ids(&steps).count() {
+            0 | 1 => Ok(Recipe { steps, background }),
+            found => {
+                Err(RecipeError::Arity { filter: "background", expects: "one image in a recipe", found })
+            }
+        }
+    }
+
     /// The steps, in the order they are applied.
     pub fn steps(&self) -> &[Step] {
-        &self.0
+        &self.steps
+    }
+
+    /// Each step as a recipe of its own.
+    pub fn single_steps(&self) -> impl Iterator<Item = Recipe> {
+        self.steps.iter().map(|step| Recipe { steps: vec![*step], background: self.background.clone() })
+    }
+
+    /// The BLAKE3 of the file that a step `background` names, if one does.
+    pub fn background_file(&self) -> Option<[u8; 32]> {
+        background_ids(&self.steps).next().map(|id| id.file)
+    }
+
+    /// [`Recipe::background_file`], as long as the recipe cannot be applied because it lacks that picture.
+    pub fn missing_background(&self) -> Option<[u8; 32]> {
+        self.background_file().filter(|_| self.background.is_none())
+    }
+
+    /// Gives the recipe the decoded picture of [`Recipe::background_file`]. Clones of the recipe share it.
+    ///
+    /// # Errors
+    /// [`FilterError::OtherBackground`].
+    pub fn with_background(self, picture: Raster) -> Result<Recipe, FilterError> {
+        if !background_ids(&self.steps).all(|id| id.fits(&picture)) {
+            return Err(FilterError::OtherBackground);
+        }
+        Ok(Recipe { background: Some(Arc::new(picture)), ..self })
     }
 
     /// Whether a small copy of a picture shows what the recipe does. That is so if each step maps every pixel by
     /// itself, and similar colours to similar ones.
     pub fn shows_small(&self) -> bool {
-        self.0.iter().all(Step::shows_small)
+        self.steps.iter().all(Step::shows_small)
     }
 
     /// Applies all steps to `source` and returns the result.
@@ -95,7 +159,7 @@ impl Recipe {
     ///
     /// # Errors
     /// [`FilterError`]: the raster contradicts itself or is too large, a crop reaches outside, a result
-    /// would be too large, or the caller cancelled.
+    /// would be too large, the background is missing, or the caller cancelled.
     pub fn apply(
         &self,
         source: &Raster,
@@ -117,9 +181,16 @@ impl Recipe {
 
     /// Prepares each step for the shape that the one before it gives. After this, all sizes are known.
     pub(crate) fn plans(&self, mut shape: Shape, bits: u8) -> Result<Vec<Plan>, FilterError> {
+        if self.missing_background().is_some() {
+            return Err(FilterError::BackgroundMissing);
+        }
+        self.background.as_deref().map_or(Ok(()), Raster::check)?;
         let mut plans = Vec::new();
-        for step in &self.0 {
-            let plan = Plan::new(*step, shape, bits)?;
+        for step in &self.steps {
+            let mut plan = Plan::new(*step, shape, bits)?;
+            if let Some(picture) = &self.background {
+                plan.set_background(picture);
+            }
             shape = plan.result_shape();
             plans.push(plan);
         }

@@ -6,7 +6,7 @@
 //! | item | what it is |
 //! |---|---|
 //! | [`Step`] | an enum with a variant for each filter, such as `Oil(oil::Oil)` |
-//! | [`InnerFilter`] | the same without `backdrop`, which holds another filter and so cannot hold a `Step` |
+//! | [`InnerFilter`] | the same without `background`, and without `backdrop`, which holds another filter and so cannot hold a `Step` |
 //! | [`PreparedStep`] | the same as `Step`, with the filter's *tables*: what it computes once for a picture |
 //! | [`CATALOG`] | the names and help texts |
 //! | [`GOLDEN`], [`GOLDEN_LATE`] | the expected hashes for the self-test of the filters |
@@ -52,6 +52,7 @@ filters! {
     Resize(resize::Fit),
     +
     Backdrop(backdrop::Backdrop),
+    Background(background::Background),
 }
 
 for_several_instruction_sets! {

@@ -23,6 +23,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
 use super::node_connection::NodeConnection;
+use super::pictures::final_recipe;
 use commands::api::{PictureOf, ShownImage};
 use commands::host::run_blocking;
 use decoder::{Decoder, explain};
@@ -62,8 +63,11 @@ impl Clips {
         if shown.image.preview {
             return None;
         }
-        // A typed recipe may name other images of the album. The node returns the final recipe, which does not need them any more.
-        let recipe: Option<Recipe> = if has_recipe { Some(shown.recipe?.parse().ok()?) } else { None };
+        // A typed recipe may name other images of the album. The node returns the final recipe.
+        let recipe = match has_recipe {
+            true => Some(final_recipe(node, &shown, &self.decoder).await.ok()?),
+            false => None,
+        };
         let (path, bytes_max) = (shown.image.path, self.decoder.limits().codec.file_bytes_max);
         let file = run_blocking(move || explain::read_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;
         let (gif_sender, gif_parts) = mpsc::channel(FRAMES_QUEUED_MAX);

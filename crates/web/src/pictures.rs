@@ -120,8 +120,8 @@ impl Pictures {
         let (album, hash) = (Some(album.to_owned()), hash.to_owned());
         let request = PictureOf { album, hash, whole: needs_original, recipe: Some(recipe) };
         let shown: ShownImage = node.ask(request.into()).await?.try_into()?;
-        // A typed recipe may name other images of the album. The node returns the final recipe, which does not need them any more.
-        let recipe: Recipe = shown.recipe.unwrap_or_default().parse().map_err(usage_failure)?;
+        // A typed recipe may name other images of the album. The node returns the final recipe.
+        let recipe = final_recipe(node, &shown, &self.decoder).await?;
         let picture = self.decode(shown.image.path).await?;
         // If the browser drops this request, because the user chose another filter, the work stops too.
         let stop = CancellationToken::new();
@@ -152,6 +152,12 @@ pub enum Wanted {
 pub struct ImageFile {
     pub path: String,
     pub is_preview: bool,
+}
+
+/// The recipe in an answer of the node, ready to be applied.
+pub async fn final_recipe(node: &NodeConnection, shown: &ShownImage, decoder: &Decoder) -> Result<Recipe> {
+    let ask_node = |request: PictureOf| async move { ShownImage::try_from(node.ask(request.into()).await?) };
+    commands::load_recipe(shown.recipe.as_deref().unwrap_or_default(), &shown.album, decoder, ask_node).await
 }
 
 /// Asks the node for a file of an image.

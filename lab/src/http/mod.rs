@@ -6,6 +6,7 @@
 
 mod answer;
 mod auth;
+mod background;
 mod bytes;
 mod download;
 mod events;

@@ -150,7 +150,7 @@ async fn reserve_memory(lab: &Lab, headers: &HeaderMap, body_max: u64) -> Result
     memory.map_err(|_| internal("the service is shutting down"))
 }
 
-fn media_type(headers: &HeaderMap) -> String {
+pub fn media_type(headers: &HeaderMap) -> String {
     let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }

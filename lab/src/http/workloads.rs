@@ -9,9 +9,9 @@ use lab_client::{AlgorithmCall, File, WorkloadStatus};
 use messages::Code;
 use serde::Deserialize;
 
-use super::Account;
 use super::images::id_for_request;
-use super::upload::{Form, FormContent};
+use super::upload::Form;
+use super::{Account, background};
 use crate::error::{self, Result};
 use crate::records::{self, FileQuery, Ids, NewWorkload, WorkloadState};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS};
@@ -29,10 +29,14 @@ pub async fn create(
     request: Request,
 ) -> Result<Json<WorkloadState>> {
     let id = id_for_request(&account, request.headers());
-    let form = Form::read(&lab, request, FormContent::FieldsOnly).await?;
-    let recipe = read_recipe(&lab, form.get("filter")).await?;
+    let content = background::form_content(request.headers());
+    let mut form = Form::read(&lab, request, content).await?;
     let given = form.get("filter").unwrap_or_default().to_owned();
     let tags = needs::parse_tags(form.get("tags").unwrap_or_default())?;
+    let recipe = match background::store_background(&lab, &id, &mut form).await? {
+        Some(recipe) => recipe,
+        None => read_recipe(&lab, form.get("filter")).await?,
+    };
     let is_for_album = form.get("results") == Some("versions");
     let default_name = || format!("{} {}", kinds::short_recipe(&recipe), &id[..6]);
     let name = form.get("workload_name").map_or_else(default_name, str::to_owned);
@@ -132,6 +136,7 @@ pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
     if AlgorithmCall::is_in(text) {
         return Ok(AlgorithmCall::parse(text)?.to_string());
     }
+    background::refuse_picture(text)?;
     let wrong = match parse_recipe(text) {
         Ok(recipe) => return Ok(recipe),
         Err(wrong) => wrong,

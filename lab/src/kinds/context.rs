@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use decoder::Decoder;
+use filters::Recipe;
 use lab_client::Client;
 use messages::Code;
 
-use crate::error::{Result, internal};
+use crate::error::{Result, explained, internal};
 use crate::studio::Studio;
 use crate::worker::algorithms::Algorithms;
 
@@ -39,6 +40,17 @@ impl JobContext {
             true => Ok(bytes),
             false => Err(internal("the server sent other bytes than it was asked for")),
         }
+    }
+
+    /// Reads a job's recipe, and fetches the picture that it has as its background, if any.
+    pub(super) async fn load_recipe(&self, text: &str) -> Result<Recipe> {
+        let recipe: Recipe = text.parse().map_err(|error| explained(&error))?;
+        let Some(hash) = recipe.missing_background() else { return Ok(recipe) };
+        let file = self.load(&store::hex(&hash)).await?;
+        let background = self.decoder.decode(&file).await.map_err(|error| explained(&error))?.decoded.raster;
+        crate::state::blocking(move || recipe.with_background(background))
+            .await?
+            .map_err(|error| explained(&error))
     }
 
     /// Stores bytes at the service, and returns their hash.

@@ -66,7 +66,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
 
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     let JobInput { hash, recipe, is_for_album, cuts_clip } = from_json(&input)?;
-    let recipe: Recipe = recipe.parse().map_err(|error| explained(&error))?;
+    let recipe = context.load_recipe(&recipe).await?;
     let file = context.load(&hash).await?;
     let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
     let (media, has_more_frames) = (picture.decoded.probe.media, picture.decoded.probe.frames_ignored);

@@ -163,7 +163,12 @@ pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool)
     }
     let cancelled = find_workload(sql, account, id, Ids::Listed)?;
     if forget {
-        for delete in ["DELETE FROM image WHERE workload = $1", "DELETE FROM workload WHERE id = $1"] {
+        // `part` also lists the workload's background.
+        for delete in [
+            "DELETE FROM part WHERE task = $1",
+            "DELETE FROM image WHERE workload = $1",
+            "DELETE FROM workload WHERE id = $1",
+        ] {
             sql.execute(delete, &[id.into()])?;
         }
     }

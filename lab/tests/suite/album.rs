@@ -76,6 +76,10 @@ fn an_albums_versions_are_made_by_the_service_and_verified() {
     let again = done(&["filter", "--all", "sepia+blur:2", "--lab", &url]);
     assert_eq!(again["already"].as_array().unwrap().len(), 5, "{again}");
 
+    // The image for a background goes to the service too.
+    let made = done(&["filter", "--all", "background:0.png", "--lab", &url]);
+    assert_eq!(done(&["verify", made["made"][0]["name"].as_str().unwrap()])["verified"], true);
+
     // Without a service the command fails as unreachable.
     let Service { process, .. } = &service;
     process.signal("KILL");

@@ -4,6 +4,7 @@
 
 mod album;
 mod algorithms;
+mod background;
 mod bad;
 mod bodies;
 mod classic;

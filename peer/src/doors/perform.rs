@@ -9,7 +9,6 @@ use std::io::ErrorKind;
 use std::process::Stdio;
 use std::time::Duration;
 
-use filters::RecipeError;
 use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
@@ -18,9 +17,9 @@ use super::{compare, folder, join, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
+use commands::load_recipe;
 use commands::ui::{Meter, Ui, picture};
 use decoder::Decoder;
-use decoder::explain::ExplainedError as _;
 
 /// How often the progress display is redrawn while the node reports nothing.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(50);
@@ -144,12 +143,8 @@ async fn run_door_task(
         DoorTask::Preview { request, out, width, beside } => {
             let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.try_into()?;
             let recipe = shown.recipe.as_deref().unwrap_or_default();
-            let options = PreviewOptions {
-                recipe: recipe.parse().map_err(|error: RecipeError| error.failure())?,
-                out,
-                width,
-                beside,
-            };
+            let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;
+            let options = PreviewOptions { recipe, out, width, beside };
             let (result, drawing) = preview::preview(shown, options, *ui, stop.clone()).await?;
             show_result(Reply::Previewed(result), drawing.as_deref(), ui)?;
         }

@@ -4,7 +4,7 @@
 mod central;
 mod floods;
 mod full_disk;
-mod helpers;
+pub mod helpers;
 mod homes;
 mod kills;
 mod liar;

@@ -1,6 +1,7 @@
 //! Images: adding, finding, filtering, checking and writing them.
 
 mod apply_in_rows;
+mod background;
 mod bring;
 pub mod clips;
 mod decoder;

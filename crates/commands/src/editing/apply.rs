@@ -117,3 +117,13 @@ pub fn explain_missing_style(failure: Failure, feature: PictureFeature, name: &s
     let message = format!("there is no style and no image {}", quote_if_needed(name));
     Failure::new(Code::NotFound, message, unknown.hint())
 }
+
+/// The same for `background:`, where the name may be that of a mistyped colour.
+pub fn explain_missing_background(failure: Failure, name: &str) -> Failure {
+    let Err(unknown) = format!("background:{name}").parse::<Recipe>() else { return failure };
+    if failure.code != Code::NotFound || name.contains('.') {
+        return failure;
+    }
+    let message = format!("there is no colour and no image {}", quote_if_needed(name));
+    Failure::new(Code::NotFound, message, unknown.hint())
+}

@@ -12,6 +12,7 @@ use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{Draft, Recipe, RecipeError};
 use lab_client::{AlgorithmCall, Client, File, FileStatus};
+use node::together::load_background;
 use tokio::sync::OnceCell;
 
 use crate::editing::versions::{
@@ -38,6 +39,14 @@ impl Order {
         match names_algorithm(text) {
             true => AlgorithmCall::parse(text).map(Order::Algorithm),
             false => read_recipe(node, album, text).await.map(Order::Filters),
+        }
+    }
+
+    /// Gives the recipe the image of the album that it names by its hash.
+    pub async fn with_background(self, node: &Handle, album: AlbumId) -> Result<Order> {
+        match self {
+            Order::Filters(recipe) => load_background(node, album, recipe).await.map(Order::Filters),
+            Order::Algorithm(_) => Ok(self),
         }
     }
 }
@@ -69,7 +78,7 @@ pub struct Lab {
 
 impl Lab {
     /// Creates a workload at the service, which gets the images one by one.
-    pub async fn open(url: &str, order: Order) -> Result<Lab> {
+    pub async fn open(node: &Handle, url: &str, order: Order) -> Result<Lab> {
         // Without a path, the user's own file with the login is read.
         let login_file = None;
         let client = lab_client::sign_in(url, login_file).await?;
@@ -79,7 +88,13 @@ impl Lab {
             Order::Algorithm(AlgorithmCall { name, text }) => format!("{name}:{text}"),
         };
         let fields = serde_json::json!({ "filter": filter, "results": "versions", "workload_name": "album" });
-        let response = client.post("/workloads", "application/json", fields.to_string().as_bytes()).await?;
+        let response = if let Order::Filters(recipe) = &order
+            && let Some(hash) = recipe.background_file().map(BlobHash)
+        {
+            post_with_background(&client, recipe, hash, &read_image_bytes(node, hash).await?).await?
+        } else {
+            client.post("/workloads", "application/json", fields.to_string().as_bytes()).await?
+        };
         let workload_id = response.json::<lab_client::Workload>().await?.workload_id;
         Ok(Lab { client, workload_id, order, comparison: Arc::default() })
     }
@@ -231,6 +246,23 @@ impl Lab {
             tracing::warn!("{failure}");
         }
     }
+}
+
+/// Creates the workload by a multipart form, which has the file of the recipe's background.
+async fn post_with_background(
+    client: &Client,
+    recipe: &Recipe,
+    hash: BlobHash,
+    file: &[u8],
+) -> Result<lab_client::Answer> {
+    // No file contains its own hash.
+    let boundary = hash.hex();
+    let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
+    let fields = [("filter", &*recipe.to_string()), ("results", "versions"), ("workload_name", "album")]
+        .map(|(name, text)| format!("{}\r\n\r\n{text}\r\n", part(name)));
+    let head = format!("{}{}; filename=\"background\"\r\n\r\n", fields.concat(), part("background"));
+    let form = [head.as_bytes(), file, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
+    client.post("/workloads", &format!("multipart/form-data; boundary={boundary}"), &form).await
 }
 
 /// Compares what the service and this machine make, unless that was done before. Returns `false` if `compare` does, which

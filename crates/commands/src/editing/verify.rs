@@ -7,7 +7,7 @@ use decoder::explain::ExplainedError as _;
 use lab_client::AlgorithmCall;
 use messages::{Difference, Step};
 use node::verify_clip::check_clip;
-use node::verify_version::{CheckResult, check_version, checkable_recipe};
+use node::verify_version::{CheckResult, check_version, checkable_recipe, recipe_with_background};
 
 use crate::editing::versions::{blocking_decoder, open_clip, progress_reporter, read_image_bytes};
 use crate::prelude::*;
@@ -113,19 +113,21 @@ async fn make_again_and_compare(
     let source_bytes = read_image_bytes(node, version.source).await?;
     // A clip is a picture that moves, and is checked frame by frame.
     let is_clip = versions::clip::is_clip_engine(&version.pixel_engine);
-    let clip = if is_clip { open_clip(node, &source_bytes, progress_sender).await } else { Ok(None) };
     let decode = blocking_decoder(node, progress_sender);
+    let (runtime, node, sender) = (tokio::runtime::Handle::current(), node.clone(), progress_sender.clone());
     let mut report_progress = progress_reporter(progress_sender);
-    let (blobs, stated_version) = (node.blobs.clone(), version.clone());
+    let stated_version = version.clone();
     let make_again = move || {
         // Tells whether this machine computes the same pixels as all others.
         let self_test = codec::selftest::here();
         let stated = (&stated_version, &hash);
+        let read_file = |hash: &BlobHash| node.blobs.read(&hash.0).ok();
         if is_clip {
-            return check_clip(self_test, stated, clip, &mut report_progress);
+            let recipe = recipe_with_background(&stated_version, &read_file, &decode)?;
+            let clip = runtime.block_on(open_clip(&node, &source_bytes, &sender));
+            return check_clip(self_test, stated, recipe, clip, &mut report_progress);
         }
-        let read_version_file = || blobs.read(&hash.0).ok();
-        check_version(self_test, stated, &source_bytes, &read_version_file, &decode, &mut report_progress)
+        check_version(self_test, stated, &source_bytes, &read_file, &decode, &mut report_progress)
     };
     blocking(make_again).await.map_err(|error| error.failure())
 }

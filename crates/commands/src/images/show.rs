@@ -2,8 +2,12 @@
 //! prompt draws it. `preview`, `compare` and the gallery ask for files in the same way.
 
 use crdt::ImageView;
+use decoder::Decoder;
+use decoder::explain::{self, ExplainedError as _};
+use filters::{Recipe, RecipeError};
 use node::blobs::discard_if_damaged;
 
+use crate::api::PictureOf;
 use crate::editing::versions::read_recipe;
 use crate::images::files::lend_copy;
 use crate::prelude::*;
@@ -210,4 +214,25 @@ impl ShownImage {
         }
         text
     }
+}
+
+/// Reads a recipe that the node has completed, for a process that applies it itself. If the recipe has an image of the album as its
+/// background, `ask_node` is asked for that image's file, which is then decoded.
+pub async fn load_recipe<Answer: Future<Output = Result<ShownImage>>>(
+    text: &str,
+    album: &str,
+    decoder: &Decoder,
+    ask_node: impl FnOnce(PictureOf) -> Answer,
+) -> Result<Recipe> {
+    let recipe: Recipe = text.parse().map_err(|error: RecipeError| error.failure())?;
+    let Some(hash) = recipe.missing_background().map(BlobHash) else { return Ok(recipe) };
+    let request = PictureOf { album: Some(album.to_owned()), hash: hash.hex(), whole: true, recipe: None };
+    let PictureFile { name, path, preview, .. } = ask_node(request).await?.image;
+    if preview {
+        return Err(not_downloaded(&name));
+    }
+    let bytes_max = decoder.limits().codec.file_bytes_max;
+    let file = blocking(move || explain::read_file(path.as_ref(), bytes_max)).await?;
+    let background = decoder.decode(&file).await.map_err(|error| error.failure_of(&name))?.decoded.raster;
+    blocking(move || recipe.with_background(background)).await.map_err(|error| error.failure_of(&name))
 }

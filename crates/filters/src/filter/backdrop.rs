@@ -21,7 +21,7 @@ const MASK_MAX: u32 = 65_535;
 pub struct Backdrop(InnerFilter);
 
 impl Backdrop {
-    /// `None` for a step that moves pixels, and for another `backdrop`.
+    /// `None` for a step that moves pixels, for another `backdrop`, and for `background`.
     pub fn new(step: Step) -> Option<Backdrop> {
         match step {
             Step::Flip(_) | Step::Rotate(_) | Step::Crop(_) | Step::Resize(_) => None,

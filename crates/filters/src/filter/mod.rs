@@ -12,6 +12,7 @@
 
 pub(crate) mod autolevels;
 pub(crate) mod backdrop;
+pub(crate) mod background;
 pub(crate) mod blur;
 pub(crate) mod box_mean;
 pub(crate) mod brightness;

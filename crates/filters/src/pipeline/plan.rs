@@ -10,11 +10,13 @@
 //! Most methods only pass the call on to the filter, with what the plan knows of the picture.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use crate::error::FilterError;
 use crate::filter::Picture;
 use crate::memory::Memory;
-use crate::raster::Shape;
+use crate::raster::{Raster, Shape};
+use crate::resize::Fit;
 use crate::sample::Depth;
 use crate::step::{PreparedStep, Step};
 use crate::survey::Survey;
@@ -33,6 +35,22 @@ impl Plan {
         let result = step.shape(source)?;
         let picture = Picture { source, result, bits };
         Ok(Plan { step, picture, prepared_step: PreparedStep::new(&step, &picture) })
+    }
+
+    /// Scales to exactly this width and height, which a step of a recipe does only if the proportions allow it.
+    pub fn resize_to(source: Shape, [width, height]: [u32; 2], bits: u8) -> Plan {
+        let step = Step::Resize(Fit { width, height });
+        let picture = Picture { source, result: Shape { width, height, ..source }, bits };
+        Plan { step, picture, prepared_step: PreparedStep::new(&step, &picture) }
+    }
+
+    /// Gives the recipe's background to a step that names a picture as one. Other steps ignore it.
+    pub fn set_background(&mut self, picture: &Arc<Raster>) {
+        if let PreparedStep::Background(background, tables) = &mut self.prepared_step
+            && background.picture_id().is_some()
+        {
+            tables.picture = Some(picture.clone());
+        }
     }
 
     /// An empty survey, if the step needs one of the whole picture before its first band.
@@ -125,9 +143,9 @@ mod tests {
         "sharpen:2,1.5", "gamma:2.2", "levels:30,200,0.7", "posterize:5", "threshold:128", "autolevels",
         "autolevels:9", "equalize", "clahe:3,1", "clahe:2,3", "vignette:70", "transfer:60,2,-5,20,3,5",
         "edges", "box:1", "box:9", "median:1", "median:6", "oil:1,3", "oil:5", "kuwahara:1", "kuwahara:7",
-        "style:starry", "backdrop:blur:0.7", "pixelate:4", "flip:h", "flip:v", "cartoon:1", "cartoon",
-        "pencil:0.9", "pencil:9", "rotate:90", "rotate:180", "rotate:270", "rotate:0", "rotate:-7.5",
-        "rotate:123.456", "crop:0,1,1,2", "resize:7x9",
+        "style:starry", "backdrop:blur:0.7", "background:none", "pixelate:4", "flip:h", "flip:v",
+        "cartoon:1", "cartoon", "pencil:0.9", "pencil:9", "rotate:90", "rotate:180", "rotate:270",
+        "rotate:0", "rotate:-7.5", "rotate:123.456", "crop:0,1,1,2", "resize:7x9",
     ];
 
     /// The steps of `STEPS`, and the recipes in each filter's `GOLDEN`.

@@ -23,7 +23,7 @@ pub(crate) enum Survey {
     Tiles(Tiles),
     /// Sums over the colours: for `transfer`.
     Moments(Moments),
-    /// A small copy of the picture: for `style`.
+    /// A small copy of the picture: for `style` and `background`.
     Sketch(Sketch),
     /// For `backdrop`: the survey of its inner filter, if that needs one, and a small copy to find a person in.
     Backdrop(Box<Option<Survey>>, Sketch),

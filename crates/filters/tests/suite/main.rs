@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod background;
 mod golden;
 mod laws;
 mod opencv;

@@ -4,12 +4,14 @@
 //! | module | job |
 //! |---|---|
 //! | `asker` | asks other machines for rows, and joins them |
+//! | `background` | finds the image that a recipe puts behind a person |
 //! | `helper` | makes rows for other machines |
 //! | `known_helpers` | remembers who offers help, and who has sent wrong pixels |
 //! | `prepared_picture`, `result_rows` | make rows on this machine, and turn them into bytes and back |
 //! | `stage_result`, `stage_results` | make the picture that members have voted for on a live stage |
 
 mod asker;
+mod background;
 mod helper;
 mod known_helpers;
 pub mod limits;
@@ -21,6 +23,7 @@ mod stage_results;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use asker::{Helper, MadePart, SharedWork};
+pub use background::load_background;
 pub use helper::HelperService;
 pub use known_helpers::KnownHelpers;
 pub use stage_result::{ResultProgress, StageResult, Strip};

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use versions::Version;
 
 use super::asker::{Helper, MadePart, SharedWork};
-use super::lock;
+use super::{load_background, lock};
 use crate::blobs::blocking;
 use crate::news;
 use crate::run::Handle;
@@ -92,6 +92,7 @@ impl StageResult {
     /// Makes the result. If that fails, the version stays `None`.
     async fn make(&self, node: &Handle, album: AlbumId, name: &str) -> Option<()> {
         let recipe: Recipe = self.recipe.parse().ok()?;
+        let recipe = load_background(node, album, recipe).await.ok()?;
         let (blobs, image) = (node.blobs.clone(), self.image);
         let file = blocking(move || blobs.read(&image.0)).await.ok()?;
         let own_device = node

@@ -8,23 +8,24 @@ use codec::{CodecError, SelfTest};
 use crdt::fact::Version;
 use crdt::id::BlobHash;
 use decoder::DecodeError;
-use filters::FilterError;
+use filters::{FilterError, Recipe};
 use messages::Difference;
 use versions::VersionError;
 use versions::clip::{OpenedClip, make};
 
-use crate::verify_version::{CheckResult, Mismatch, checkable_recipe, explain_undecodable_source};
+use crate::verify_version::{CheckResult, Mismatch, explain_undecodable_source};
 
-/// Makes a clip again and compares it, as [`check_version`](crate::verify_version::check_version) does with a picture. `source` is
-/// `None` if it is not animated.
+/// Makes a clip again and compares it, as [`check_version`](crate::verify_version::check_version) does with a picture. `recipe` is
+/// what [`recipe_with_background`](crate::verify_version::recipe_with_background) gave. `source` is `None` if it is not animated.
 /// Fails if the decoder cannot work or `report_progress` stops the check. Then nothing is known about the version.
 pub fn check_clip(
     self_test: &SelfTest,
     (version, hash): (&Version, &BlobHash),
+    recipe: Result<Recipe, String>,
     source: Result<Option<OpenedClip>, VersionError>,
     report_progress: &mut dyn FnMut(u64, u64) -> ControlFlow<()>,
 ) -> Result<CheckResult, VersionError> {
-    let recipe = match checkable_recipe(version) {
+    let recipe = match recipe {
         Ok(recipe) => recipe,
         Err(why) => return Ok(CheckResult::Unknown(why)),
     };

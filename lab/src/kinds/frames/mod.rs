@@ -156,11 +156,12 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
 }
 
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
-    let parse = |recipe: String| recipe.parse::<Recipe>().map_err(|error| explained(&error));
     match from_json(&input)? {
-        JobInput::Cut { hash, recipe } => cut::cut_film(&hash, parse(recipe)?, &context).await,
+        JobInput::Cut { hash, recipe } => {
+            cut::cut_film(&hash, context.load_recipe(&recipe).await?, &context).await
+        }
         JobInput::Paint { recipe, piece } => {
-            let recipe = parse(recipe)?;
+            let recipe = context.load_recipe(&recipe).await?;
             on_thread(&context, move |store| paint(recipe, piece, store)).await.map(to_json)
         }
         JobInput::Join { hash, source, frames } => {

@@ -18,11 +18,11 @@ use filters::{Draft, Progress, Recipe, RecipeError};
 use tokio_util::sync::CancellationToken;
 
 use self::clip::ClipKind;
-use super::image_file::{decode_file, media_for};
+use super::image_file::{decode_file, media_for, read_file};
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
-use commands::apply::{Apply, explain_missing_style};
+use commands::apply::{Apply, explain_missing_background, explain_missing_style};
 use commands::paths;
 use commands::ui::Ui;
 use decoder::Decoder;
@@ -118,10 +118,20 @@ fn still_format(from: &Path, to: &Path, clip_kind: Option<ClipKind>) -> Result<O
 /// Makes the final recipe of the typed one. A step such as `transfer:sunset.jpg` names another picture: that one is decoded, and
 /// the final step has only what the filter takes from it. Returns `None` if it was cancelled.
 async fn complete_recipe(
-    draft: Draft,
+    mut draft: Draft,
     decoder: &Decoder,
     stop: &CancellationToken,
 ) -> Result<Option<Recipe>> {
+    if let Some(path) = draft.background_name() {
+        let strip_gps = false;
+        let file = read_file(decoder, Path::new(path), strip_gps).await;
+        let (file, _) = file.map_err(|failure| explain_missing_background(failure, path))?;
+        let background = tokio::select! {
+            picture = decoder.decode(&file) => picture.map_err(|error| error.failure_of(path))?,
+            () = stop.cancelled() => return Ok(None),
+        };
+        draft.set_background(blake3::hash(&file).into(), Some(background.decoded.raster));
+    }
     let mut steps = Vec::new();
     for (feature, path) in draft.pictures() {
         let named_picture = tokio::select! {

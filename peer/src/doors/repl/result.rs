@@ -3,9 +3,9 @@
 
 use commands::api::{Picture, Result, ShownImage, Stage, StageAct, StageState};
 use commands::control::Control;
+use commands::load_recipe;
 use commands::ui::Ui;
-use decoder::explain::ExplainedError as _;
-use filters::{Recipe, RecipeError};
+use decoder::Decoder;
 use tokio_util::sync::CancellationToken;
 
 use crate::doors::preview::{self, PreviewOptions};
@@ -23,8 +23,8 @@ pub async fn draw_winner(
     let stage_request = Stage { album: album.clone(), act: StageAct::Look };
     let stage: Box<StageState> = control.get(stage_request).await?;
     let Some(name) = stage.image else { return Ok(None) };
-    let recipe: Recipe = recipe.parse().map_err(|error: RecipeError| error.failure())?;
     let shown: ShownImage = control.get(Picture { album, name, ..Picture::default() }).await?;
+    let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;
     let options = PreviewOptions { recipe, out: None, width: Some(COLUMNS), beside: false };
     // Nobody has asked for this drawing, so show no progress.
     let quiet_ui = Ui { json: false, has_person: false, ..ui };

@@ -351,7 +351,7 @@ fn a_filter_is_seen_before_it_is_made() {
     let browser = gallery.enter();
     let hash = these(&alice, &["1.bmp"])[0]["hash"].as_str().unwrap().to_owned();
     let looked = |recipe: &str| browser.get(&format!("filtered/{hash}?recipe={recipe}"));
-    for recipe in ["invert", "resize:2x1%2Binvert", "transfer:1.bmp"] {
+    for recipe in ["invert", "resize:2x1%2Binvert", "transfer:1.bmp", "background:1.bmp"] {
         let answer = looked(recipe);
         assert_eq!((answer.status, answer.head("content-type")), (200, "image/jpeg"), "{recipe}");
         codec::decode(&answer.body, &codec::Limits::default()).unwrap();

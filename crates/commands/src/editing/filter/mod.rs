@@ -15,7 +15,7 @@ mod report;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{Draft, FilterError};
-use node::together::SharedWork;
+use node::together::{SharedWork, load_background};
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
@@ -155,6 +155,7 @@ impl Command for Filter {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
+        let recipe = load_background(node, id, recipe).await?;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let (source_name, source) = find_source(node, id, self.name).await?;
         let version = match self.together {
@@ -178,10 +179,10 @@ impl Command for FilterAtLab {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;
         let id = require_right_to_add(node, album.clone()).await?;
-        let order = Order::read(node, album.as_deref(), &recipe).await?;
+        let order = Order::read(node, album.as_deref(), &recipe).await?.with_background(node, id).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
         let (source_name, source) = find_source(node, id, name).await?;
-        let lab = Lab::open(&lab, order).await?;
+        let lab = Lab::open(node, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
         lab.leave().await;
@@ -248,12 +249,13 @@ impl FilterMany {
             Some(_) => Order::read(node, self.album.as_deref(), &self.recipe).await?,
             None => Order::Filters(read_recipe(node, self.album.as_deref(), &self.recipe).await?),
         };
+        let order = order.with_background(node, id).await?;
         let recipe_text = order.to_string();
         let select = self.select;
         let find_images = move |node: &mut Node| plan(node, album_here(node, id)?, &select, recipe_text);
         let (mut report, images) = node.with(find_images).await??;
         let maker = match (&self.lab, order) {
-            (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(url, order).await?),
+            (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(node, url, order).await?),
             (None, Order::Filters(recipe)) if self.together => {
                 let image_count = images.len() as u64;
                 VersionMaker::Together(SharedWork::begin(node, id, recipe, image_count).await)

@@ -148,6 +148,10 @@ impl Command for Stage {
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
             }
             StageAct::Vote { recipe } => {
+                // A recipe that names an image was proposed with numbers in place of the name.
+                let recipe = read_recipe(node, album_label.as_deref(), &recipe)
+                    .await
+                    .map_or(recipe, |it| it.to_string());
                 let vote = node.with(move |node| parse_vote(node, id, &recipe)).await??;
                 act_on_stage(node, id, vote).await?;
             }
@@ -235,7 +239,7 @@ async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
     Ok(())
 }
 
-/// Reads what somebody votes for: a recipe, or its number in the list.
+/// Reads what somebody votes for: a recipe in its canonical text, or its number in the list.
 fn parse_vote(node: &mut Node, id: AlbumId, typed: &str) -> Result<stage::MemberAct> {
     let show = node
         .stages
@@ -249,11 +253,7 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str) -> Result<stage::Member
     let index = typed.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
     let recipe = match index.and_then(|index| round.proposed.get(index)) {
         Some(numbered_recipe) => numbered_recipe.clone(),
-        // In its normal form: `Blur:2` and `blur:2` are the same recipe.
-        None => match typed.parse::<filters::Recipe>() {
-            Ok(recipe) => recipe.to_string(),
-            Err(_) => typed.to_owned(),
-        },
+        None => typed.to_owned(),
     };
     // If the vote is over, that is what the user learns instead.
     if round.is_open && !round.proposed.contains(&recipe) {

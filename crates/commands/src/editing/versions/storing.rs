@@ -69,9 +69,10 @@ fn version_name(source: &str, recipe: &str, extension: &str) -> String {
         _ => source,
     };
     let step_in_name = |step: &str| {
-        // Numbers that nobody typed are left out: those of `transfer`, and the 100 letters that describe a style.
+        // Numbers that nobody typed are left out: those of `transfer`, the 100 letters that describe a style, and the hashes of
+        // a background.
         let typed_part = match step.rsplit_once(':') {
-            Some((filter, numbers)) if filter.ends_with("transfer") || numbers.len() >= 100 => filter,
+            Some((filter, numbers)) if filter.ends_with("transfer") || numbers.len() >= 64 => filter,
             _ => step,
         };
         typed_part.replace([':', ','], "-")

@@ -45,14 +45,21 @@ impl HelperService {
         }
         // Free the old picture first: its memory may be needed for this one.
         *lock(&self.last_picture) = None;
-        let file =
-            tools.handle.blobs.read(&request.image.0).map_err(|_| denied("the image is damaged here"))?;
-        let source = (tools.decode)(&file).map_err(refusal_of_error)?;
+        let decode = |hash: [u8; 32]| {
+            let file = tools.handle.blobs.read(&hash).map_err(|_| denied("the image is damaged here"))?;
+            (tools.decode)(&file).map_err(refusal_of_error)
+        };
+        let mut recipe = recipe.clone();
+        if let Some(hash) = recipe.missing_background() {
+            let background = decode(hash)?.decoded.raster;
+            recipe = recipe.with_background(background).map_err(|error| refusal_of_error(error.into()))?;
+        }
+        let source = decode(request.image.0)?;
         // The pixel engine names the releases of the decoder and the filters. With another one the rows might not fit the others.
         if source.decoded.probe.pixel_engine() != request.pixel_engine {
             return Err(denied("this program makes other pixels"));
         }
-        let picture = Arc::new(PreparedPicture::new(source, recipe.clone()).map_err(refusal_of_error)?);
+        let picture = Arc::new(PreparedPicture::new(source, recipe).map_err(refusal_of_error)?);
         *lock(&self.last_picture) =
             Some(LastPicture { image: request.image, picture: picture.clone(), last_used: Instant::now() });
         Ok(picture)

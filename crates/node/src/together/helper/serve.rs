@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use ::together::{AnswerFrame, Refusal, RowsRequest};
 use crdt::fact::Role;
-use crdt::id::PublicKey;
+use crdt::id::{BlobHash, PublicKey};
+use filters::Recipe;
 use net::{Policy as _, Responder};
 use tokio::time::interval;
 
@@ -50,17 +51,21 @@ impl Node {
         let album = self.engine.album(&request.album).ok_or_else(nothing)?;
         let may_ask = self.config.share_work && self.gate.may_read(&peer, &request.album);
         let is_image_here =
-            || !album.images_of_blob(&request.image).is_empty() && self.engine.is_here(&request.image);
+            |image: &BlobHash| !album.images_of_blob(image).is_empty() && self.engine.is_here(image);
         // On a stage, members vote on a style (a recipe) for an image. The result is made for all members, also for viewers.
         let show = self.stages.of(&request.album).and_then(|stage| stage.show());
         let is_stage_result = show.is_some_and(|show| {
             show.image == request.image && show.style.as_deref() == Some(&request.recipe)
         });
         let has_right = album.role_of(&user) >= Role::Contributor || is_stage_result;
-        if !may_ask || !has_right || !is_image_here() {
+        if !may_ask || !has_right || !is_image_here(&request.image) {
             return Err(nothing());
         }
-        let recipe = request.recipe.parse().map_err(|_| denied("the recipe is not known here"))?;
+        let recipe: Recipe = request.recipe.parse().map_err(|_| denied("the recipe is not known here"))?;
+        // The rows show the background, so it must be an image that the asker may see.
+        if recipe.background_file().is_some_and(|file| !is_image_here(&BlobHash(file))) {
+            return Err(nothing());
+        }
         let purpose = if is_stage_result { Purpose::StageResult } else { Purpose::Version };
         Ok(RowsTask { request, recipe, purpose })
     }

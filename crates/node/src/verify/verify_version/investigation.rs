@@ -19,15 +19,14 @@ use filters::{FilterError, Raster, Recipe};
 use messages::{Difference, Step};
 use versions::VersionError;
 
-use super::{CheckResult, Decode, Mismatch, PROGRESS_PER_STEP, ReportProgress};
+use super::{CheckResult, Decode, Mismatch, PROGRESS_PER_STEP, ReadFile, ReportProgress};
 
 /// A version that is not as stated. It is made again step by step, to find out what is wrong.
 pub(super) struct Investigation<'a> {
     pub(super) version: &'a Version,
     /// The hash of the version's file.
     pub(super) hash: &'a BlobHash,
-    /// Reads that file; `None` if it is not here.
-    pub(super) read_file: &'a dyn Fn() -> Option<Vec<u8>>,
+    pub(super) read_file: &'a ReadFile<'a>,
     pub(super) recipe: &'a Recipe,
     pub(super) decode: &'a Decode<'a>,
 }
@@ -86,7 +85,7 @@ impl Investigation<'_> {
 
     /// Says what the version's file shows. `None` if that cannot be told, for example because the file is not here.
     fn describe_file(&self, results: &[StepResult]) -> Option<String> {
-        let bytes = (self.read_file)()?;
+        let bytes = (self.read_file)(self.hash)?;
         let shown_pixels = match (self.decode)(&bytes) {
             Ok(picture) => picture.decoded.raster.pixel_hash(),
             Err(VersionError::Decode(DecodeError::File(error))) if error.code() != "too_large" => {
@@ -129,8 +128,7 @@ impl Investigation<'_> {
         let mut results = vec![result_of(&source.decoded.raster)];
         let mut last_raster: Option<Raster> = None;
         let total = self.recipe.steps().len() as u64 * PROGRESS_PER_STEP;
-        for (index, step) in (0..).zip(self.recipe.steps()) {
-            let single_step: Recipe = step.to_string().parse().expect("a step is a recipe");
+        for (index, single_step) in (0..).zip(self.recipe.single_steps()) {
             let input = last_raster.as_ref().unwrap_or(&source.decoded.raster);
             let mut report_step = |progress: filters::Progress| {
                 let done = progress.done * PROGRESS_PER_STEP / progress.total.max(1);

@@ -60,6 +60,34 @@ pub fn checkable_recipe(version: &Version) -> Result<Recipe, String> {
     }
 }
 
+/// [`checkable_recipe`], with the picture that it names as its background. Fails if the decoder cannot work or is stopped.
+///
+/// A version does not state which decoder read its background. So if that cannot be read here, or gives other pixels, nothing is
+/// proved.
+pub fn recipe_with_background(
+    version: &Version,
+    read_file: &ReadFile<'_>,
+    decode: &Decode<'_>,
+) -> Result<Result<Recipe, String>, VersionError> {
+    let recipe = checkable_recipe(version);
+    let Some(hash) = recipe.as_ref().ok().and_then(Recipe::background_file) else { return Ok(recipe) };
+    let Some(file) = read_file(&BlobHash(hash)) else {
+        return Ok(Err("the image that is its background is not downloaded".to_owned()));
+    };
+    let background = match decode(&file) {
+        Ok(picture) => picture.decoded.raster,
+        Err(VersionError::Decode(
+            error @ (DecodeError::File(_) | DecodeError::Memory | DecodeError::Time),
+        )) => {
+            return Ok(Err(format!("its background: {error}")));
+        }
+        Err(error) => return Err(error),
+    };
+    Ok(recipe.and_then(|recipe| recipe.with_background(background).map_err(|error| error.to_string())))
+}
+
+/// Reads the stored file with this hash; `None` if it is not here.
+pub type ReadFile<'a> = dyn Fn(&BlobHash) -> Option<Vec<u8>> + 'a;
 /// Decodes a file into a picture.
 pub type Decode<'a> = dyn Fn(&[u8]) -> Result<Picture, VersionError> + 'a;
 /// Called with the part of the work that is done, and the whole. It can stop the work. If a version is not as stated,
@@ -67,19 +95,19 @@ pub type Decode<'a> = dyn Fn(&[u8]) -> Result<Picture, VersionError> + 'a;
 pub type ReportProgress<'a> = dyn FnMut(u64, u64) -> ControlFlow<()> + 'a;
 
 /// Makes a version again and compares it with what its author states. `hash` is that of the version's file. `read_file`
-/// returns the file's bytes, which are read only if they can tell more. The result is [`CheckResult::Unknown`] if
+/// is asked for that file only if it can tell more, and for the background if there is one. The result is [`CheckResult::Unknown`] if
 /// `self_test` has found that this process computes otherwise than others.
 /// Fails if the encoder fails, the decoder cannot work, or `report_progress` stops the work: then nothing is known.
 pub fn check_version(
     self_test: &SelfTest,
     (version, hash): (&Version, &BlobHash),
     source: &[u8],
-    read_file: &dyn Fn() -> Option<Vec<u8>>,
+    read_file: &ReadFile<'_>,
     decode: &Decode<'_>,
     report_progress: &mut ReportProgress<'_>,
 ) -> Result<CheckResult, VersionError> {
     // 1. Make sure that this program computes as the author's did, and decode the source.
-    let recipe = match checkable_recipe(version) {
+    let recipe = match recipe_with_background(version, read_file, decode)? {
         Ok(recipe) => recipe,
         Err(why) => return Ok(CheckResult::Unknown(why)),
     };

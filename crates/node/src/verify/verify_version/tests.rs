@@ -51,7 +51,7 @@ fn check_with(
     source: &[u8],
     file: &[u8],
 ) -> CheckResult {
-    check_version(self_test, (version, hash), source, &|| Some(file.to_vec()), &decode, &mut go_on).unwrap()
+    check_version(self_test, (version, hash), source, &|_| Some(file.to_vec()), &decode, &mut go_on).unwrap()
 }
 
 /// Bob states a recipe and sends what only some of its steps make. The missing step is named, separately for the
@@ -151,7 +151,7 @@ fn what_a_file_shows_is_told_as_far_as_it_can_be_known() {
     );
     let hash = BlobHash([9; 32]);
     let self_test = SelfTest::default();
-    let away = check_version(&self_test, (&version, &hash), &png, &|| None, &decode, &mut go_on).unwrap();
+    let away = check_version(&self_test, (&version, &hash), &png, &|_| None, &decode, &mut go_on).unwrap();
     assert_eq!(away, unexplained());
 }
 
@@ -203,7 +203,7 @@ fn a_decoder_that_fails_is_no_proof() {
     let hash = BlobHash(*blake3::hash(&file).as_bytes());
     let judged = |error: DecodeError| {
         let fails = move |_: &[u8]| Err(VersionError::Decode(error.clone()));
-        check_version(&SelfTest::default(), (&version, &hash), &png, &|| None, &fails, &mut go_on)
+        check_version(&SelfTest::default(), (&version, &hash), &png, &|_| None, &fails, &mut go_on)
     };
     for error in [DecodeError::Memory, DecodeError::Time] {
         assert!(matches!(judged(error), Ok(CheckResult::Unknown(_))));
@@ -292,4 +292,38 @@ fn a_finding_stands_for_just_this_claim() {
         change(&mut other);
         assert_eq!(findings.get(&other, &hash), None);
     }
+}
+
+/// A version with another image behind its person is checked with that image, and never called false for the lack of it.
+#[test]
+fn a_background_is_needed_as_it_was_decoded() {
+    let (source, background) = (source(Media::Png), source(Media::Jpeg));
+    let background_hash = BlobHash(*blake3::hash(&background).as_bytes());
+    let mut draft: filters::Draft = "background:beach.jpg+invert".parse().unwrap();
+    draft.set_background(background_hash.0, Some(decode(&background).unwrap().decoded.raster));
+    let recipe = draft.finish(|_| Err(filters::RecipeError::Empty)).unwrap();
+    let check = |applied: &Recipe, stored_background: Option<&[u8]>| {
+        let decoded = decode(&source).unwrap().decoded;
+        let made = versions::make(&SelfTest::default(), &decoded, applied, None, &mut go_on).unwrap();
+        let version = Version {
+            source: BlobHash(*blake3::hash(&source).as_bytes()),
+            recipe: recipe.to_string(),
+            pixel_engine: made.pixel_engine,
+            encoder: made.encoder,
+            pixels: Digest(made.pixels),
+        };
+        let stated = (&version, &BlobHash(*blake3::hash(&made.bytes).as_bytes()));
+        let read =
+            |hash: &BlobHash| stored_background.filter(|_| *hash == background_hash).map(<[u8]>::to_vec);
+        check_version(&SelfTest::default(), stated, &source, &read, &decode, &mut go_on).unwrap()
+    };
+    assert_eq!(check(&recipe, Some(&background)), CheckResult::AsStated);
+    for not_the_background in [None, Some(&source[..]), Some(&b"no picture"[..])] {
+        assert!(matches!(check(&recipe, not_the_background), CheckResult::Unknown(_)));
+    }
+    let first_step = recipe.single_steps().next().unwrap();
+    let CheckResult::NotAsStated(lie) = check(&first_step, Some(&background)) else {
+        panic!("believed")
+    };
+    assert_eq!(lie.step.unwrap().recipe, "invert");
 }

@@ -2,10 +2,10 @@
 //!
 //! Only a *version* can: an image that states from which source and by which recipe of filters it was made. If its file is here,
 //! it is checked once, by making it again. If its file is missing and no peer will send it soon, it is made here. Both need the
-//! source's file.
+//! source's file, and that of the background if the recipe names one.
 
 use crdt::fact::{Fact, Image};
-use crdt::id::{AlbumId, UserId};
+use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, FactId};
 
 use super::task::AuditTask;
@@ -38,10 +38,8 @@ impl Node {
 
     /// What an entry needs that `user` has added. Only versions can need anything.
     pub(super) fn need_of_entry(&self, album: &Album, id: FactId, image: &Image, user: UserId) -> Need {
-        let Some(version) = image.version.as_deref().filter(|version| checkable_recipe(version).is_ok())
-        else {
-            return Need::Nothing;
-        };
+        let Some(version) = image.version.as_deref() else { return Need::Nothing };
+        let Ok(recipe) = checkable_recipe(version) else { return Need::Nothing };
         let is_as_stated = self.findings.get(version, &image.hash);
         let missing = !self.engine.is_here(&image.hash);
         // Without an account nothing is checked: then every version counts as this user's own.
@@ -57,7 +55,8 @@ impl Node {
         if needs_nothing || self.audit.uncheckable.contains(&Claim::of(version, &image.hash)) {
             return Need::Nothing;
         }
-        if !self.engine.is_here(&version.source) {
+        let mut needed_files = recipe.background_file().map(BlobHash).into_iter().chain([version.source]);
+        if !needed_files.all(|hash| self.engine.is_here(&hash)) {
             return Need::Wait;
         }
         // A download uses a peer's connection, and making a version takes about a second of this machine. So a version

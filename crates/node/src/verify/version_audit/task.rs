@@ -18,7 +18,7 @@ use versions::VersionError;
 use super::stoppable::{StoppableClipOpener, StoppableDecoder};
 use crate::activity::RunningCommands;
 use crate::verify_clip::check_clip;
-use crate::verify_version::{CheckResult, Mismatch, check_version, checkable_recipe};
+use crate::verify_version::{CheckResult, Mismatch, check_version, recipe_with_background};
 
 /// How often a paused task looks whether the commands have ended.
 const COMMANDS_CHECK_INTERVAL: Duration = Duration::from_millis(10);
@@ -76,11 +76,12 @@ impl AuditTools {
 
     fn check(&self, task: &AuditTask, source: &[u8]) -> Result<TaskResult, VersionError> {
         let hash = task.image.hash;
-        let read_file = || self.blobs.read(&hash.0).ok();
+        let read_file = |hash: &BlobHash| self.blobs.read(&hash.0).ok();
         let (self_test, stated) = (codec::selftest::here(), (&task.version, &hash));
         let report_progress = &mut |_, _| self.go_on();
         let checked = if versions::clip::is_clip_engine(&task.version.pixel_engine) {
-            check_clip(self_test, stated, (self.open_clip)(source), report_progress)
+            let recipe = recipe_with_background(&task.version, &read_file, &*self.decode)?;
+            check_clip(self_test, stated, recipe, (self.open_clip)(source), report_progress)
         } else {
             check_version(self_test, stated, source, &read_file, &*self.decode, report_progress)
         };
@@ -93,9 +94,10 @@ impl AuditTools {
 
     /// Makes the version's bytes. They are stored only if they have the hash of the entry.
     fn remake(&self, task: &AuditTask, source: &[u8]) -> Result<TaskResult, VersionError> {
-        // `need_of_entry` makes no task for a version whose recipe cannot be checked.
-        let Ok(recipe) = checkable_recipe(&task.version) else {
-            return Ok(TaskResult::Postponed);
+        let read_file = |hash: &BlobHash| self.blobs.read(&hash.0).ok();
+        let recipe = match recipe_with_background(&task.version, &read_file, &*self.decode)? {
+            Ok(recipe) => recipe,
+            Err(why) => return Ok(TaskResult::Uncheckable(why)),
         };
         let (self_test, report_progress) = (codec::selftest::here(), &mut |_, _| self.go_on());
         let made = if versions::clip::is_clip_engine(&task.version.pixel_engine) {

@@ -1,0 +1,56 @@
+//! The picture that a workload puts behind the people in its uploads. It comes as a file in the form that creates the workload:
+//! `-F filter=background:beach.jpg -F background=@beach.jpg`. The stored recipe names it by its hash, by which workers fetch it.
+
+use axum::http::header::HeaderMap;
+use filters::{Draft, Recipe, RecipeError};
+use messages::Code;
+
+use super::upload::{Form, FormContent, media_type, read_picture_header};
+use crate::error::{self, Result};
+use crate::state::Lab;
+
+/// What a request for a new workload may contain. Only a multipart form has a file: any other body is its fields.
+pub fn form_content(headers: &HeaderMap) -> FormContent {
+    match media_type(headers) == "multipart/form-data" {
+        true => FormContent::FieldsAndFile,
+        false => FormContent::FieldsOnly,
+    }
+}
+
+/// If the form's recipe has a picture as its background, stores the form's file until the workload is removed, and returns the
+/// recipe that names that file. `None` for all other recipes.
+pub async fn store_background(lab: &Lab, workload: &str, form: &mut Form) -> Result<Option<String>> {
+    let Some(Ok(mut draft)) = form.get("filter").map(str::parse::<Draft>) else { return Ok(None) };
+    let Some(file) = form.file.take() else { return Ok(None) };
+    let hash: [u8; 32] = blake3::hash(&file.bytes).into();
+    let no_pixels = None;
+    draft.set_background(hash, no_pixels);
+    // If this fails, so does reading the recipe without the file, which says why.
+    let recipe = draft.finish(|_| Err(RecipeError::Empty));
+    // A hash alone gives no right to the bytes: they may be another account's.
+    let Some(recipe) = recipe.ok().filter(|recipe| recipe.background_file() == Some(hash)) else {
+        return Ok(None);
+    };
+    let (bytes, _) = read_picture_header(file.bytes).await?;
+    let (workload, hash) = (workload.to_owned(), lab.store(bytes).await?);
+    // The table `part` lists bytes that the clean-up must spare.
+    let keep = "INSERT INTO part (task, hash) VALUES ($1, $2)";
+    lab.run(move |sql| sql.execute(keep, &[(&workload).into(), (&hash).into()])).await?;
+    Ok(Some(recipe.to_string()))
+}
+
+/// Fails if a recipe that came without a file has a picture as its background.
+pub fn refuse_picture(text: &str) -> Result<()> {
+    let has_picture = match text.parse::<Recipe>() {
+        Ok(recipe) => recipe.background_file().is_some(),
+        // A name with an ending is a file's, and no mistyped colour.
+        Err(RecipeError::UnknownChoice { filter: "background", found, .. }) => found.contains('.'),
+        Err(_) => false,
+    };
+    if has_picture {
+        let hint =
+            "send it with POST /workloads: curl -F filter=background:beach.jpg -F background=@beach.jpg";
+        return Err(error::new(Code::Usage, "the picture for the background is missing", hint));
+    }
+    Ok(())
+}
