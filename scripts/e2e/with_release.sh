@@ -61,6 +61,14 @@ share() {
   diff -r "$WORLD/export-$owner" "$WORLD/export-$guest" || fail "their files differ"
   [ "$(find "$WORLD/export-$guest" -type f | wc -l)" = 5 ] || fail "they have not five images"
   held "both have one digest and the same five files, and each verifies the other's version"
+  if [ "$a" = new ]; then
+    new does "$owner" filter blue.bmp background:picture-00001.jpg --as elsewhere.webp
+    meet "$@"
+    old as "$guest" verify elsewhere.webp >"$WORLD/answer.json" || true
+    # A release that has the filter verifies it; one that has not cannot tell.
+    grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "a new filter is doubted: $(cat "$WORLD/answer.json")"
+    held "the old program keeps a version with another background, and does not call it false"
+  fi
   down "$owner"
   down "$guest"
   down central

@@ -72,10 +72,19 @@ pub fn differs(golden: &[Golden]) -> Option<String> {
 }
 
 /// [`differs`] for [`GOLDEN_LATE`], if `recipe` has a step that is tested late. The test runs once in a process, for
-/// the first such recipe.
+/// the first such recipe. `background` is tested apart, so that the styles do not wait for it.
 pub fn late_filters_differ(recipe: &Recipe) -> Option<String> {
-    static DIFFERS: LazyLock<Option<String>> = LazyLock::new(|| differs(GOLDEN_LATE));
-    if recipe.steps().iter().any(Step::is_tested_late) { DIFFERS.clone() } else { None }
+    fn test_late(of_background: bool) -> Option<String> {
+        let is_wanted = |(recipe, _): &Golden| recipe.starts_with("background") == of_background;
+        differs(&GOLDEN_LATE.iter().copied().filter(is_wanted).collect::<Vec<_>>())
+    }
+    static BACKGROUND: LazyLock<Option<String>> = LazyLock::new(|| test_late(true));
+    static OTHERS: LazyLock<Option<String>> = LazyLock::new(|| test_late(false));
+    recipe.steps().iter().find_map(|step| match step {
+        Step::Background(_) => BACKGROUND.clone(),
+        _ if step.is_tested_late() => OTHERS.clone(),
+        _ => None,
+    })
 }
 
 fn hash_of_result(recipe: &str, source: &Raster) -> Option<u64> {
