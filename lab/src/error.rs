@@ -67,7 +67,10 @@ impl From<sound::Error> for Error {
         use sound::Error as SoundError;
         let (code, hint) = match error {
             SoundError::Io(error) => return error.into(),
-            SoundError::NotAudio(_) => (Code::Damaged, "use MP3, FLAC, WAV, AIFF, OGG (Vorbis) or M4A"),
+            SoundError::NotAudio(_) => (
+                Code::Damaged,
+                "use MP3, FLAC, WAV, AIFF, OGG (Vorbis) or M4A in stereo; ffmpeg -i SONG song.flac converts others",
+            ),
             SoundError::Damaged(_) => (Code::Damaged, "download or copy it again, or convert it first"),
             SoundError::TooLong(_) => (Code::TooLarge, "split it into shorter ones"),
             SoundError::Models(_) => {

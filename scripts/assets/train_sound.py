@@ -24,8 +24,8 @@ WINDOW, HOP, SECONDS, FRAMES = 4096, 1024, 12, 512
 # What a step learns from: so many pieces of so many spectra.
 CLIPS, CLIP = 16, 128
 PARTS = ["drums", "bass", "other"]
-# As in crates/sound/src/bands.rs.
-EDGES = np.array([int(edge) for edge in (ROOT / "../crates/sound/src/bands.rs").read_text().split("= [")[1].split("]")[0].replace(",", " ").split()])
+# As in crates/sound/src/separate/bands.rs.
+EDGES = np.array([int(edge) for edge in (ROOT / "../crates/sound/src/separate/bands.rs").read_text().split("= [")[1].split("]")[0].replace(",", " ").split()])
 BANDS = len(EDGES) - 1
 SIZES = torch.from_numpy(np.diff(EDGES)).float()
 
@@ -73,7 +73,7 @@ class Network(torch.nn.Module):
 
 
 def loudness(energy):
-    """As in crates/sound/src/bands.rs; clips × bands × frames."""
+    """As in crates/sound/src/separate/bands.rs; clips × bands × frames."""
     return torch.log10(torch.sqrt(energy * 2 * SIZES[:, None]) / 1024 + 1e-4)
 
 

@@ -22,7 +22,7 @@ use std::thread;
 
 use crate::block_reader::{BlockInput, BlockReader};
 use crate::partial_file::PartialFile;
-use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, block_count, count_frames};
+use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, Tags, block_count, count_frames};
 
 /// The result of taking a song apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub struct Separated {
 }
 
 /// Takes a song file apart on `threads` threads. Writes `vocals.flac`, `drums.flac`, `bass.flac` and `other.flac` to an existing
-/// folder. These files appear, or replace older ones, only when all four are complete.
+/// folder, each with the song's tags. These files appear, or replace older ones, only when all four are complete.
 ///
 /// A song is worked on block by block. `may_go_on` is called with the number of finished blocks and of all blocks: once at the
 /// start, then after each block. If it returns `false`, the work stops and the result is `None`.
@@ -54,6 +54,7 @@ pub fn separate_file(
         partial_files.push(PartialFile::new(folder, stem)?);
     }
     let reader = Mutex::new(BlockReader::new(Song::open(File::open(song)?)?, frames));
+    let tags = Tags::of_file(File::open(song)?);
     let is_stopped = AtomicBool::new(false);
     let is_complete = thread::scope(|scope| {
         let stop_on_drop = StopOnDrop(&is_stopped);
@@ -67,7 +68,7 @@ pub fn separate_file(
         for file in &partial_files {
             let (frame_sender, finished_frames) = sync_channel::<Vec<Frame>>(1);
             frame_senders.push(frame_sender);
-            writers.push(scope.spawn(|| file.write(finished_frames)));
+            writers.push(scope.spawn(|| file.write(finished_frames, &tags)));
         }
         let is_complete = join_blocks(separated_blocks, frames, &mut may_go_on, |stem, finished_frames| {
             frame_senders[stem].send(finished_frames).is_ok()

@@ -26,8 +26,8 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod bands;
 mod block_reader;
+mod edit_list;
 mod error;
 mod fft;
 mod file;
@@ -35,7 +35,6 @@ mod flac;
 mod frame_bytes;
 mod grid;
 mod join;
-mod network;
 mod partial_file;
 mod resample;
 mod separate;
@@ -43,6 +42,7 @@ mod song;
 mod spectrum;
 mod stems;
 mod stereo;
+mod tags;
 mod untagged_file;
 
 pub use error::{Error, Result};
@@ -54,6 +54,7 @@ pub use join::Joiner;
 pub use separate::Separator;
 pub use song::{Song, SongInfo, count_frames};
 pub use stems::Stems;
+pub use tags::Tags;
 
 /// Frames a second. Songs with another rate are converted to this one when they are read.
 pub const RATE: u32 = 44_100;

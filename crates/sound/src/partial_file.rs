@@ -9,7 +9,7 @@ use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::Receiver;
 
-use crate::{Flac, Frame, Result};
+use crate::{Flac, Frame, Result, Tags};
 
 /// A file that is written under a temporary name, and gets its real name when it is complete.
 pub(crate) struct PartialFile {
@@ -32,8 +32,8 @@ impl PartialFile {
     }
 
     /// Writes all sound that arrives, until the channel is closed.
-    pub(crate) fn write(&self, frames: Receiver<Vec<Frame>>) -> Result<()> {
-        let mut flac = Flac::new(BufWriter::new(File::create(&self.temporary_path)?))?;
+    pub(crate) fn write(&self, frames: Receiver<Vec<Frame>>, tags: &Tags) -> Result<()> {
+        let mut flac = Flac::with_tags(BufWriter::new(File::create(&self.temporary_path)?), tags)?;
         frames.iter().try_for_each(|frames| flac.push(&frames))?;
         flac.finish()?;
         Ok(())

@@ -6,12 +6,16 @@
 //! counted, and a file that was cut off just ends earlier.
 
 use std::fs::File;
+use std::io::Seek as _;
+use std::ops::Range;
 
 use symphonia::core::codecs::audio::AudioDecoder;
+use symphonia::core::codecs::audio::well_known::CODEC_ID_AAC;
 use symphonia::core::errors::Error as SymphoniaError;
 use symphonia::core::formats::{FormatReader, Track, TrackType};
 use symphonia::core::io::MediaSourceStream;
 
+use crate::edit_list::{played_frames_by_itunes, played_ticks};
 use crate::resample::Resampler;
 use crate::stereo::mix_to_stereo;
 use crate::untagged_file::UntaggedFile;
@@ -42,6 +46,10 @@ pub struct Song {
     /// The id of the track that is read. A file may have others too.
     track_id: u32,
     info: SongInfo,
+    /// The frames of the file that are the song, at the file's own rate. Others are an encoder's padding.
+    played_frames: Range<u64>,
+    /// How many frames were decoded, at the file's own rate.
+    frames_decoded: u64,
     /// Only if the file's rate is not 44,100.
     resampler: Option<Resampler>,
     /// Decoded frames that nobody has read yet.
@@ -67,7 +75,9 @@ pub fn count_frames(file: File) -> Result<u64> {
 impl Song {
     /// Opens a file and decodes it up to its first sound.
     pub fn open(file: File) -> Result<Song> {
-        let reader = open_reader(file)?;
+        let mut same_file = file.try_clone()?;
+        let mut reader = open_reader(file)?;
+        let played_frames = played_frames(&mut *reader, &mut same_file)?.unwrap_or(0..u64::MAX);
         let track = reader
             .default_track(TrackType::Audio)
             .ok_or_else(|| Error::NotAudio("there is no sound in this file".into()))?;
@@ -82,6 +92,8 @@ impl Song {
             decoder,
             track_id,
             info,
+            played_frames,
+            frames_decoded: 0,
             resampler: None,
             unread: Vec::new(),
             frames_read: 0,
@@ -159,6 +171,7 @@ impl Song {
                 // not count as lost.
                 let has_decoded_a_piece = self.info.rate > 0;
                 self.lost_pieces += u64::from(has_decoded_a_piece);
+                self.frames_decoded = self.frames_decoded.saturating_add(packet.dur.get());
                 return Ok(());
             }
         };
@@ -178,7 +191,12 @@ impl Song {
             self.info.rate = rate;
         }
         self.info.channels = sound.num_planes();
-        let frames = mix_to_stereo(&sound);
+        let mut frames = mix_to_stereo(&sound);
+        let [start, end] = [self.played_frames.start, self.played_frames.end]
+            .map(|frame| frame.saturating_sub(self.frames_decoded).min(frames.len() as u64) as usize);
+        self.frames_decoded = self.frames_decoded.saturating_add(frames.len() as u64);
+        frames.truncate(end);
+        frames.drain(..start.min(end));
         match &mut self.resampler {
             Some(resampler) => resampler.push(&frames, &mut self.unread),
             None => self.unread.extend(frames),
@@ -205,10 +223,34 @@ fn open_reader(file: File) -> Result<Box<dyn FormatReader>> {
     })
 }
 
+/// The frames of an M4A file that are its song, if it says so. symphonia removes the padding of other formats itself. `file` shares
+/// its position with the reader's, and is left where it was.
+fn played_frames(reader: &mut dyn FormatReader, file: &mut File) -> Result<Option<Range<u64>>> {
+    if reader.format_info().short_name != "isomp4" {
+        return Ok(None);
+    }
+    let position = file.stream_position()?;
+    let by_edit_list = reader.default_track(TrackType::Audio).and_then(|track| {
+        let rate = u128::from(track.codec_params.as_ref()?.audio()?.sample_rate?);
+        let ticks_per_second = track.time_base?.denom.get();
+        let ticks = played_ticks(file, track.id, track.duration.map(|it| it.get()), ticks_per_second)?;
+        let in_frames = |ticks: u64| u64::try_from(u128::from(ticks) * rate / u128::from(ticks_per_second));
+        Some(in_frames(ticks.start).ok()?..in_frames(ticks.end).unwrap_or(u64::MAX))
+    });
+    file.seek(std::io::SeekFrom::Start(position))?;
+    let mut metadata = reader.metadata();
+    let tags = metadata.skip_to_latest().map_or(&[][..], |set| &set.media.tags);
+    let itunes = tags.iter().find(|tag| tag.raw.key.ends_with("iTunSMPB"));
+    let by_itunes = itunes.and_then(|tag| played_frames_by_itunes(&tag.raw.value.to_string()));
+    // A converter may copy the tag into a file that it does not fit. So an edit list that leaves something out comes first.
+    Ok(by_edit_list.clone().filter(|frames| frames.start > 0).or(by_itunes).or(by_edit_list))
+}
+
 fn new_decoder(track: &Track) -> Result<Box<dyn AudioDecoder>> {
     let params = track.codec_params.as_ref().and_then(|params| params.audio());
     let params = params.ok_or_else(|| Error::NotAudio("there is no sound in this file".into()))?;
+    let which = if params.codec == CODEC_ID_AAC { ": AAC in surround, or HE-AAC" } else { "" };
     symphonia::default::get_codecs()
         .make_audio_decoder(params, &Default::default())
-        .map_err(|_| Error::NotAudio("this song's encoding is not supported".into()))
+        .map_err(|_| Error::NotAudio(format!("this song's encoding is not supported{which}")))
 }

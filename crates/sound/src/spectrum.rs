@@ -1,8 +1,7 @@
 //! Converts sound to spectra and back, for [`Separator`](crate::Separator): a short-time Fourier transform.
 //!
 //! A *frame* is the left and the right sample of one moment. Each spectrum is that of 4,096 frames (a *window*), and begins
-//! 1,024 frames (a *hop*) after the one before. Spectra are not stored but computed again when they are needed, as those of
-//! twelve seconds would take 17 MB.
+//! 1,024 frames (a *hop*) after the one before.
 //!
 //! One complex transform serves both channels: that of left + i·right. Call it Z, and let Z̄ be the complex conjugate of Z at
 //! the mirrored frequency, 4,096 − k for k. The spectrum of a real signal is symmetric in this way, so left is (Z + Z̄) / 2 and

@@ -94,6 +94,17 @@ fn expected_stems(file: &[u8]) -> [Vec<Frame>; 4] {
     parts
 }
 
+/// The file is longer than a piece that the service stores, and has its tags at the end.
+#[test]
+fn a_song_is_named_by_its_tags() {
+    let service = Service::start(0, &[]);
+    let mut file = wav_file(std::iter::repeat_n(0, (4 << 19) + 1000));
+    file.extend(b"LIST\x1c\0\0\0INFOINAM\x04\0\0\0Day\0IART\x04\0\0\0Ann\0");
+    let (kind, body) = form("Queen - Another.wav", &file);
+    let music = json_of(send_request(&service.address, "POST", "/music", &[("Content-Type", &kind)], &body));
+    assert_eq!((&music["name"], &music["band"]), (&json!("Day"), &json!("Ann")));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_classic_client_gets_its_parts_and_a_mix() {
     let service = Service::start(1, &[]);

@@ -1,7 +1,11 @@
 //! The command `calotype-lab separate`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::{Command, Output};
+
+use crate::readers::{are_installed, output_of};
+use crate::service::{png, raster};
 
 const SONG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/sound/tests/songs/tone.mp3");
 
@@ -41,4 +45,43 @@ fn a_file_that_is_no_song_is_named_and_leaves_no_folder() {
         assert!(said.contains(name), "{said}");
         assert!(!folder.path().join("stems").exists());
     }
+}
+
+#[test]
+fn several_songs_get_a_folder_each_and_a_bad_one_stops_no_other() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("letter.mp3"), "Dear Ann, this is a letter. ".repeat(100)).unwrap();
+    let ended = run(folder.path(), &[SONG, "letter.mp3", &SONG.replace(".mp3", ".ogg"), "-o", "all"]);
+    let said = String::from_utf8(ended.stderr).unwrap();
+    assert!(
+        ended.status.code() == Some(1) && said.contains("letter.mp3") && said.contains("1 of 3"),
+        "{said}"
+    );
+    let mut made: Vec<_> =
+        std::fs::read_dir(folder.path().join("all")).unwrap().map(|it| it.unwrap().file_name()).collect();
+    made.sort();
+    assert_eq!(made, ["tone-2-stems", "tone-stems"]);
+    assert!(made.iter().all(|name| folder.path().join("all").join(name).join("other.flac").exists()));
+}
+
+/// ffmpeg writes the tags and the cover; the reference programs of FLAC read them from a stem.
+#[test]
+fn the_tags_of_stems_are_read_back() {
+    if !are_installed(&["ffmpeg", "flac", "metaflac"]) {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let output = |words: &[&str]| output_of(Command::new(words[0]).args(&words[1..]).current_dir(&folder));
+    let cover = png(&raster(30, 20, 1));
+    std::fs::write(folder.path().join("cover.png"), &cover).unwrap();
+    let inputs =
+        ["ffmpeg", "-v", "error", "-i", SONG, "-i", "cover.png", "-map", "0", "-map", "1", "-c", "copy"];
+    output(&[&inputs[..], &["-metadata", "title=Für Elise", "-metadata", "artist=A", "song.mp3"]].concat());
+    assert!(run(folder.path(), &["song.mp3"]).status.success());
+    let stem = "song-stems/bass.flac";
+    output(&["flac", "--silent", "--test", stem]);
+    let tags = output(&["metaflac", "--no-utf8-convert", "--export-tags-to=-", stem]);
+    let tags = String::from_utf8(tags).unwrap();
+    assert_eq!(tags.lines().collect::<BTreeSet<_>>(), ["ARTIST=A", "TITLE=Für Elise"].into());
+    assert_eq!(output(&["metaflac", "--export-picture-to=-", stem]), cover);
 }

@@ -5,7 +5,7 @@
 //! itself. The RFC calls a piece a frame.
 //!
 //! ```text
-//! "fLaC" | header: sizes, rate, length, MD5 | piece | piece | …        the header is filled in at the end
+//! "fLaC" | header: sizes, rate, length, MD5 | tags | piece | piece | …    the header is filled in at the end
 //! a piece: its own header, CRC-8 | first channel | second channel | CRC-16
 //! ```
 //!
@@ -22,10 +22,12 @@ use md5::{Digest as _, Md5};
 
 use self::bits::BitWriter;
 use self::predict::ChannelPlan;
-use crate::{Frame, RATE, Result};
+use crate::{Frame, RATE, Result, Tags};
 
 /// How many frames a piece of the file has; the last piece may have fewer.
 const PIECE_FRAMES: usize = 4096;
+/// Marks the last block of metadata (§8.1).
+const LAST_BLOCK: u8 = 0x80;
 /// The ways to store two channels, each with its number in the format (§9.1.3). Where left and right are alike, `Side` takes
 /// few bits.
 const CHANNEL_PAIRS: [(u64, [Channel; 2]); 4] = [
@@ -57,13 +59,26 @@ pub struct Flac<W: Write + Seek> {
     /// Sizes of the smallest and of the largest piece in bytes, for the header. `usize::MAX` and 0 until there is a piece.
     smallest_piece: usize,
     largest_piece: usize,
+    /// Whether blocks with tags follow the header.
+    has_tags: bool,
 }
 
 impl<W: Write + Seek> Flac<W> {
     /// Begins a file. The header is left empty until [`finish`](Flac::finish).
-    pub fn new(mut out: W) -> Result<Flac<W>> {
-        // 4 bytes for the format's name, 4 for the header of the only block of metadata, and 34 for the block.
+    pub fn new(out: W) -> Result<Flac<W>> {
+        Flac::with_tags(out, &Tags::default())
+    }
+
+    /// Begins a file that has these tags.
+    pub fn with_tags(mut out: W, tags: &Tags) -> Result<Flac<W>> {
+        // 4 bytes for the format's name, 4 for the header of the first block of metadata, and 34 for the block.
         out.write_all(&[0; 42])?;
+        let blocks = tags.flac_blocks();
+        for (index, (kind, block)) in blocks.iter().enumerate() {
+            let kind = if index + 1 == blocks.len() { kind | LAST_BLOCK } else { *kind };
+            out.write_all(&(u32::from(kind) << 24 | block.len() as u32).to_be_bytes())?;
+            out.write_all(block)?;
+        }
         Ok(Flac {
             out,
             unwritten_frames: Vec::new(),
@@ -72,6 +87,7 @@ impl<W: Write + Seek> Flac<W> {
             checksum: Md5::new(),
             smallest_piece: usize::MAX,
             largest_piece: 0,
+            has_tags: !blocks.is_empty(),
         })
     }
 
@@ -91,9 +107,9 @@ impl<W: Write + Seek> Flac<W> {
             self.write_piece(&last_frames)?;
         }
         let mut header = BitWriter::default();
-        // The only block of metadata: STREAMINFO, 34 bytes (§8.2). 0x80 marks it as the last one.
+        // The first block of metadata: STREAMINFO, 34 bytes (§8.2).
         header.put(u64::from(u32::from_be_bytes(*b"fLaC")), 32);
-        header.put(0x80, 8);
+        header.put(if self.has_tags { 0 } else { LAST_BLOCK.into() }, 8);
         header.put(34, 24);
         // The least and the most frames in a piece. The last piece does not count.
         header.put(PIECE_FRAMES as u64, 16);

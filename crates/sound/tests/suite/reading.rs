@@ -163,3 +163,62 @@ fn a_hundred_megabytes_of_album_art_are_passed_over() {
     let frame_count = sound::count_frames(file).unwrap();
     assert_eq!(frame_count, read(&read_test_song("tone.mp3")).unwrap().1.len() as u64);
 }
+
+/// An M4A file that ffmpeg makes with these arguments; `None` without ffmpeg.
+fn m4a(arguments: &[&str]) -> Option<Vec<u8>> {
+    let file = tempfile::Builder::new().suffix(".m4a").tempfile().unwrap();
+    crate::readers::are_installed(&["ffmpeg"]).then(|| {
+        let mut ffmpeg = std::process::Command::new("ffmpeg");
+        crate::readers::output_of(
+            ffmpeg.args(["-y", "-v", "error", "-f", "lavfi", "-i"]).args(arguments).arg(file.path()),
+        );
+        std::fs::read(file.path()).unwrap()
+    })
+}
+
+/// Half a second with a click after a tenth.
+fn click(rate: u32) -> String {
+    format!("aevalsrc=eq(n\\,{}):sample_rate={rate},atrim=end_sample={}", rate / 10, rate / 2)
+}
+
+fn loudest_frame(sound: &Sound) -> usize {
+    (0..sound.len()).max_by(|&a, &b| sound[a][0].total_cmp(&sound[b][0])).unwrap()
+}
+
+#[test]
+fn an_m4a_begins_and_ends_where_its_song_does() {
+    for (rate, codec) in [(44_100, "aac"), (48_000, "aac"), (44_100, "alac")] {
+        let Some(file) = m4a(&[&click(rate), "-c:a", codec]) else { return };
+        let sound = read(&file).unwrap().1;
+        assert_eq!((loudest_frame(&sound), sound.len()), (4410, 22_050), "{codec} at {rate} Hz");
+    }
+}
+
+/// iTunes writes no edit list, but the tag `iTunSMPB`. Here it takes the place of a comment of the same size.
+#[test]
+fn an_m4a_from_itunes_begins_and_ends_where_its_song_does() {
+    let mp4_box = |kind: &str, content: &[u8]| {
+        [&(content.len() as u32 + 8).to_be_bytes(), kind.as_bytes(), content].concat()
+    };
+    let parts = [
+        mp4_box("mean", b"\0\0\0\0com.apple.iTunes"),
+        mp4_box("name", b"\0\0\0\0iTunSMPB"),
+        mp4_box("data", b"\0\0\0\x01\0\0\0\0 00000000 00000400 000001DE 0000000000005622"),
+    ];
+    let tag = mp4_box("----", &parts.concat());
+    let comment = format!("comment={}", "x".repeat(tag.len() - 24));
+    let Some(mut file) = m4a(&[&click(44_100), "-metadata", &comment]) else { return };
+    let position = |file: &[u8], kind: &[u8]| file.windows(4).rposition(|bytes| bytes == kind).unwrap();
+    let (edits, comment) = (position(&file, b"edts"), position(&file, b"\xa9cmt") - 4);
+    file[edits..edits + 4].copy_from_slice(b"free");
+    file[comment..comment + tag.len()].copy_from_slice(&tag);
+    let sound = read(&file).unwrap().1;
+    assert_eq!((loudest_frame(&sound), sound.len()), (4410, 22_050));
+}
+
+#[test]
+fn aac_in_surround_is_refused_with_the_reason() {
+    let Some(file) = m4a(&[&click(44_100), "-ac", "6"]) else { return };
+    let error = read(&file).unwrap_err().to_string();
+    assert!(error.contains("surround"), "{error}");
+}

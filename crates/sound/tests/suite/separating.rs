@@ -129,3 +129,38 @@ fn own_models_are_checked_when_they_are_loaded() {
     std::fs::copy(vocals, folder.path().join("vocals.onnx")).unwrap();
     load().unwrap();
 }
+
+/// The four stems of a song of one block, made louder by `factor` before and quieter by it afterwards.
+fn stems_at_level(separator: &Separator, song: &[Frame], factor: f32) -> [Vec<f32>; 4] {
+    let input: Vec<_> = song.iter().map(|frame| frame.map(|it| f32::from(it) / 32_768.0 * factor)).collect();
+    let stems = separator.separate(0, song.len() as u64, &input).unwrap();
+    stems
+        .frames()
+        .each_ref()
+        .map(|stem| stem.as_flattened().iter().map(|&it| f32::from(it) / factor).collect())
+}
+
+#[test]
+fn a_quiet_song_has_the_same_stems_only_quieter() {
+    let (separator, song) = (Separator::load(None).unwrap(), test_song(3.0));
+    let [loud, quiet] = [1.0, 0.1].map(|factor| stems_at_level(&separator, &song, factor));
+    let mut pairs = loud.iter().flatten().zip(quiet.iter().flatten());
+    assert!(pairs.all(|(loud, quiet)| (loud - quiet).abs() < 30.0), "more than rounding differs");
+}
+
+#[test]
+fn one_network_with_four_outputs_replaces_both() {
+    let folder = tempfile::tempdir().unwrap();
+    let network = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/songs/fixed_shares.onnx");
+    std::fs::copy(network, folder.path().join("stems.onnx")).unwrap();
+    let song = test_song(1.0);
+    let stems = stems_at_level(&Separator::load(Some(folder.path())).unwrap(), &song, 1.0);
+    for (stem, share) in stems.iter().zip([0.1, 0.2, 0.3, 0.4]) {
+        let mut pairs = stem.iter().zip(song.as_flattened());
+        assert!(pairs.all(|(found, whole)| (found - share * f32::from(*whole)).abs() < 3.0), "{share}");
+    }
+    let error = || Separator::load(Some(folder.path())).err().unwrap().to_string();
+    let vocals = concat!(env!("CARGO_MANIFEST_DIR"), "/models/vocals.onnx");
+    std::fs::write(folder.path().join("stems.onnx"), std::fs::read(vocals).unwrap()).unwrap();
+    assert!(error().contains("needs 4 outputs"), "{}", error());
+}

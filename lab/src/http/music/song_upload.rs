@@ -1,5 +1,5 @@
 //! The route `POST /music`, for uploading a song. The file is stored piece by piece while it arrives, so it is never whole
-//! in memory. At the end the song is recorded, with the hashes of its pieces and the title and artist from its first piece.
+//! in memory. At the end the song is recorded, with the hashes of its pieces and the title and artist from its two ends.
 //! It is taken apart only when the user asks for that.
 
 use axum::Json;
@@ -15,15 +15,17 @@ use crate::http::AccountOrLocal;
 use crate::http::images::id_for_request;
 use crate::http::upload::{too_large, unreadable};
 use crate::songs::{self, NewSong};
-use crate::state::Lab;
+use crate::state::{Lab, blocking};
 use crate::tags;
 
 /// Longest file of a song, in bytes: twelve hours of FLAC or six of WAV.
 const SONG_BYTES_MAX: u64 = 4 << 30;
 /// A song is stored in pieces of at least this many bytes. Only the last one may be smaller.
 const PIECE_BYTES: usize = 4 << 20;
-/// Memory that an upload takes, in MiB: two pieces.
-const MEMORY_MIB: u32 = 8;
+/// How many of a file's last bytes are kept. An M4A file may have its tags there.
+const END_BYTES: usize = 1 << 20;
+/// Memory that an upload takes, in MiB: two pieces and the end.
+const MEMORY_MIB: u32 = 9;
 
 pub async fn upload(
     State(lab): State<Lab>,
@@ -44,8 +46,14 @@ pub async fn upload(
         .acquire_many(MEMORY_MIB)
         .await
         .map_err(|_| internal("the service is shutting down"))?;
-    let mut song_upload =
-        SongUpload { lab: &lab, unstored: Vec::new(), pieces: Vec::new(), size: 0, first_piece: Vec::new() };
+    let mut song_upload = SongUpload {
+        lab: &lab,
+        unstored: Vec::new(),
+        pieces: Vec::new(),
+        size: 0,
+        first_piece: Vec::new(),
+        end: Vec::new(),
+    };
     let name = receive_file(request, &mut song_upload).await?;
     if song_upload.size == 0 {
         return Err(error::new(Code::Usage, "the file is missing", "send it: curl -F body=@song.mp3"));
@@ -55,8 +63,10 @@ pub async fn upload(
     }
     // Some browsers and scripts send a path. Only its last part is the name.
     let name = name.rsplit(['/', '\\']).next().unwrap_or_default();
-    let tags = tags::read(&song_upload.first_piece, name);
-    let SongUpload { pieces, size, .. } = song_upload;
+    let SongUpload { pieces, size, first_piece, end, .. } = song_upload;
+    // If the tags crash their reader, the song has none.
+    let tags = blocking(move || sound::Tags::of_file_ends(first_piece, end, size)).await.unwrap_or_default();
+    let tags = tags::read(&tags, name);
     let song = lab.run(move |sql| {
         let tags = tags.clone();
         let new_song = NewSong {
@@ -118,8 +128,9 @@ struct SongUpload<'a> {
     pieces: Vec<String>,
     /// How many bytes have arrived.
     size: u64,
-    /// The file's first piece, which has the title and the artist.
+    /// The file's first piece and its last bytes, which have the title and the artist.
     first_piece: Vec<u8>,
+    end: Vec<u8>,
 }
 
 impl SongUpload<'_> {
@@ -140,6 +151,8 @@ impl SongUpload<'_> {
             }
             self.first_piece.clone_from(&piece);
         }
+        self.end.drain(..self.end.len().saturating_sub(END_BYTES.saturating_sub(piece.len())));
+        self.end.extend_from_slice(&piece[piece.len().saturating_sub(END_BYTES)..]);
         self.pieces.push(self.lab.store(piece).await?);
         Ok(())
     }

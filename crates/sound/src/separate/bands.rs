@@ -1,7 +1,8 @@
 //! Divides spectra into 128 bands, spaced as the ear hears them. How loud each band is, is the input of the network for drums, bass
-//! and the rest. A spectrum has [`BINS`](crate::spectrum::BINS) frequencies, called bins.
+//! and the rest. A spectrum has [`BINS`] frequencies, called bins.
 
-use crate::spectrum::{Bin, energy};
+use crate::grid::SPECTRA;
+use crate::spectrum::BINS;
 
 /// How many bands a spectrum is divided into.
 pub(crate) const BANDS: usize = 128;
@@ -23,11 +24,13 @@ pub(crate) fn band_of_bin() -> Vec<usize> {
     bands.flat_map(|(band, edges)| (edges[0]..edges[1]).map(move |_| band)).collect()
 }
 
-/// How loud each band of a spectrum is, as a logarithm. docs/sound.md has the formula, for people who train their own network.
-pub(crate) fn loudness(spectrum: &[Bin]) -> [f32; BANDS] {
-    std::array::from_fn(|band| {
+/// How loud each band is in each spectrum, band by band, as a logarithm. `energies` has the energy of each bin, spectrum by
+/// spectrum. docs/sound.md has the formula, for people who train their own network.
+pub(crate) fn loudness(energies: &[f32]) -> Vec<f32> {
+    let loudness_at = |position: usize| {
+        let (band, spectrum) = (position / SPECTRA, &energies[position % SPECTRA * BINS..]);
         let bins = &spectrum[usize::from(EDGES[band])..usize::from(EDGES[band + 1])];
-        let energy_sum: f32 = bins.iter().flatten().map(|&channel| energy(channel)).sum();
-        ((energy_sum * 2.0 * bins.len() as f32).sqrt() / 1024.0 + 1e-4).log10()
-    })
+        ((bins.iter().sum::<f32>() * 2.0 * bins.len() as f32).sqrt() / 1024.0 + 1e-4).log10()
+    };
+    (0..BANDS * SPECTRA).map(loudness_at).collect()
 }

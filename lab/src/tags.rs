@@ -1,11 +1,6 @@
-//! Reads a song's title and artist (its *tags*) from the beginning of its file, when it is uploaded. Each format stores
-//! them in its own way: MP3 as ID3 (`id3.rs`), FLAC and OGG as Vorbis comments (`vorbis.rs`), and M4A in boxes (here). If a
-//! tag is damaged, or stands further back, it counts as missing.
+//! Finds a song's title and artist when it is uploaded: in its *tags*, which the crate `sound` reads, or in the name of its file.
 //!
-//! [`may_be_sound`] uses the same first bytes to refuse uploads that are clearly no songs.
-
-mod id3;
-mod vorbis;
+//! [`may_be_sound`] uses the first bytes to refuse uploads that are clearly no songs.
 
 /// Longer titles and names are cut.
 const CHARS_MAX: usize = 200;
@@ -16,20 +11,14 @@ pub struct Tags {
     pub artist: String,
 }
 
-/// Reads title and artist from a file's first bytes. If one is missing, it is taken from the file's name, which may be `ARTIST -
+/// Takes title and artist from a file's tags. If one is missing, it is taken from the file's name, which may be `ARTIST -
 /// TITLE.mp3`.
-pub fn read(start: &[u8], file_name: &str) -> Tags {
-    let tags = match start {
-        [b'I', b'D', b'3', ..] => id3::read_id3(start),
-        [b'f', b'L', b'a', b'C', ..] => vorbis::read_flac(start),
-        [b'O', b'g', b'g', b'S', ..] => vorbis::read_ogg(start),
-        _ => read_mp4(start),
-    };
-    let tags = tags.unwrap_or_default();
+pub fn read(tags: &sound::Tags, file_name: &str) -> Tags {
     let stem = file_name.rsplit_once('.').map_or(file_name, |(stem, _)| stem);
     let (artist, title) = stem.split_once(" - ").unwrap_or(("", stem));
-    let choose = |tag: String, from_name: &str| clean(if tag.trim().is_empty() { from_name } else { &tag });
-    Tags { title: choose(tags.title, title), artist: choose(tags.artist, artist) }
+    let choose =
+        |name, from_name| clean(tags.get(name).filter(|text| !text.trim().is_empty()).unwrap_or(from_name));
+    Tags { title: choose("TITLE", title), artist: choose("ARTIST", artist) }
 }
 
 /// Whether a file may be a song, by its first bytes. This mainly refuses texts: an MPEG frame can begin anywhere, and
@@ -58,29 +47,6 @@ fn clean(text: &str) -> String {
     text.trim().to_owned()
 }
 
-/// M4A, as iTunes writes it. The file is made of nested *boxes*. This does not walk through them, but searches for the name of
-/// the tag's box, after which a box called `data` has the text:
-///
-/// ```text
-/// "©nam", size of the data box (4 bytes), "data", 8 other bytes, text
-///         ^ data_box                      ^ +8           ^ +16
-/// ```
-fn read_mp4(file: &[u8]) -> Option<Tags> {
-    let read_tag = |name: &[u8; 4]| {
-        let data_box = file.windows(4).position(|bytes| bytes == name)? + 4;
-        let size = parse_number(file.get(data_box..data_box + 4)?, 8);
-        let text = file.get(data_box + 16..data_box.checked_add(size)?)?;
-        (file[data_box + 4..data_box + 8] == *b"data").then(|| String::from_utf8_lossy(text).into_owned())
-    };
-    let (title, artist) = (read_tag(b"\xa9nam"), read_tag(b"\xa9ART"));
-    Some(Tags { title: title.unwrap_or_default(), artist: artist.unwrap_or_default() })
-}
-
-/// Reads a number from bytes that have `bits` bits each, the most significant byte first.
-fn parse_number(bytes: &[u8], bits: u32) -> usize {
-    bytes.iter().fold(0, |number, byte| number << bits | usize::from(*byte))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -89,9 +55,13 @@ mod tests {
         Tags { title: title.into(), artist: artist.into() }
     }
 
+    fn read(file: &[u8], name: &str) -> Tags {
+        super::read(&sound::Tags::of_file_ends(file.to_vec(), Vec::new(), file.len() as u64), name)
+    }
+
     /// An ID3v2.3 tag with these frames. Each is given by its name and its bytes.
     fn id3v23(frames: &[(&str, &[u8])]) -> Vec<u8> {
-        let mut file = b"ID3\x03\0\0\0\0\x10\0".to_vec();
+        let mut file = b"ID3\x03\0\0\0\0\x20\0".to_vec();
         for (name, text) in frames {
             file.extend([name.as_bytes(), &(text.len() as u32).to_be_bytes(), &[0, 0], text].concat());
         }
@@ -100,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn title_and_artist_are_read_from_each_format() {
+    fn title_and_artist_are_read_around_a_picture() {
         let utf16_title: Vec<u8> = "\u{feff}Für Elise\0".encode_utf16().flat_map(u16::to_le_bytes).collect();
         let file = id3v23(&[
             ("TPE1", b"\0Beethoven\0Brendel"),
@@ -108,18 +78,6 @@ mod tests {
             ("TIT2", &[&[1], utf16_title.as_slice()].concat()),
         ]);
         assert_eq!(read(&file, "x.mp3"), tags("Für Elise", "Beethoven"));
-        let comment = |text: &str| [&(text.len() as u32).to_le_bytes(), text.as_bytes()].concat();
-        let comments = [comment("me"), vec![2, 0, 0, 0], comment("Title=A\nB"), comment("ARTIST=C")].concat();
-        let flac = [b"fLaC\0\0\0\x02xx\x84\0\0\x30".as_slice(), &comments].concat();
-        assert_eq!(read(&flac, "x.flac"), tags("AB", "C"));
-        let ogg = [b"OggS....\x03vorbis".as_slice(), &comments].concat();
-        assert_eq!(read(&ogg, "x.ogg"), tags("AB", "C"));
-        let box_of = |name: &[u8], text: &[u8]| {
-            [name, &(16 + text.len() as u32).to_be_bytes(), b"data\0\0\0\x01\0\0\0\0", text].concat()
-        };
-        let m4a =
-            [b"\0\0\0\x08ftypM4A ".as_slice(), &box_of(b"\xa9nam", b"D"), &box_of(b"\xa9ART", b"E")].concat();
-        assert_eq!(read(&m4a, "x.m4a"), tags("D", "E"));
     }
 
     #[test]
