@@ -43,6 +43,8 @@ part read-back 40 "not run" \
 part phones 15 "not run|byte for byte" "bash scripts/e2e/phone_folder.sh"
 part gallery 10 "not run|nothing on the console" "bash scripts/e2e/gallery_browser.sh"
 part lab-api 15 "not run|generated" "bash scripts/e2e/lab_api.sh 1000"
+part spleeter 10 "not run|from Spleeter" \
+  "if python3 -c 'import spleeter'; then cargo build -p calotype-lab && python3 scripts/e2e/spleeter_conversion.py target/debug/calotype-lab; else echo 'not run: Spleeter is not installed'; fi"
 part old-cpu 20 "not run|the same pixels" "bash scripts/e2e/old_cpu.sh"
 part disk-full 15 "skipped|acknowledged is there" "bash scripts/faults/disk_full.sh"
 part fsync 15 "skipped|acknowledged" "bash scripts/faults/fsync_error.sh"
