@@ -14,6 +14,9 @@
 //! dies, the other one has the job alone: the row in `copy` is deleted, and if it was `slow` that dropped out, `idle` takes its
 //! place in `job`. The rules in [`queue`](crate::queue) call the other functions here for that.
 //!
+//! That costs no attempt. So a job at which a worker has failed or died is never copied again, or two workers could take turns at it
+//! for ever. Its `error` marks it, which is empty after a death.
+//!
 //! In the statements, `state = 0` is a job that has not ended, and `lease_key` gives `$1`, `$2` and `$3`: the job's id, the
 //! number of the attempt and the worker's name. All run in the caller's transaction.
 
@@ -31,11 +34,11 @@ pub fn copy_slow_job(sql: &mut dyn Sql, worker: &Worker) -> Result<Option<Lease>
     let delete_finished = "DELETE FROM copy WHERE NOT EXISTS
         (SELECT 1 FROM job WHERE job.id = copy.job AND job.attempt = copy.attempt AND job.state = 0)";
     sql.execute(delete_finished, &[])?;
-    // Jobs that have been running on another machine ($2) for `SLOW_MS` ($1), and have no copy yet.
+    // Jobs that have been running on another machine ($2) for `SLOW_MS` ($1), and have no copy and no error yet.
     let select_slow = format!(
         "SELECT {OPEN_JOB_COLUMNS} FROM job
         WHERE state = 0 AND worker IS NOT NULL AND due > now_ms() AND begun <= now_ms() - $1 AND machine <> $2
-            AND NOT EXISTS (SELECT 1 FROM copy WHERE copy.job = job.id)
+            AND error IS NULL AND NOT EXISTS (SELECT 1 FROM copy WHERE copy.job = job.id)
         ORDER BY begun LIMIT $3"
     );
     let parameters: [Value; 3] = [SLOW_MS.into(), Value::from(&worker.machine), CANDIDATES_MAX.into()];
@@ -76,7 +79,7 @@ pub(crate) fn renew_copy(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbErr
 pub(crate) fn leave_to_other(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, DbError> {
     let key = lease_key(lease);
     // If this worker has the copy, the job counts as just begun, and the copy is removed. So the next copy is made after `SLOW_MS`
-    // at the earliest. Otherwise a worker that cannot do the job would get it again at once.
+    // at the earliest. Otherwise a worker that gives the job back would get it again at once.
     let restart_time = "UPDATE job SET begun = now_ms() WHERE id = $1 AND attempt = $2 AND state = 0
         AND EXISTS (SELECT 1 FROM copy WHERE job = $1 AND attempt = $2 AND worker = $3)";
     sql.execute(restart_time, &key)?;
@@ -96,8 +99,10 @@ pub(crate) fn leave_to_other(sql: &mut dyn Sql, lease: &Lease) -> Result<bool, D
 }
 
 /// Called for a worker that has ended or fallen silent. Leaves each of its jobs that has a second worker to that one.
-/// Such a job still counts as slow, so another worker may copy it at once.
 pub(crate) fn leave_all_to_others(sql: &mut dyn Sql, worker: &str) -> Result<(), DbError> {
+    let mark = "UPDATE job SET error = '' WHERE error IS NULL AND state = 0
+        AND id IN (SELECT job FROM copy) AND (worker = $1 OR id IN (SELECT job FROM copy WHERE worker = $1))";
+    sql.execute(mark, &[worker.into()])?;
     sql.execute("DELETE FROM copy WHERE worker = $1", &[worker.into()])?;
     let hand_over = "UPDATE job
         SET (worker, machine) = (SELECT worker, machine FROM copy WHERE copy.job = job.id)

@@ -66,6 +66,7 @@ pub fn fail_job(
     may_succeed_later: bool,
 ) -> Result<FailureOutcome, LeaseError> {
     if copies::leave_to_other(sql, lease)? {
+        sql.execute("UPDATE job SET error = $2 WHERE id = $1", &[Value::from(&lease.id), error.into()])?;
         return Ok(FailureOutcome::WillRetry);
     }
     let [id, attempt, worker] = lease_key(lease);

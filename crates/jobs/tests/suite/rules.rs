@@ -32,6 +32,10 @@ pub const ALL: &[(&str, Rule)] = &[
     ("an_idle_machine_helps_with_a_slow_job", an_idle_machine_helps_with_a_slow_job),
     ("a_job_with_a_copy_outlives_either_worker", a_job_with_a_copy_outlives_either_worker),
     ("a_job_left_to_the_second_worker_is_on_its_machine", a_job_left_to_the_second_worker_is_on_its_machine),
+    (
+        "a_job_that_a_worker_failed_or_died_at_is_not_copied_again",
+        a_job_that_a_worker_failed_or_died_at_is_not_copied_again,
+    ),
 ];
 
 fn run<T>(db: &dyn Db, work: impl FnMut(&mut dyn jobs::Sql) -> Result<T, DbError>) -> T {
@@ -327,23 +331,38 @@ fn a_job_with_a_copy_outlives_either_worker(test_db: &TestDatabase) {
 
 fn a_job_left_to_the_second_worker_is_on_its_machine(test_db: &TestDatabase) {
     let copy = |worker: &Worker| run(&*test_db.db, |sql| copy_slow_job(sql, worker));
-    for owner in ["failing", "dying"] {
-        add_tasks(&*test_db.db, owner, "w", 1);
+    add_tasks(&*test_db.db, "ann", "w", 1);
+    let slow = take_jobs(test_db, "a", 1).remove(0);
+    test_db.advance_clock(SLOW_MS);
+    let copied = copy(&worker("b")).unwrap();
+    run(&*test_db.db, |sql| queue::give_back_job(sql, &slow));
+    assert_eq!(copy(&worker("a")), None, "it has just given it back");
+    assert!(run(&*test_db.db, |sql| queue::renew_lease(sql, &copied)));
+    test_db.advance_clock(SLOW_MS);
+    let neighbour = Worker { machine: worker("b").machine, ..worker("c") };
+    assert_eq!(copy(&neighbour), None, "its machine has the job already");
+    assert_eq!(copy(&worker("a")), Some(Lease { worker: "a".into(), ..copied.clone() }));
+    assert!(finish_job(test_db, &copied, "done").is_ok());
+}
+
+fn a_job_that_a_worker_failed_or_died_at_is_not_copied_again(test_db: &TestDatabase) {
+    let copy = |name: &str| run(&*test_db.db, |sql| copy_slow_job(sql, &worker(name)));
+    for (first, fails) in [("a", true), ("b", true), ("a", false), ("b", false)] {
+        add_tasks(&*test_db.db, &format!("{first}-{fails}"), "w", 1);
         let slow = take_jobs(test_db, "a", 1).remove(0);
         test_db.advance_clock(SLOW_MS);
-        let copied = copy(&worker("b")).unwrap();
-        if owner == "failing" {
-            let failed = test_db.db.run(|sql| queue::fail_job(sql, &slow, "no room", true)).unwrap();
+        let copied = copy("b").unwrap();
+        let (lost, left) = if first == "a" { (slow, copied) } else { (copied, slow) };
+        if fails {
+            let failed = test_db.db.run(|sql| queue::fail_job(sql, &lost, "too slow", false)).unwrap();
             assert_eq!(failed, FailureOutcome::WillRetry);
-            assert_eq!(copy(&worker("a")), None, "it would fail again at once");
         } else {
-            run(&*test_db.db, |sql| queue::release_worker(sql, "a"));
+            run(&*test_db.db, |sql| queue::release_worker(sql, first));
         }
-        assert!(run(&*test_db.db, |sql| queue::renew_lease(sql, &copied)));
+        assert!(run(&*test_db.db, |sql| queue::renew_lease(sql, &left)));
         test_db.advance_clock(SLOW_MS);
-        let neighbour = Worker { machine: worker("b").machine, ..worker("c") };
-        assert_eq!(copy(&neighbour), None, "its machine has the job already");
-        assert_eq!(copy(&worker("a")), Some(Lease { worker: "a".into(), ..copied.clone() }));
-        assert!(finish_job(test_db, &copied, "done").is_ok());
+        assert_eq!(copy(first), None, "{first}, {fails}");
+        let failed = test_db.db.run(|sql| queue::fail_job(sql, &left, "too slow", false)).unwrap();
+        assert_eq!(failed, FailureOutcome::Dead);
     }
 }
