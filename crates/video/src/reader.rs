@@ -2,7 +2,7 @@
 //!
 //! [`VideoReader::open`] first asks `ffprobe` for the size, frame rate and duration, and checks them against the limits of clips.
 //! Then it starts `ffmpeg`, which writes the frames into a pipe at a constant rate, each as an uncompressed picture (PPM). Each
-//! call of `next` reads one.
+//! call of `next` reads one, and checks the limits again: a video may state no duration, or a wrong one.
 
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
 use std::path::Path;
@@ -23,6 +23,9 @@ use messages::{Code, Failure};
 const DEFAULT_RATE: FrameRate = FrameRate { frames: 25, seconds: 1 };
 /// Nobody sees more frames per second than this, so no more are read.
 const RATE_MAX: FrameRate = FrameRate { frames: 60, seconds: 1 };
+
+/// How many frames more than its duration says a video may have by rounding. They do not count for the limits.
+const ROUNDING_FRAMES: u64 = 2;
 
 /// Frames per second as a fraction: so many frames in so many seconds. Videos often have rates such as 30000/1001.
 #[derive(Clone, Copy)]
@@ -126,10 +129,14 @@ impl Frames for VideoReader {
             let _ = self.ffmpeg.child.kill();
         }
         let Ok(Some(frame)) = frame else { return self.end_video().map(|()| None) };
-        // `open` has checked the number that follows from the duration. That is not exact, so this limit is higher.
-        if self.frames_read >= 2 * ClipLimits::default().frames_max {
-            return Err(damaged_video("it has more frames than it says".to_owned()));
-        }
+        let frames = (self.frames_read + 1).saturating_sub(ROUNDING_FRAMES);
+        let so_far = ClipInfo { frames, length_ms: self.frame_time(frames), plays: None };
+        ClipLimits::default().check((frame.width, frame.height), &so_far).map_err(|mut error| {
+            if let CodecError::ClipTooLong { found, .. } = &mut error {
+                found.insert_str(0, "at least ");
+            }
+            DecodeError::File(error)
+        })?;
         let frame_ms = self.frame_time(self.frames_read + 1) - self.frame_time(self.frames_read);
         self.frames_read += 1;
         Ok(Some((self.frame.insert(frame), frame_ms as u32)))
@@ -193,15 +200,29 @@ fn damaged_video(reason: String) -> VersionError {
 mod tests {
     use super::*;
 
+    fn written_by(script: &str) -> VideoReader {
+        let mut ffmpeg =
+            FfmpegProcess::start(Command::new("sh").args(["-c", script]).stdout(Stdio::piped())).unwrap();
+        let output = BufReader::new(ffmpeg.child.stdout.take().unwrap());
+        VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate: DEFAULT_RATE, damaged: None }
+    }
+
     #[test]
     fn a_frame_beyond_the_limit_ends_the_video() {
-        let endless_frame = r"printf 'P6\n99999 99999\n255\n'; exec cat /dev/zero";
-        let mut command = Command::new("sh");
-        let mut ffmpeg =
-            FfmpegProcess::start(command.args(["-c", endless_frame]).stdout(Stdio::piped())).unwrap();
-        let output = BufReader::new(ffmpeg.child.stdout.take().unwrap());
-        let mut video =
-            VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate: DEFAULT_RATE, damaged: None };
+        let mut video = written_by(r"printf 'P6\n99999 99999\n255\n'; exec cat /dev/zero");
         assert!(video.next().is_err());
+    }
+
+    #[test]
+    fn the_limits_hold_for_the_frames_that_come() {
+        for (seconds, frames_max, limit) in [(1, 10_000, "10000 frames"), (250, 60, "600 seconds")] {
+            let mut video = written_by(r"while printf 'P6\n1 1\n255\nrgb'; do :; done");
+            video.rate = FrameRate { frames: 25, seconds };
+            for _ in 0..frames_max + ROUNDING_FRAMES {
+                assert!(video.next().unwrap().is_some());
+            }
+            let refusal = video.next().err().unwrap().failure();
+            assert!(refusal.code == Code::TooLarge && refusal.message.ends_with(limit), "{refusal}");
+        }
     }
 }

@@ -80,7 +80,11 @@ impl VideoWriter {
     /// Closes the pipe and waits until ffmpeg has written the file.
     fn close(&mut self) -> std::result::Result<(), ClipError> {
         self.input = None;
-        self.ffmpeg.wait()?.map_err(|why| io::Error::other(format!("ffmpeg: {why}")).into())
+        let Err(why) = self.ffmpeg.wait()? else { return Ok(()) };
+        // Older ones do not know `-fps_mode`. They have `-vsync`, which is deprecated.
+        let hint =
+            if why.ends_with("Option not found") { "; writing videos needs ffmpeg 5.1 or newer" } else { "" };
+        Err(io::Error::other(format!("ffmpeg: {why}{hint}")).into())
     }
 }
 
@@ -108,5 +112,19 @@ impl ClipWriter for VideoWriter {
             self.send(&matroska::frame_cluster(repeat_time, &pixels))?;
         }
         self.close()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_ffmpeg_that_lacks_an_option_is_told_to_be_too_old() {
+        let script = "echo 'Error splitting the argument list: Option not found' >&2; exit 1";
+        let ffmpeg = FfmpegProcess::start(Command::new("sh").args(["-c", script])).unwrap();
+        let mut video =
+            VideoWriter { ffmpeg, input: None, has_header: false, next_frame_time: 0, last_frame: None };
+        assert!(video.finish().unwrap_err().to_string().contains("ffmpeg 5.1 or newer"));
     }
 }
