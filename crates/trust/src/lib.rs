@@ -6,7 +6,7 @@
 //! | certificate | taken |
 //! |---|---|
 //! | self-signed and marked as an authority | if it is itself among the trusted ones |
-//! | without alternative names | for the host in its common name |
+//! | without alternative names | for the host in its common name, unless one of its issuers has name constraints |
 //! | of X.509 version 1 | if it is itself among the trusted ones, or with [`Check::Nothing`]; only in TLS 1.3 |
 
 use std::error::Error as StdError;
@@ -23,7 +23,9 @@ use rustls::{
     CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, Error, RootCertStore,
     SignatureScheme,
 };
-use x509_cert::der::oid::db::{rfc4519::CN, rfc5280::ID_CE_SUBJECT_ALT_NAME};
+use x509_cert::der::oid::ObjectIdentifier;
+use x509_cert::der::oid::db::rfc4519::CN;
+use x509_cert::der::oid::db::rfc5280::{ID_CE_NAME_CONSTRAINTS, ID_CE_SUBJECT_ALT_NAME};
 use x509_cert::der::{Decode as _, Encode as _};
 use x509_cert::{Certificate, TbsCertificate};
 
@@ -110,6 +112,7 @@ impl Verifier {
         &self,
         certificate: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
+        authorities: &RootCertStore,
         now: UnixTime,
     ) -> Result<(), Error> {
         if self.trusted.iter().any(|trusted| trusted[..] == certificate[..]) {
@@ -127,20 +130,37 @@ impl Verifier {
         }
         let parsed = ParsedCertificate::try_from(certificate)?;
         verify_server_cert_signed_by_trust_anchor(
-            &parsed, &self.authorities, intermediates, now, self.algorithms.all,
+            &parsed, authorities, intermediates, now, self.algorithms.all,
         )
+    }
+
+    /// Whether a certificate is trusted also without the issuers that may sign only for some names. rustls holds only alternative
+    /// names against such constraints.
+    fn may_have_any_name(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> bool {
+        let mut authorities = self.authorities.clone();
+        authorities.roots.retain(|authority| authority.name_constraints.is_none());
+        let mut intermediates = intermediates.to_vec();
+        intermediates
+            .retain(|it| parse(it).is_ok_and(|fields| !has_extension(&fields, ID_CE_NAME_CONSTRAINTS)));
+        self.check_issuer(certificate, &intermediates, &authorities, now).is_ok()
     }
 }
 
-fn check_name(certificate: &CertificateDer<'_>, host: &ServerName<'_>) -> Result<(), Error> {
-    let is_common_name = parse(certificate).is_ok_and(|fields| {
-        let has_other_names =
-            fields.extensions.iter().flatten().any(|it| it.extn_id == ID_CE_SUBJECT_ALT_NAME);
+fn has_extension(fields: &TbsCertificate, id: ObjectIdentifier) -> bool {
+    fields.extensions.iter().flatten().any(|it| it.extn_id == id)
+}
+
+fn has_only_common_name(certificate: &CertificateDer<'_>, host: &ServerName<'_>) -> bool {
+    parse(certificate).is_ok_and(|fields| {
         let mut names = fields.subject.0.iter().flat_map(|part| part.0.iter()).filter(|it| it.oid == CN);
-        !has_other_names
+        !has_extension(&fields, ID_CE_SUBJECT_ALT_NAME)
             && names.any(|name| name.value.value().eq_ignore_ascii_case(host.to_str().as_bytes()))
-    });
-    if is_common_name { Ok(()) } else { verify_server_name(&ParsedCertificate::try_from(certificate)?, host) }
+    })
 }
 
 impl ServerCertVerifier for Verifier {
@@ -153,10 +173,13 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         if self.check != Check::Nothing {
-            self.check_issuer(certificate, intermediates, now)?;
+            self.check_issuer(certificate, intermediates, &self.authorities, now)?;
         }
-        if self.check == Check::IssuerAndName {
-            check_name(certificate, host)?;
+        if self.check == Check::IssuerAndName
+            && !(has_only_common_name(certificate, host)
+                && self.may_have_any_name(certificate, intermediates, now))
+        {
+            verify_server_name(&ParsedCertificate::try_from(certificate)?, host)?;
         }
         Ok(ServerCertVerified::assertion())
     }

@@ -100,6 +100,24 @@ fn tls_and_passwords_work_as_they_do_for_psql() {
         (lab, full, "trusted authority"),
         ("postgres://ann@other.test/lab", own, "certificate"),
     ]);
+    // A common name counts, but not beyond the names for which an issuer may sign, be that trusted itself or sent by the server.
+    make_certificate(&data, "named", &format!("-subj /CN=db.test {from_authority}"));
+    server.listen(address, &tls("named"), only_tls);
+    check(&[(lab, full, "")]);
+    let narrow = "-subj /CN=narrow -CA authority.crt -CAkey authority.key -addext nameConstraints=permitted;DNS:other.test";
+    make_certificate(&data, "narrow", narrow);
+    make_certificate(
+        &data,
+        "beyond",
+        &format!("-subj /CN=db.test {}", from_authority.replace("authority", "narrow")),
+    );
+    let chain = ["beyond.crt", "narrow.crt"].map(|name| std::fs::read(data.join(name)).unwrap());
+    std::fs::write(data.join("beyond.crt"), chain.concat()).unwrap();
+    server.listen(address, &tls("beyond"), only_tls);
+    check(&[
+        (lab, full, "not valid for"),
+        (lab, "PGSSLMODE=verify-full,PGSSLROOTCERT=narrow.crt", "not valid for"),
+    ]);
     server.listen(address, "", "host all all all scram-sha-256");
     check(&[(lab, "", ""), (lab, "PGSSLMODE=require", "does not support TLS")]);
 }
