@@ -1,4 +1,4 @@
-"""The page of the job service in a real browser: styles, a film, and what goes wrong. It starts the service and the workers itself.
+"""The page of the job service in a real browser: styles, a film, backgrounds, and what goes wrong. It starts the service and the workers itself.
 
     lab_mishaps.py BROWSER CALOTYPE_LAB FOLDER SHOTS PICTURE…
 """
@@ -7,6 +7,7 @@ import json
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -130,6 +131,41 @@ def trying_again(it: Browser, shots: str, lab: Lab, pictures: list[str]) -> None
     print("  ok: the page asks for no list of ids")
 
 
+def shows(image: str, colour: list[int]) -> str:
+    """A condition: the corner of an image has this red, green, blue and opacity."""
+    return f"""(image => {{
+      if (!image?.complete || !image.naturalWidth) return false;
+      const pen = new OffscreenCanvas(1, 1).getContext('2d');
+      pen.drawImage(image, 0, 0);
+      return String(pen.getImageData(0, 0, 1, 1).data) === String({colour});
+    }})({image})"""
+
+
+def backgrounds(it: Browser, shots: str, folder: Path) -> None:
+    # Nobody is in `wall`, so all of it is replaced.
+    wall, beach = str(folder / "wall.png"), str(folder / "sand + sea, 1.png")
+    for path, colour in ((wall, "gray"), (beach, "0x2080c0")):
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", f"color={colour}:96x64,format=rgb24", "-frames", "1", path], check=True)
+    change = "(it => {{ it.value = '{1}'; it.dispatchEvent(new Event('change')); }})(document.querySelector('{0}'))".format
+    assert not it.eval("document.querySelector('#backgrounds').checkVisibility()")
+    it.eval(change("#filter", "background"))
+    choices: list[tuple[str, Callable[[], object], list[int]]] = [
+        ("a colour", lambda: it.eval(change("#background-colour", "#102030")), [16, 32, 48, 255]),
+        ("nothing", lambda: it.click("#background-none"), [0, 0, 0, 0]),
+        ("a picture", lambda: it.choose("#background-file", [beach]), [32, 128, 192, 255]),
+    ]
+    for name, choose, expected in choices:
+        it.choose("#files", [wall])
+        choose()
+        it.until(f"the preview has {name} as its background", shows("document.querySelector('#after')", expected))
+        it.shoot(shots, "background")
+        it.click("#start:enabled")
+        it.until("so has the result", shows(f"{ROW}.querySelector('.results img')", expected))
+    it.width(390, 844, 2)
+    it.until("the choice fits a phone", NARROW)
+    it.width(1280, 800)
+
+
 def lost_service(it: Browser, shots: str, lab: Lab) -> None:
     lab.service.kill()
     lab.service.wait()
@@ -156,6 +192,7 @@ def main(browser: str, program: str, work: str, shots: str, *pictures: str) -> N
         film(it, shots, lab)
         removing(it, shots)
         trying_again(it, shots, lab, list(pictures))
+        backgrounds(it, shots, Path(work))
         it.heard()
         lost_service(it, shots, lab)
         # The browser itself notes each request that fails.

@@ -7,10 +7,11 @@ use axum::routing::get;
 use crate::state::Lab;
 
 /// The path of each file, its Content-Type and its content.
-const FILES: [(&str, &str, &[u8]); 10] = [
+const FILES: [(&str, &str, &[u8]); 11] = [
     ("/", "text/html; charset=utf-8", include_bytes!("../page/index.html")),
     ("/page.css", "text/css; charset=utf-8", include_bytes!("../page/page.css")),
     ("/page.js", JAVASCRIPT, include_bytes!("../page/page.js")),
+    ("/background.js", JAVASCRIPT, include_bytes!("../page/background.js")),
     ("/common.js", JAVASCRIPT, include_bytes!("../page/common.js")),
     ("/music.js", JAVASCRIPT, include_bytes!("../page/music.js")),
     ("/styles.js", JAVASCRIPT, include_bytes!("../page/styles.js")),

@@ -1,5 +1,6 @@
 // The page of the job service: logging in, choosing files and a filter, and keeping the lists up to date.
 
+import { backgroundFile, markBackground, offerBackgrounds, previewWithBackground } from './background.js';
 import { LostService, askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError, showRefusal } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
 import { listStyles, markStyle } from './styles.js';
@@ -68,8 +69,10 @@ function writeRecipe(recipe) {
 
 function tryRecipe() {
   markStyle(byId('recipe').value);
+  markBackground(byId('recipe').value);
   showPreview();
 }
+offerBackgrounds(tryRecipe);
 byId('filter').addEventListener('change', () => writeRecipe());
 byId('recipe').addEventListener('change', tryRecipe);
 
@@ -110,8 +113,11 @@ const showPreview = eventHandler(async () => {
   byId('after').classList.add('old');
   byId('told').textContent = 'making a preview …';
   try {
-    const answer = await sendRequest(`/preview?filter=${encodeURIComponent(byId('recipe').value)}`, { method: 'POST', body: small });
-    if (number === lastPreview) showImage(byId('after'), await answer.blob());
+    const makePreview = async recipe => (await sendRequest(`/preview?filter=${encodeURIComponent(recipe)}`, { method: 'POST', body: small })).blob();
+    const preview = await previewWithBackground(byId('recipe').value, makePreview);
+    if (number !== lastPreview) return;
+    if (preview) showImage(byId('after'), preview);
+    else byId('look').hidden = true;
   } catch (error) {
     if (number === lastPreview) throw error;
   } finally {
@@ -127,10 +133,14 @@ function showImage(image, blob) {
 
 byId('start').addEventListener('click', eventHandler(async () => {
   const files = chosenPictures;
-  const order = { filter: byId('recipe').value, workload_name: files.length > 1 ? `${files.length} files` : files[0].name };
+  const order = new FormData();
+  order.append('filter', byId('recipe').value);
+  order.append('workload_name', files.length > 1 ? `${files.length} files` : files[0].name);
+  const background = backgroundFile(byId('recipe').value);
+  if (background) order.append('background', background);
   // The files stay chosen if the recipe is refused.
   byId('start').disabled = true;
-  const answer = await sendRequest('/workloads', { method: 'POST', body: JSON.stringify(order) }).finally(() => (byId('start').disabled = false));
+  const answer = await sendRequest('/workloads', { method: 'POST', body: order }).finally(() => (byId('start').disabled = false));
   const { workload_id: id } = await answer.json();
   takeFiles([]);
   let takenCount = 0;
