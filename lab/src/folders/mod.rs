@@ -1,10 +1,12 @@
 //! The option `serve --images DIR`: keeps a folder in `DIR` for each workload, with its results under the names of their uploads.
 //!
 //! The files are copies of what the service stores anyway. [`Folders::update`] writes those that are missing, and removes those of
-//! removed workloads. At the start it looks at all results, later only at new ones. So a crash or a full disk loses none.
+//! removed workloads. At the start it looks at all results, later only at new ones. [`Folders::retry`] tries those again that
+//! could not be written. So a crash or a full disk loses none.
 
 mod names;
 
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -14,12 +16,13 @@ use jobs::{Row, Value};
 use messages::Code;
 use tokio::sync::Mutex;
 
+use self::names::Stamp;
 pub use self::names::prepare;
 use crate::error::{self, Error, Result};
 use crate::kinds::ending_for;
 use crate::state::{Lab, blocking};
 
-/// Pause between two updates.
+/// Pause between two updates, and after a further try at a file has failed.
 const UPDATE_PAUSE: Duration = Duration::from_millis(500);
 /// How long a request waits for an update.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -32,8 +35,14 @@ const RESULTS_AT_ONCE: i64 = 200;
 
 /// The time and the id of a result. Results are read in this order.
 type Position = [Value; 2];
-/// The path and the hash of a result that has no file.
-type Missing = (PathBuf, String);
+
+/// A result that has no file.
+struct Missing {
+    id: String,
+    hash: String,
+    path: PathBuf,
+    stamp: Stamp,
+}
 
 pub struct Folders {
     root: PathBuf,
@@ -41,8 +50,10 @@ pub struct Folders {
 }
 
 struct Progress {
-    /// All workloads and results from before this time of the database have their files.
+    /// All workloads and results from before this time of the database have their files, or are in `failed`.
     complete_until: i64,
+    /// The ids of the results that could not be written.
+    failed: BTreeSet<String>,
     long_look_at: Instant,
 }
 
@@ -57,41 +68,53 @@ impl Folders {
         })?;
         Ok(Folders {
             root,
-            progress: Mutex::new(Progress { complete_until: 0, long_look_at: Instant::now() }),
+            progress: Mutex::new(Progress {
+                complete_until: 0,
+                failed: BTreeSet::new(),
+                long_look_at: Instant::now(),
+            }),
         })
     }
 
-    /// Goes on after an error with one file, and returns that at the end. The next update then tries the file again.
+    /// Fails only if the database does.
     async fn update(&self, lab: &Lab) -> Result<()> {
         let mut progress = self.progress.lock().await;
         let is_long_look = progress.long_look_at.elapsed() > LONG_LOOK_INTERVAL;
         let since = progress.complete_until
             - if is_long_look { 2 * LONG_LOOK_INTERVAL.as_millis() as i64 } else { OVERLAP_MS };
         let root = self.root.clone();
-        let (now, mut outcome) = lab
+        let now = lab
             .run(move |sql| {
                 let now = sql.query("SELECT now_ms()", &[])?.first().map_or(Ok(0), |row| row.int(0))?;
                 names::remove_unused(sql, &root)?;
                 // Previews have no name, and an album takes its results away.
                 let select = "SELECT id, name FROM workload WHERE created > $1 AND name <> '' AND versions = 0 ORDER BY created, id";
-                let mut outcome = Ok(());
                 for row in sql.query(select, &[since.into()])? {
                     let folder = names::folder_of(sql, &root, &row.text(0)?, &row.text(1)?)?;
-                    outcome = outcome.and(std::fs::create_dir_all(&folder).map_err(|error| write_error(&folder, &error)));
+                    // If this fails, so does its first result, which says why.
+                    let _ = std::fs::create_dir_all(folder);
                 }
-                Ok::<_, Error>((now, outcome))
+                Ok::<_, Error>(now)
             })
             .await?;
         let mut after = [Value::Int(since), "".into()];
         loop {
-            let (last, missing) = self.find_missing(lab, after).await?;
-            for (path, hash) in missing {
-                outcome = outcome.and(copy_result(lab, &hash, path).await);
+            let (last, missing) =
+                self.find_missing(lab, "(made.created, made.id) > ($1, $2)", after.into()).await?;
+            for result in missing {
+                let id = result.id.clone();
+                if !progress.failed.contains(&id)
+                    && let Err(error) = copy_result(lab, result).await
+                {
+                    if progress.failed.is_empty() {
+                        tracing::warn!("{}; trying again until it works", error.0.message);
+                    }
+                    progress.failed.insert(id);
+                }
             }
             let Some(last) = last else { break };
             after = last;
         }
-        outcome?;
         progress.complete_until = now;
         if is_long_look {
             progress.long_look_at = Instant::now();
@@ -99,23 +122,46 @@ impl Folders {
         Ok(())
     }
 
-    /// Looks at the next results. Also returns the position of the last one, if more may follow.
-    async fn find_missing(&self, lab: &Lab, after: Position) -> Result<(Option<Position>, Vec<Missing>)> {
+    /// Tries once more each result that could not be written. Updates go on in between.
+    async fn retry(&self, lab: &Lab) {
+        let failed = self.progress.lock().await.failed.clone();
+        for id in failed {
+            let mut progress = self.progress.lock().await;
+            let copy = async {
+                let (_, mut missing) = self.find_missing(lab, "made.id = $1", vec![Value::from(&id)]).await?;
+                let Some(result) = missing.pop() else { return Ok(()) };
+                copy_result(lab, result).await
+            };
+            if copy.await.is_ok() {
+                progress.failed.remove(&id);
+            } else {
+                drop(progress);
+                tokio::time::sleep(UPDATE_PAUSE).await;
+            }
+        }
+    }
+
+    /// Looks at the first results that meet a condition in SQL. Also returns the position of the last one, if more may follow.
+    async fn find_missing(
+        &self,
+        lab: &Lab,
+        condition: &'static str,
+        values: Vec<Value>,
+    ) -> Result<(Option<Position>, Vec<Missing>)> {
         let root = self.root.clone();
         lab.run(move |sql| {
-            let select = "SELECT made.created, made.id, made.hash, made.media, source.name, workload.id, workload.name
+            let select = format!("SELECT made.created, made.id, made.hash, made.media, source.name, workload.id, workload.name, made.size
                 FROM image AS made JOIN image AS source ON source.id = made.source JOIN workload ON workload.id = made.workload
-                WHERE made.type = 'filtered' AND (made.created, made.id) > ($1, $2) AND workload.name <> '' AND workload.versions = 0
-                ORDER BY made.created, made.id LIMIT $3";
-            let [time, id] = after.clone();
-            let rows = sql.query(select, &[time, id, RESULTS_AT_ONCE.into()])?;
+                WHERE made.type = 'filtered' AND {condition} AND workload.name <> '' AND workload.versions = 0
+                ORDER BY made.created, made.id LIMIT {RESULTS_AT_ONCE}");
+            let rows = sql.query(&select, &values)?;
             let mut missing = Vec::new();
             for row in &rows {
-                let workload = row.text(5)?;
+                let (id, workload, stamp) = (row.text(1)?, row.text(5)?, Stamp { size: row.int(7)?, created: row.int(0)? });
                 let folder = names::folder_of(sql, &root, &workload, &row.text(6)?)?;
-                let path = names::file_of(sql, &folder, &workload, &row.text(1)?, &row.text(4)?, ending_for(&row.text(3)?))?;
-                if path.symlink_metadata().is_err() {
-                    missing.push((path, row.text(2)?));
+                let path = names::file_of(sql, &folder, &workload, &id, &row.text(4)?, ending_for(&row.text(3)?), stamp)?;
+                if !stamp.is_on(&path) {
+                    missing.push(Missing { id, hash: row.text(2)?, path, stamp });
                 }
             }
             let last = rows.get(RESULTS_AT_ONCE as usize - 1).map(|Row(values)| [values[0].clone(), values[1].clone()]);
@@ -126,8 +172,8 @@ impl Folders {
 }
 
 /// The file gets its name only when it is whole.
-async fn copy_result(lab: &Lab, hash: &str, path: PathBuf) -> Result<()> {
-    let bytes = lab.load(hash).await?;
+async fn copy_result(lab: &Lab, Missing { hash, path, stamp, .. }: Missing) -> Result<()> {
+    let bytes = lab.load(&hash).await?;
     blocking(move || {
         let write = |folder: &Path| {
             std::fs::create_dir_all(folder)?;
@@ -136,8 +182,13 @@ async fn copy_result(lab: &Lab, hash: &str, path: PathBuf) -> Result<()> {
                 .permissions(std::fs::Permissions::from_mode(0o666))
                 .tempfile_in(folder)?;
             file.write_all(&bytes)?;
-            file.as_file().sync_data()?;
-            file.persist(&path).map(drop).map_err(|failed| failed.error)
+            file.as_file().set_modified(stamp.modified())?;
+            file.as_file().sync_all()?;
+            match file.persist_noclobber(&path) {
+                // Another service may have been quicker.
+                Err(failed) if !stamp.is_on(&path) => Err(failed.error),
+                _ => Ok(()),
+            }
         };
         path.parent().map_or(Ok(()), write).map_err(|error| write_error(&path, &error))
     })
@@ -151,14 +202,26 @@ fn write_error(path: &Path, error: &std::io::Error) -> Error {
 /// Updates the folders for ever, if there are any.
 pub async fn keep_up_to_date(lab: &Lab) {
     let Some(folders) = &lab.folders else { return std::future::pending().await };
-    let mut has_warned = false;
-    loop {
-        let outcome = folders.update(lab).await;
-        if let (Err(error), false) = (&outcome, has_warned) {
-            tracing::warn!("{}; trying again until it works", error.0.message);
+    let retries = async {
+        loop {
+            tokio::time::sleep(UPDATE_PAUSE).await;
+            folders.retry(lab).await;
         }
-        has_warned = outcome.is_err();
-        tokio::time::sleep(if has_warned { UPDATE_TIMEOUT } else { UPDATE_PAUSE }).await;
+    };
+    let mut has_warned = false;
+    let updates = async {
+        loop {
+            let outcome = folders.update(lab).await;
+            if let (Err(error), false) = (&outcome, has_warned) {
+                tracing::warn!("{}; trying again until it works", error.0.message);
+            }
+            has_warned = outcome.is_err();
+            tokio::time::sleep(if has_warned { UPDATE_TIMEOUT } else { UPDATE_PAUSE }).await;
+        }
+    };
+    tokio::select! {
+        () = updates => {}
+        () = retries => {}
     }
 }
 

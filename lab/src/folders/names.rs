@@ -1,9 +1,12 @@
 //! Chooses the names of the workloads' folders and of the results' files, and remembers them in the table `place`.
 //!
 //! Users choose the names of workloads and uploads. Here each becomes one harmless part of a path. No name is given twice, and none
-//! that is on the disk already: the second `0.png` is `0 (2).png`. So nothing is ever replaced, and only own files are removed.
+//! that is on the disk already: the second `0.png` is `0 (2).png`. So nothing is ever replaced.
+//!
+//! The folder may be another one after a restart, and people change files. So a name does not say whose a file is: its [`Stamp`] does.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use jobs::{Db, DbError, Sql, Value};
 
@@ -13,10 +16,11 @@ const STEM_BYTES_MAX: usize = 200;
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 ///
 /// `id` is that of a workload, whose `parent` is empty, or of a result, whose `parent` is its workload. `wanted` is the name without
-/// its `number`. It and `folded` are in small letters, as some file systems take capitals for the same.
+/// its `number`. It and `folded` are in small letters, as some file systems take capitals for the same. `size` and `created` are a result's [`Stamp`].
 const MIGRATIONS: &[&str] = &["
     CREATE TABLE place (
-        id TEXT PRIMARY KEY, parent TEXT NOT NULL, name TEXT NOT NULL, folded TEXT NOT NULL, wanted TEXT NOT NULL, number BIGINT NOT NULL
+        id TEXT PRIMARY KEY, parent TEXT NOT NULL, name TEXT NOT NULL, folded TEXT NOT NULL, wanted TEXT NOT NULL, number BIGINT NOT NULL,
+        size BIGINT NOT NULL, created BIGINT NOT NULL
     );
     CREATE UNIQUE INDEX place_folded ON place (parent, folded);
     CREATE INDEX place_wanted ON place (parent, wanted, number)
@@ -26,13 +30,33 @@ pub fn prepare(db: &dyn Db) -> Result<(), DbError> {
     db.migrate("folders", MIGRATIONS)
 }
 
+/// By this the service knows the file that it has written for a result: it has the result's size, and was given its time.
+#[derive(Clone, Copy)]
+pub(super) struct Stamp {
+    pub size: i64,
+    /// In milliseconds since 1970.
+    pub created: i64,
+}
+
+impl Stamp {
+    /// In even seconds, which all file systems can store.
+    pub fn modified(self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + Duration::from_secs(self.created as u64 / 2_000 * 2)
+    }
+
+    pub fn is_on(self, path: &Path) -> bool {
+        path.symlink_metadata()
+            .is_ok_and(|file| file.len() == self.size as u64 && file.modified().ok() == Some(self.modified()))
+    }
+}
+
 pub(super) fn folder_of(
     sql: &mut dyn Sql,
     root: &Path,
     workload: &str,
     name: &str,
 ) -> Result<PathBuf, DbError> {
-    place(sql, root, "", workload, &harmless(name), "")
+    place(sql, root, "", workload, &harmless(name), "", None)
 }
 
 /// The path of a result. It has the name of its upload, with `ending` if the upload's is that of another type.
@@ -43,6 +67,7 @@ pub(super) fn file_of(
     result: &str,
     upload_name: &str,
     ending: &str,
+    stamp: Stamp,
 ) -> Result<PathBuf, DbError> {
     let (stem, own_ending) =
         upload_name.rsplit_once('.').filter(|(_, it)| it.len() <= 4).unwrap_or((upload_name, ""));
@@ -55,10 +80,11 @@ pub(super) fn file_of(
         result,
         &harmless(stem),
         &format!(".{}", if fits { own_ending } else { ending }),
+        Some(stamp),
     )
 }
 
-/// The path that `id` has in `folder`. If it has none yet, it gets the first free one.
+/// The path that `id` has in `folder`. If it has none yet, or somebody else's file is there, it gets the first free one. A folder has no `stamp`.
 fn place(
     sql: &mut dyn Sql,
     folder: &Path,
@@ -66,12 +92,18 @@ fn place(
     id: &str,
     stem: &str,
     ending: &str,
+    stamp: Option<Stamp>,
 ) -> Result<PathBuf, DbError> {
     let wanted = Value::Text(format!("{stem}{ending}").to_lowercase());
     let mut number = 0;
     loop {
         if let Some(row) = sql.query("SELECT name FROM place WHERE id = $1", &[id.into()])?.first() {
-            return Ok(folder.join(row.text(0)?));
+            let path = folder.join(row.text(0)?);
+            // In this order, as another service may write the file meanwhile.
+            if stamp.is_none_or(|stamp| is_free(&path, false) || stamp.is_on(&path)) {
+                return Ok(path);
+            }
+            sql.execute("DELETE FROM place WHERE id = $1", &[id.into()])?;
         }
         let select_last = "SELECT COALESCE(max(number), 0) FROM place WHERE parent = $1 AND wanted = $2";
         let last = sql
@@ -82,12 +114,22 @@ fn place(
         let name = if number == 1 { format!("{stem}{ending}") } else { format!("{stem} ({number}){ending}") };
         if is_free(&folder.join(&name), parent.is_empty()) {
             let insert =
-                "INSERT INTO place (id, parent, name, folded, wanted, number) VALUES ($1, $2, $3, $4, $5, $6)
+                "INSERT INTO place (id, parent, name, folded, wanted, number, size, created) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
                 ON CONFLICT DO NOTHING";
+            let [size, created] = stamp.map_or([0, 0], |it| [it.size, it.created]).map(Value::Int);
             let folded = Value::Text(name.to_lowercase());
             sql.execute(
                 insert,
-                &[id.into(), parent.into(), Value::Text(name), folded, wanted.clone(), number.into()],
+                &[
+                    id.into(),
+                    parent.into(),
+                    Value::Text(name),
+                    folded,
+                    wanted.clone(),
+                    number.into(),
+                    size,
+                    created,
+                ],
             )?;
         }
     }
@@ -107,11 +149,14 @@ pub(super) fn remove_unused(sql: &mut dyn Sql, root: &Path) -> Result<(), DbErro
         RETURNING id, name";
     for workload in sql.query(delete, &[])? {
         let folder = root.join(workload.text(1)?);
-        for file in sql
-            .query("DELETE FROM place WHERE parent = $1 RETURNING name", &[Value::Text(workload.text(0)?)])?
-        {
-            // Somebody may have taken it away.
-            let _ = std::fs::remove_file(folder.join(file.text(0)?));
+        for file in sql.query(
+            "DELETE FROM place WHERE parent = $1 RETURNING name, size, created",
+            &[Value::Text(workload.text(0)?)],
+        )? {
+            let path = folder.join(file.text(0)?);
+            if (Stamp { size: file.int(1)?, created: file.int(2)? }).is_on(&path) {
+                let _ = std::fs::remove_file(path);
+            }
         }
         let _ = std::fs::remove_dir(folder);
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use lab_client::Client;
 use serde_json::json;
 
-use crate::service::{Service, completed, decoded, filtered, order, png, raster, until};
+use crate::service::{Service, completed, decoded, filtered, order, png, query, raster, until};
 
 /// The paths of all files below a folder, sorted.
 fn files_in(folder: &Path) -> Vec<String> {
@@ -67,4 +67,39 @@ async fn results_have_the_names_of_their_uploads_and_replace_nothing() {
     expected.push("zoo/late.png");
     let _service = start(&["--images", images.to_str().unwrap()]);
     until("the missing files", async || (files_in(&images) == expected).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_another_folder_peoples_files_stay_theirs_and_a_blocked_result_holds_up_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let [data, first, images] = ["data", "first", "second"].map(|name| folder.path().join(name));
+    let start = |images: &Path| {
+        Service::at(&data, tempfile::tempdir().unwrap(), 1, &["--images", images.to_str().unwrap()])
+    };
+    let service = start(&first);
+    let ann = service.login("ann").await;
+    let film = invert(&ann, "film", &["0.png", "1.png", "2.png"]).await;
+    invert(&ann, "zoo", &["0.png"]).await;
+    drop(service);
+    // An hour passes.
+    query(&data, "UPDATE image SET created = created - 3600000");
+    query(&data, "UPDATE place SET created = created - 3600000");
+
+    std::fs::create_dir_all(images.join("film")).unwrap();
+    std::fs::write(images.join("film/0.png"), "mine").unwrap();
+    std::fs::write(images.join("zoo"), "in the way").unwrap();
+    let service = start(&images);
+    let ann = service.login("ann").await;
+    completed(&ann, &film).await;
+    assert_eq!(files_in(&images), ["film/0 (2).png", "film/0.png", "film/1.png", "film/2.png", "zoo"]);
+    std::fs::remove_file(images.join("film/1.png")).unwrap();
+    completed(&ann, &film).await;
+    assert!(!images.join("film/1.png").exists(), "a request has looked at old results again");
+    std::fs::remove_file(images.join("zoo")).unwrap();
+    until("the blocked result", async || images.join("zoo/0.png").exists().then_some(())).await;
+
+    std::fs::write(images.join("film/2.png"), "retouched").unwrap();
+    ann.send("DELETE", &format!("/workloads/{film}?forget=true"), &[], b"").await.unwrap();
+    assert_eq!(files_in(&images), ["film/0.png", "film/2.png", "zoo/0.png"]);
+    assert_eq!(std::fs::read(images.join("film/0.png")).unwrap(), b"mine");
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use codec::{Media, Metadata};
@@ -97,6 +98,11 @@ impl Service {
         self.folder.path()
     }
 
+    /// Runs a statement in the SQLite of a service that was not given a folder for its data.
+    pub fn query(&self, statement: &str) -> Vec<jobs::Row> {
+        query(&self.path().join("data"), statement)
+    }
+
     pub fn worker(&self, name: &str, words: &[&str]) -> Running {
         // A worker that is killed leaves its temporary files behind.
         Running(worker_command(&self.address, name, words).env("TMPDIR", self.path()).spawn().unwrap())
@@ -105,6 +111,12 @@ impl Service {
     pub async fn login(&self, name: &str) -> Client {
         Client::new(&self.address).unwrap().login(name, &Secret("a password".into())).await.unwrap()
     }
+}
+
+/// Runs a statement in the SQLite of this data folder.
+pub fn query(data: &Path, statement: &str) -> Vec<jobs::Row> {
+    let db = jobs::Sqlite::open(&data.join("lab.db"), Arc::new(|| 0), Arc::new(|_| ())).unwrap();
+    (&db as &dyn jobs::Db).run(|sql| sql.query(statement, &[])).unwrap()
 }
 
 pub fn worker(address: &str, name: &str, words: &[&str]) -> Running {
