@@ -6,22 +6,32 @@
 //! | `algorithm:NAME` | by `--algorithm` |
 //! | [`FRAMES`], [`FFMPEG`] | by itself |
 
+use jobs::queue::Needs;
+use lab_client::AlgorithmCall;
 use messages::Code;
 
 use crate::error::{self, Result};
 use crate::worker_list::WorkerInfo;
 
-/// The worker knows the jobs for pieces of clips and films. Those of the first release do not.
+/// The worker knows the jobs for pieces of clips and films, and the filter `background`. Those of the first release do not.
 pub const FRAMES: &str = "can:frames";
 /// The worker can read and write films.
 pub const FFMPEG: &str = "can:ffmpeg";
-const ALGORITHM: &str = "algorithm:";
+pub const ALGORITHM: &str = "algorithm:";
 /// Most tags of a worker or a workload, and most algorithms of a worker.
 pub const TAGS_MAX: usize = 32;
 const TAG_BYTES_MAX: usize = 64;
 
 pub fn algorithm_tag(name: &str) -> String {
     format!("{ALGORITHM}{name}")
+}
+
+/// The tag of the workers that know a recipe, if not all do. The recipe is in its usual spelling.
+pub fn tag_for_recipe(recipe: &str) -> Option<String> {
+    if AlgorithmCall::is_in(recipe) {
+        return AlgorithmCall::parse(recipe).ok().map(|call| algorithm_tag(&call.name));
+    }
+    recipe.split('+').any(|step| step.starts_with("background:")).then(|| FRAMES.to_owned())
 }
 
 /// Whether a text can be a tag, or the name of a worker.
@@ -53,10 +63,13 @@ pub fn tags_of(worker: &WorkerInfo) -> Vec<String> {
     given.chain(worker.algorithms.iter().map(|name| algorithm_tag(name))).collect()
 }
 
-/// Describes the worker that is missing, if none of `workers` has all these tags.
-pub fn missing_worker(tags: &[String], workers: &[WorkerInfo]) -> Option<String> {
+/// Describes the worker that is missing, if none of `workers` has all that a job needs.
+pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) -> Option<String> {
     let offers: Vec<Vec<String>> = workers.iter().map(tags_of).collect();
-    if offers.iter().any(|offer| tags.iter().all(|tag| offer.contains(tag))) {
+    let with_tags =
+        offers.iter().zip(workers).filter(|(offer, _)| tags.iter().all(|tag| offer.contains(tag)));
+    let most_memory = with_tags.map(|(_, worker)| worker.memory_for_jobs).max();
+    if most_memory >= Some(*memory) {
         return None;
     }
     let describe = |tag: &String| match (tag.as_str(), tag.strip_prefix(ALGORITHM)) {
@@ -66,7 +79,8 @@ pub fn missing_worker(tags: &[String], workers: &[WorkerInfo]) -> Option<String>
         _ => format!("the tag {tag}"),
     };
     let is_worth_naming = |tag: &&String| *tag != FRAMES || offers.iter().any(|offer| !offer.contains(tag));
-    let wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();
+    let mut wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();
+    wanted.extend(most_memory.map(|_| format!("{} of memory for jobs", terminal::bytes(*memory))));
     Some(if wanted.is_empty() {
         "a worker".into()
     } else {

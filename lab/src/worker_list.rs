@@ -49,6 +49,9 @@ pub struct WorkerInfo {
     pub algorithms: Vec<String>,
     #[serde(default)]
     pub abilities: Vec<String>,
+    /// Bytes of memory that its jobs may take together.
+    #[serde(default)]
+    pub memory_for_jobs: u64,
 }
 
 /// Records that the worker with this id is connected now, how busy its machine is in percent, and how many bytes of memory it has

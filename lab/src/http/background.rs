@@ -7,6 +7,7 @@ use messages::Code;
 
 use super::upload::{Form, FormContent, media_type, read_picture_header};
 use crate::error::{self, Result};
+use crate::records::Background;
 use crate::state::Lab;
 
 /// What a request for a new workload may contain. Only a multipart form has a file: any other body is its fields.
@@ -17,9 +18,9 @@ pub fn form_content(headers: &HeaderMap) -> FormContent {
     }
 }
 
-/// If the form's recipe has a picture as its background, stores the form's file until the workload is removed, and returns the
-/// recipe that names that file. `None` for all other recipes.
-pub async fn store_background(lab: &Lab, workload: &str, form: &mut Form) -> Result<Option<String>> {
+/// If the form's recipe has a picture as its background, stores the form's file, and returns it with the recipe
+/// that names it. `None` for all other recipes.
+pub async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(String, Background)>> {
     let Some(Ok(mut draft)) = form.get("filter").map(str::parse::<Draft>) else { return Ok(None) };
     let Some(file) = form.file.take() else { return Ok(None) };
     let hash: [u8; 32] = blake3::hash(&file.bytes).into();
@@ -31,12 +32,17 @@ pub async fn store_background(lab: &Lab, workload: &str, form: &mut Form) -> Res
     let Some(recipe) = recipe.ok().filter(|recipe| recipe.background_file() == Some(hash)) else {
         return Ok(None);
     };
-    let (bytes, _) = read_picture_header(file.bytes).await?;
-    let (workload, hash) = (workload.to_owned(), lab.store(bytes).await?);
-    // The table `part` lists bytes that the clean-up must spare.
-    let keep = "INSERT INTO part (task, hash) VALUES ($1, $2)";
-    lab.run(move |sql| sql.execute(keep, &[(&workload).into(), (&hash).into()])).await?;
-    Ok(Some(recipe.to_string()))
+    if video::video_format(&file.bytes).is_some() {
+        let why = format!(
+            "{:?} is a film, and the background must be a picture",
+            terminal::shorten(&file.name, 200)
+        );
+        return Err(error::new(Code::NotAnImage, why, "save one of its frames as a picture"));
+    }
+    let (bytes, header) = read_picture_header(file.bytes).await?;
+    // The file, the decoder's planes, the pixels, and the part of them that is scaled.
+    let memory = bytes.len() as u64 + 3 * header.decoded_bytes;
+    Ok(Some((recipe.to_string(), Background { hash: lab.store(bytes).await?, memory })))
 }
 
 /// Fails if a recipe that came without a file has a picture as its background.

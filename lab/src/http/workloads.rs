@@ -33,15 +33,15 @@ pub async fn create(
     let mut form = Form::read(&lab, request, content).await?;
     let given = form.get("filter").unwrap_or_default().to_owned();
     let tags = needs::parse_tags(form.get("tags").unwrap_or_default())?;
-    let recipe = match background::store_background(&lab, &id, &mut form).await? {
-        Some(recipe) => recipe,
-        None => read_recipe(&lab, form.get("filter")).await?,
+    let (recipe, background) = match background::store_background(&lab, &mut form).await? {
+        Some((recipe, background)) => (recipe, Some(background)),
+        None => (read_recipe(&lab, form.get("filter")).await?, None),
     };
     let is_for_album = form.get("results") == Some("versions");
     let default_name = || format!("{} {}", kinds::short_recipe(&recipe), &id[..6]);
     let name = form.get("workload_name").map_or_else(default_name, str::to_owned);
     let name: String = name.chars().filter(|c| !c.is_control()).take(200).collect();
-    let new_workload = NewWorkload { id, account, name, recipe, given, tags, is_for_album };
+    let new_workload = NewWorkload { id, account, name, recipe, given, tags, is_for_album, background };
     let state = lab.run(move |sql| {
         records::add_workload(sql, &new_workload)?;
         records::find_workload(sql, &new_workload.account, &new_workload.id, Ids::Listed)

@@ -11,7 +11,6 @@ use super::{
     JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
 };
 use crate::error::{self, Result, explained};
-use crate::needs::algorithm_tag;
 use crate::state::blocking;
 
 pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
@@ -33,8 +32,7 @@ fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<B
         return from_json(result).map(NextStage::Done);
     }
     let input = JobInput { hash: task.hash.clone(), recipe: task.recipe.clone() };
-    let mut job = task.new_job(KIND.name, JobPosition { stage, index: 0 }, task.memory, &input);
-    job.needs.tags.push(algorithm_tag(&AlgorithmCall::parse(&task.recipe)?.name));
+    let job = task.new_job(KIND.name, JobPosition { stage, index: 0 }, task.memory, &input);
     Ok(NextStage::Jobs(vec![job]))
 }
 

@@ -25,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::error::{Result, internal};
+use crate::needs::tag_for_recipe;
 
 pub use context::JobContext;
 
@@ -65,6 +66,8 @@ pub struct PictureTask {
     pub bands: i64,
     /// Memory that the work on the whole picture takes, in bytes.
     pub memory: u64,
+    /// Memory that the picture for the background takes in each job besides, in bytes.
+    pub background_memory: u64,
     /// The tags that its workload asks for.
     pub tags: Vec<String>,
     pub motion: Motion,
@@ -137,9 +140,10 @@ pub fn find_job_function(name: &str) -> Option<JobFunction> {
 }
 
 impl PictureTask {
-    /// Makes a job of this task, for a worker that has its tags and this much memory free.
+    /// Makes a job of this task, for a worker that has its tags, knows its recipe, and has this much memory free.
     fn new_job(&self, kind: &str, position: JobPosition, memory: u64, input: &impl Serialize) -> Job {
-        new_job(&self.id, kind, position, Needs { memory, tags: self.tags.clone() }, input)
+        let tags = self.tags.iter().cloned().chain(tag_for_recipe(&self.recipe)).collect();
+        new_job(&self.id, kind, position, Needs { memory: memory + self.background_memory, tags }, input)
     }
 }
 

@@ -22,15 +22,15 @@ pub use work::{
     retry_file, retry_workload,
 };
 pub use workloads::{
-    Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload, list_workloads,
-    reopen_workload,
+    Background, Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload,
+    list_workloads, reopen_workload,
 };
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 ///
 /// `image` has the uploaded pictures (`type` is `original`) and the results (`filtered`). An original names its result in
 /// `result`, and a result names its original in `source`. `image.parts` is the number of bands of rows that the picture is
-/// cut into. The table `part` is something else: it lists the bytes that workers have stored for running tasks.
+/// cut into. The table `part` is something else: it lists the bytes that workers have stored for running tasks, and the backgrounds of workloads.
 /// `workload.versions` is 1 if the results are for an album, and `workload.given` is the recipe as the user wrote it.
 const MIGRATIONS: &[&str] = &["
     CREATE TABLE workload (
@@ -54,6 +54,7 @@ const MIGRATIONS: &[&str] = &["
 ", "
     ALTER TABLE workload ADD COLUMN given TEXT;
     ALTER TABLE workload ADD COLUMN tags TEXT;
+    ALTER TABLE workload ADD COLUMN background_memory BIGINT NOT NULL DEFAULT 0;
     ALTER TABLE image ADD COLUMN frames BIGINT NOT NULL DEFAULT 0;
     ALTER TABLE image ADD COLUMN frames_done BIGINT NOT NULL DEFAULT 0;
     CREATE TABLE frame (task TEXT NOT NULL, number BIGINT NOT NULL, hash TEXT NOT NULL, PRIMARY KEY (task, number));

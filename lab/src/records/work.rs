@@ -86,9 +86,9 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
         }
         motion => motion,
     };
-    let StoredWorkload { recipe, is_for_album, tags, .. } = workload;
+    let StoredWorkload { recipe, is_for_album, tags, background_memory, .. } = workload;
     let (id, hash, bands) = (upload.id.clone(), upload.hash.clone(), upload.bands);
-    let task = PictureTask { id, hash, recipe, is_for_album, bands, memory, tags, motion };
+    let task = PictureTask { id, hash, recipe, is_for_album, bands, memory, background_memory, tags, motion };
     let kind = kinds::kind_for_task(&task).name;
     let is_new = insert_original(sql, upload, kind, memory)?;
     let rank = if upload.is_awaited { AWAITED_RANK } else { NORMAL_RANK };
@@ -237,7 +237,7 @@ struct Original {
 
 fn find_original(sql: &mut dyn Sql, id: &str) -> Result<Option<Original>> {
     let select = "SELECT image.account, image.name, image.hash, image.memory, image.parts, workload.recipe, workload.versions,
-            workload.tags, image.media, image.workload, image.kind
+            workload.tags, image.media, image.workload, image.kind, workload.background_memory
         FROM image JOIN workload ON workload.id = image.workload WHERE image.id = $1";
     let rows = sql.query(select, &[id.into()])?;
     let Some(row) = rows.first() else { return Ok(None) };
@@ -245,6 +245,7 @@ fn find_original(sql: &mut dyn Sql, id: &str) -> Result<Option<Original>> {
         id: id.to_owned(),
         hash: row.text(2)?,
         memory: row.int(3)? as u64,
+        background_memory: row.int(11)? as u64,
         bands: row.int(4)?,
         recipe: row.text(5)?,
         is_for_album: row.int(6)? == 1,

@@ -5,7 +5,7 @@
 //! `image`, and its unfinished work is jobs in the queue. Each function runs in the caller's transaction.
 
 use jobs::{DbError, Sql, Value, queue};
-use lab_client::{AlgorithmCall, Workload, WorkloadStatus};
+use lab_client::{Workload, WorkloadStatus};
 use messages::Code;
 use serde::Serialize;
 
@@ -27,6 +27,15 @@ pub struct NewWorkload {
     pub tags: Vec<String>,
     /// The results are for an album. The column is called `versions`, as an album calls a filtered picture a version.
     pub is_for_album: bool,
+    pub background: Option<Background>,
+}
+
+/// The picture that a workload's recipe has as its background.
+#[derive(Clone, Debug)]
+pub struct Background {
+    pub hash: String,
+    /// Memory that it takes in a job, in bytes.
+    pub memory: u64,
 }
 
 /// What the table `workload` has about a workload.
@@ -35,6 +44,7 @@ pub(super) struct StoredWorkload {
     given: String,
     pub recipe: String,
     pub tags: Vec<String>,
+    pub background_memory: u64,
     pub is_cancelled: bool,
     pub is_for_album: bool,
 }
@@ -65,15 +75,23 @@ pub enum Ids {
 
 /// Records a workload, unless there is one with this id already.
 pub fn add_workload(sql: &mut dyn Sql, new_workload: &NewWorkload) -> Result<()> {
-    let insert = "INSERT INTO workload (id, account, name, recipe, versions, given, tags, created, cancelled)
-        VALUES ($1, $2, $3, $4, $5, $6, $7, now_ms(), 0) ON CONFLICT DO NOTHING";
-    let NewWorkload { id, account, name, recipe, given, tags, is_for_album } = new_workload;
+    let insert = "INSERT INTO workload (id, account, name, recipe, versions, given, tags, background_memory, created, cancelled)
+        VALUES ($1, $2, $3, $4, $5, $6, $7, $8, now_ms(), 0) ON CONFLICT DO NOTHING";
+    let NewWorkload { id, account, name, recipe, given, tags, is_for_album, background } = new_workload;
     let (is_for_album, tags) = (Value::from(i64::from(*is_for_album)), Value::Text(tags.join(",")));
-    sql.execute(
-        insert,
-        &[id.into(), account.into(), name.into(), recipe.into(), is_for_album, given.into(), tags],
-    )?;
+    let memory = Value::Int(background.as_ref().map_or(0, |it| it.memory as i64));
+    let values =
+        [id.into(), account.into(), name.into(), recipe.into(), is_for_album, given.into(), tags, memory];
+    if let (1, Some(Background { hash, .. })) = (sql.execute(insert, &values)?, background) {
+        sql.execute("INSERT INTO part (task, hash) VALUES ($1, $2)", &[background_task(id), hash.into()])?;
+    }
     Ok(())
+}
+
+/// The name under which the table `part` keeps a workload's background from the clean-up. The id alone can also be that of a
+/// picture, if both came with the same Idempotency-Key.
+fn background_task(workload: &str) -> Value {
+    Value::Text(format!("background of {workload}"))
 }
 
 pub fn find_workload(sql: &mut dyn Sql, account: &str, id: &str, ids: Ids) -> Result<WorkloadState> {
@@ -125,10 +143,10 @@ fn describe(
     };
     let mut wanted = Vec::new();
     if jobs.waiting > 0 {
-        wanted.extend(queue::waiting_needs(sql, id)?.into_iter().map(|needs| needs.tags));
+        wanted = queue::waiting_needs(sql, id)?;
     } else if images == 0 && !is_cancelled {
-        let call = AlgorithmCall::parse(&recipe).ok().filter(|_| AlgorithmCall::is_in(&recipe));
-        wanted.push(tags.iter().cloned().chain(call.map(|call| needs::algorithm_tag(&call.name))).collect());
+        let tags = tags.iter().cloned().chain(needs::tag_for_recipe(&recipe)).collect();
+        wanted.push(queue::Needs { memory: 0, tags });
     }
     let workload = Workload {
         workload_id: id.to_owned(),
@@ -143,7 +161,7 @@ fn describe(
         images,
         failed,
     };
-    let waiting_for = wanted.iter().find_map(|tags| needs::missing_worker(tags, workers));
+    let waiting_for = wanted.iter().find_map(|needs| needs::missing_worker(needs, workers));
     Ok(WorkloadState { workload, recipe, tags, done, frames: count(4)?, frames_done: count(5)?, waiting_for })
 }
 
@@ -163,12 +181,8 @@ pub fn cancel_workload(sql: &mut dyn Sql, account: &str, id: &str, forget: bool)
     }
     let cancelled = find_workload(sql, account, id, Ids::Listed)?;
     if forget {
-        // `part` also lists the workload's background.
-        for delete in [
-            "DELETE FROM part WHERE task = $1",
-            "DELETE FROM image WHERE workload = $1",
-            "DELETE FROM workload WHERE id = $1",
-        ] {
+        sql.execute("DELETE FROM part WHERE task = $1", &[background_task(id)])?;
+        for delete in ["DELETE FROM image WHERE workload = $1", "DELETE FROM workload WHERE id = $1"] {
             sql.execute(delete, &[id.into()])?;
         }
     }
@@ -182,8 +196,7 @@ pub fn reopen_workload(sql: &mut dyn Sql, id: &str) -> Result<()> {
 
 /// Finds an account's workload, or says that there is none.
 pub(super) fn stored_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<StoredWorkload> {
-    let select =
-        "SELECT name, recipe, cancelled, versions, given, tags FROM workload WHERE id = $1 AND account = $2";
+    let select = "SELECT name, recipe, cancelled, versions, given, tags, background_memory FROM workload WHERE id = $1 AND account = $2";
     let rows = sql.query(select, &[id.into(), account.into()])?;
     let row = rows.first().ok_or_else(|| workload_not_found(id))?;
     Ok(StoredWorkload {
@@ -193,6 +206,7 @@ pub(super) fn stored_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Res
         is_for_album: row.int(3)? == 1,
         given: row.text(4)?,
         tags: split_tags(&row.text(5)?),
+        background_memory: row.int(6)? as u64,
     })
 }
 

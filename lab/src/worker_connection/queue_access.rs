@@ -125,11 +125,16 @@ impl WorkerConnection {
             load: self.usage.load().clone(),
             algorithms: self.hello.algorithms.clone(),
             abilities: self.hello.abilities.clone(),
+            memory_for_jobs: self.usage.memory_when_idle(self.reserved_memory()),
         }
     }
 
     fn memory_left(&self) -> u64 {
-        self.usage.memory_left(self.running.values().map(|lease| lease.memory).sum())
+        self.usage.memory_left(self.reserved_memory())
+    }
+
+    fn reserved_memory(&self) -> u64 {
+        self.running.values().map(|lease| lease.memory).sum()
     }
 
     fn free_capacity(&self) -> FreeCapacity {
@@ -178,7 +183,47 @@ fn take_jobs(sql: &mut dyn Sql, capacity: &FreeCapacity) -> Result<TakenJobs> {
     }
     if capacity.is_idle && taken.leases.is_empty() && leave_to.is_empty() {
         // With nothing else to do, the worker also runs a job that is slow on another machine. The first result counts.
-        taken.leases.extend(copy_slow_job(sql, &capacity.worker)?);
+        // An algorithm is slow everywhere, and each run may cost its owner money.
+        let mut worker = capacity.worker.clone();
+        worker.tags.retain(|tag| !tag.starts_with(needs::ALGORITHM));
+        taken.leases.extend(copy_slow_job(sql, &worker)?);
     }
     Ok(taken)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::super::Usage;
+    use super::*;
+
+    #[test]
+    fn a_slow_job_is_copied_unless_an_algorithm_does_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let db = jobs::Sqlite::open(&folder.path().join("db"), Arc::new(|| 0), Arc::new(|_| ())).unwrap();
+        let db: &dyn jobs::Db = &db;
+        queue::prepare(db).unwrap();
+        let tags = vec![needs::algorithm_tag("dream"), "gpu".to_owned()];
+        let worker = |name: &str| queue::Worker {
+            name: name.into(),
+            memory: 9,
+            tags: tags.clone(),
+            machine: name.into(),
+        };
+        let busy = Usage::new(Default::default(), 0).busy();
+        let idle = FreeCapacity { worker: worker("idle"), jobs_max: 1, is_idle: true, busy };
+        for (tag, copies) in tags.iter().zip([0, 1]) {
+            let taken = db.run(|sql| {
+                let needs = queue::Needs { memory: 0, tags: vec![tag.clone()] };
+                let job = queue::Job { id: tag.clone(), kind: String::new(), input: String::new(), needs };
+                let stage = queue::Stage { owner: "ann", workload: "w", task: tag, number: 0, rank: 0 };
+                queue::add_jobs(sql, &stage, &[job])?;
+                queue::take_jobs(sql, &worker("slow"), 1)?;
+                sql.execute("UPDATE job SET begun = begun - $1", &[jobs::copies::SLOW_MS.into()])?;
+                take_jobs(sql, &idle)
+            });
+            assert_eq!(taken.unwrap().leases.len(), copies, "{tag}");
+        }
+    }
 }

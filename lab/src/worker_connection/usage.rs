@@ -92,6 +92,11 @@ impl Usage {
     pub fn memory_left(&self, reserved: u64) -> u64 {
         self.memory_for_jobs.saturating_sub(reserved).min(self.load.free_memory().unwrap_or(u64::MAX))
     }
+
+    /// The same once these jobs have ended.
+    pub fn memory_when_idle(&self, reserved: u64) -> u64 {
+        self.memory_left(reserved).saturating_add(reserved).min(self.memory_for_jobs)
+    }
 }
 
 /// That of processors, memory and graphics processors which is the scarcest.

@@ -88,14 +88,7 @@ async fn many_workers_paint_a_film_and_its_frames_can_be_seen_before_it_is_done(
     assert_eq!(decoded(&bytes(&ann, &format!("{frames}/199")).await).width, 96);
     assert!(ben.get(&format!("{frames}/199")).await.is_err() && ben.get(&frames).await.is_err());
 
-    let db = jobs::Sqlite::open(
-        &service.path().join("data/lab.db"),
-        std::sync::Arc::new(|| 0),
-        std::sync::Arc::new(|_| ()),
-    );
-    let rows = (&db.unwrap() as &dyn jobs::Db)
-        .run(|sql| sql.query("SELECT worker FROM job WHERE stage = 1", &[]))
-        .unwrap();
+    let rows = service.query("SELECT worker FROM job WHERE stage = 1");
     let names: HashSet<String> = rows.iter().map(|row| row.text(0).unwrap()[..2].to_owned()).collect();
     assert!(names.contains("a#") && names.contains("b#"), "{names:?}");
 
@@ -106,4 +99,12 @@ async fn many_workers_paint_a_film_and_its_frames_can_be_seen_before_it_is_done(
 
     let why = worked_on(&ann, &id, &film[..60]).await.error.unwrap();
     assert!(why.starts_with("the film cannot be used") && !why.contains("calotype-lab-"), "{why}");
+
+    // Written into a pipe, it states no duration.
+    let streamed = ffmpeg(
+        service.path(),
+        "-f lavfi -i testsrc2=size=16x16:rate=1/10:duration=700 -c:v libvpx -f webm -",
+    );
+    let why = worked_on(&ann, &id, &streamed).await.error.unwrap();
+    assert!(why.contains("at least") && why.ends_with("limit of 600 seconds"), "{why}");
 }

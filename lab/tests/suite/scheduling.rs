@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio_tungstenite::tungstenite::Message;
 
+use crate::background::workload_with_file;
 use crate::service::{
     Service, completed, json, order, png, raster, until, upload, worked_on, workers_are, workload,
 };
@@ -28,13 +29,20 @@ struct Reporter {
 
 impl Reporter {
     async fn connect(service: &Service, name: &str, load: Value) -> Reporter {
+        Reporter::with_abilities(service, name, load, &[]).await
+    }
+
+    async fn with_abilities(service: &Service, name: &str, load: Value, abilities: &[&str]) -> Reporter {
         let stream = tokio::net::TcpStream::connect(&service.address).await.unwrap();
         let (mut socket, _) =
             tokio_tungstenite::client_async(format!("ws://{}/worker", service.address), stream)
                 .await
                 .unwrap();
-        let params =
+        let mut params =
             json!({ "name": name, "tags": [], "jobs": 2, "memory": 4 * GIB, "machine": load, "host": name });
+        if !abilities.is_empty() {
+            params["abilities"] = json!(abilities);
+        }
         let mut outgoing = json!({ "id": 0, "method": "hello", "params": params });
         let ((load, reported), jobs) = (watch::channel(load), Arc::new(AtomicUsize::new(0)));
         let count = Arc::clone(&jobs);
@@ -146,6 +154,33 @@ async fn a_released_worker_gets_a_clip_only_if_it_is_alone() {
     workers_are(&ann, 2).await;
     assert_eq!(worked_on(&ann, &id, &clip).await.result_name.unwrap(), "frame-invert.gif");
     assert_eq!(old.take_count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_background_waits_for_a_worker_that_knows_it_and_has_memory_for_it() {
+    let service = Service::start(0, &[]);
+    let (ann, picture) = (service.login("ann").await, png(&raster(9, 9, 1)));
+    let waiting_for = async |id: &str| json(&ann, &format!("/workloads/{id}")).await["waiting_for"].clone();
+    let old = Reporter::connect(&service, "old", load(0, 7 * GIB)).await;
+    workers_are(&ann, 1).await;
+    let id = workload(&ann, "Sepia+Background:white").await.workload_id;
+    for _ in 0..2 {
+        assert_eq!(waiting_for(&id).await, "a worker with this version of calotype-lab");
+        upload(&ann, &id, &picture).await;
+    }
+    let small = Reporter::with_abilities(&service, "small", load(0, 1 << 20), &["can:frames"]).await;
+    completed(&ann, &id).await;
+
+    let beach = png(&raster(400, 400, 1));
+    let id = workload_with_file(&ann, "background:beach.png", &beach).await.unwrap().workload_id;
+    upload(&ann, &id, &picture).await;
+    assert_eq!(
+        waiting_for(&id).await,
+        "a worker with this version of calotype-lab and 2.0 MB of memory for jobs"
+    );
+    small.load.send(load(0, GIB)).unwrap();
+    completed(&ann, &id).await;
+    assert_eq!((old.take_count(), small.take_count()), (0, 3));
 }
 
 /// A job that runs until the test lets it end.
