@@ -30,7 +30,7 @@ def noise() -> np.ndarray:
     spectrum = np.fft.rfft(RANDOM.normal(size=(FRAMES, 2)), axis=0)
     spectrum[FRAMES * 10_000 // 44_100 :] = 0
     sound = np.fft.irfft(spectrum, axis=0)
-    return sound * 0.13 / np.sqrt((sound**2).mean())
+    return sound * 0.14 / np.sqrt((sound**2).mean())
 
 
 def made_up(name: str, shape: list[int]) -> np.ndarray:

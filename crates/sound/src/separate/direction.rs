@@ -7,10 +7,12 @@
 use super::Shares;
 use crate::spectrum::{BINS, Bin, energy};
 
-/// A stem's place is averaged over so many frequencies to each side, as an instrument has one place for all its tones.
-const NEIGHBOURS: usize = 30;
-/// The part of a stem that is taken to come from everywhere. It keeps the matrices invertible.
-const SPREAD: f32 = 0.01;
+/// A stem's place is averaged over so many frequencies to each side, as an instrument has one place for all its tones. Of 0
+/// and the powers of four from 4 to 1,024, it was best on rendered songs.
+const NEIGHBOURS: usize = 256;
+/// The part of a stem that is taken to come from everywhere. It keeps the matrices invertible. Of the powers of ten from 0.001
+/// to 1, it was best on rendered songs.
+const SPREAD: f32 = 0.001;
 
 /// A Hermitian matrix of 2 × 2: the energies of left and right, and left times the conjugate of right (real, imaginary).
 type Matrix = [f32; 4];
@@ -25,6 +27,7 @@ impl Directions {
             for ((&[left, right], shares), sums) in spectrum.iter().zip(shares).zip(&mut sums) {
                 let [re, im] = multiply(left, [right[0], -right[1]]);
                 for (sum, share) in sums.iter_mut().zip(of_four_stems(shares)) {
+                    // The stem is about s·x, so its energies are s² times the bin's.
                     add(sum, [energy(left), energy(right), re, im], share * share);
                 }
             }

@@ -26,8 +26,9 @@ use crate::grid::{HOP, LEAD_FRAMES, SPECTRA, input_range, output_range};
 use crate::spectrum::{BINS, Bin, Scratch, Transform, energy};
 use crate::{Error, Result, STEMS, Stems};
 
-/// The root mean square that a block is scaled to: −18 dB of full scale.
-const LEVEL: f64 = 0.13;
+/// The root mean square that a block is scaled to: −17 dB of full scale. Four stems add up to it if each has 0.07, the level
+/// that `scripts/assets/train_sound.py` gives a stem.
+const LEVEL: f64 = 0.14;
 /// A block below this root mean square is silence, and is scaled no further.
 const LEVEL_MIN: f64 = 1e-6;
 /// How many frequencies a network of Spleeter's kind gets: those below 11 kHz.
@@ -178,7 +179,8 @@ fn shares_by_two(
     let mut by_band = rest.run(loudness(&unsung), options)?.swap_remove(0);
     let by_rule = match rest.is_built_in() {
         true => {
-            // Removing the vocals leaves holes that mislead the network, and so do the vocals. The two errors differ.
+            // Removing the vocals leaves holes that mislead the network, and so do the vocals. The two errors differ, and
+            // count equally.
             let whole: Vec<f32> = spectra.iter().map(|bin| energy(bin[0]) + energy(bin[1])).collect();
             let of_whole = rest.run(loudness(&whole), options)?.swap_remove(0);
             by_band.iter_mut().zip(of_whole).for_each(|(share, other)| *share = (*share + other) / 2.0);

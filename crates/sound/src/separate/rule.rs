@@ -3,19 +3,27 @@
 //! A tone lasts and is narrow; a beat is short and covers many frequencies. So the median over neighbouring spectra measures the
 //! tones in a *bin* (one frequency of one spectrum), and the median over neighbouring frequencies the beats (FitzGerald,
 //! "Harmonic/Percussive Separation using Median Filtering", 2010). Low tones are the bass.
+//!
+//! The widths of the medians, and that their energies are compared, are as in FitzGerald's program for the book "DAFX" (2nd
+//! edition, 2011), which has our window and hop.
 
 use crate::RATE;
 use crate::grid::{SPECTRA, WINDOW};
 use crate::spectrum::BINS;
 
-/// How many spectra the median for tones covers: half a second.
-const TONE_SPECTRA: usize = 21;
-/// How many frequencies the median for beats covers, from which bin on (0, 200 and 1,000 Hz). A bass drum is narrow itself.
-const BEAT_BINS: [(usize, usize); 3] = [(0, 5), (19, 9), (93, 17)];
-/// The frequency at which half of a tone is bass, in Hz. It is high, as the overtones of a bass belong to it.
-const BASS_HZ: f32 = 500.0;
-/// Added to each share before the two are multiplied, so that neither network nor rule can forbid a stem alone.
-const DOUBT: f32 = 0.003;
+/// How many spectra the median for tones covers: 0.4 s.
+const TONE_SPECTRA: usize = 17;
+/// How many frequencies the median for beats covers: 180 Hz.
+const BEAT_BINS: usize = 17;
+/// The frequency at which half of a tone is bass, in Hz. It is high, as the overtones of a bass belong to it. Of the half octaves
+/// from 90 to 1,000 Hz and the slopes 2, 4 and 8, this pair was best on rendered songs. The rule was scored alone there, as the
+/// network knows such songs and would hide its errors.
+const BASS_HZ: f32 = 350.0;
+/// The power of the frequency by which the share of the bass falls above [`BASS_HZ`].
+const BASS_SLOPE: i32 = 2;
+/// Added to each share before the two are multiplied, so that neither network nor rule can forbid a stem alone. Of the powers of
+/// ten from 0.0001 to 0.1, it was best on rendered songs.
+const DOUBT: f32 = 0.001;
 
 /// What the rule says of a block.
 pub(super) struct Rule {
@@ -30,25 +38,24 @@ impl Rule {
     pub(super) fn new(energies: &[f32]) -> Rule {
         let mut drums = vec![0.0; SPECTRA * BINS];
         for (spectrum, beats) in energies.chunks(BINS).zip(drums.chunks_mut(BINS)) {
-            for (range, &(start, width)) in BEAT_BINS.iter().enumerate() {
-                let end = BEAT_BINS.get(range + 1).map_or(BINS, |next| next.0);
-                medians(spectrum, start..end, width, |index, median| beats[index] = median);
-            }
+            medians(spectrum, BEAT_BINS, |index, median| beats[index] = median);
         }
-        // The third power of the magnitudes.
-        let weight = |energy: f32| energy * energy.sqrt();
         for index in 0..BINS {
             let over_time: Vec<f32> = energies[index..].iter().step_by(BINS).copied().collect();
-            medians(&over_time, 0..SPECTRA, TONE_SPECTRA, |number, tones| {
+            medians(&over_time, TONE_SPECTRA, |number, tones| {
                 let share = &mut drums[number * BINS + index];
-                *share = weight(*share) / (weight(*share) + weight(tones) + 1e-20);
+                *share /= *share + tones + 1e-20;
             });
         }
         let hz = |index: usize| index as f32 * RATE as f32 / WINDOW as f32;
-        Rule { drums, bass: (0..BINS).map(|index| 1.0 / (1.0 + (hz(index) / BASS_HZ).powi(3))).collect() }
+        Rule {
+            drums,
+            bass: (0..BINS).map(|index| 1.0 / (1.0 + (hz(index) / BASS_HZ).powi(BASS_SLOPE))).collect(),
+        }
     }
 
     /// The shares of drums, bass and the rest in the bin at this position: the geometric mean of the network's and the rule's.
+    /// They count equally, as rendered songs cannot tell which is better on recorded ones.
     pub(super) fn correct(&self, position: usize, by_network: [f32; 3]) -> [f32; 3] {
         let (drums, bass) = (self.drums[position], self.bass[position % BINS]);
         let by_rule = [drums, (1.0 - drums) * bass, (1.0 - drums) * (1.0 - bass)];
@@ -60,19 +67,14 @@ impl Rule {
 
 /// Calls `handle` with each position and the median of the `width` values around it, which is odd. The values are mirrored at
 /// their ends, and are not negative.
-fn medians(
-    values: &[f32],
-    positions: std::ops::Range<usize>,
-    width: usize,
-    mut handle: impl FnMut(usize, f32),
-) {
+fn medians(values: &[f32], width: usize, mut handle: impl FnMut(usize, f32)) {
     let last = values.len() - 1;
     // The value at `shifted − width / 2`. Floats that are not negative are ordered as their bits are.
     let value = |shifted: usize| values[last - last.abs_diff(shifted.abs_diff(width / 2))].to_bits();
-    let mut sorted: Vec<u32> = (positions.start..positions.start + width).map(value).collect();
+    let mut sorted: Vec<u32> = (0..width).map(value).collect();
     sorted.sort_unstable();
     let mut rest = sorted.clone();
-    for position in positions {
+    for position in 0..values.len() {
         handle(position, f32::from_bits(sorted[width / 2]));
         let (leaving, entering) = (value(position), value(position + width));
         // Removes the one and inserts the other without a branch, which could not be predicted.
@@ -95,7 +97,7 @@ mod tests {
     fn medians_are_those_of_sorting_each_window() {
         let values: Vec<f32> = (0..60_u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 28) as f32).collect();
         let mut count = 0;
-        medians(&values, 0..60, 9, |position, median| {
+        medians(&values, 9, |position, median| {
             let mirrored = |at: i64| values[if at > 59 { 118 - at } else { at.abs() } as usize];
             let mut window: Vec<f32> = (-4..=4).map(|away| mirrored(position as i64 + away)).collect();
             window.sort_by(f32::total_cmp);
