@@ -70,11 +70,20 @@ pub(crate) async fn answer_peer(
     if let Some(refusal) = shared.peers.refusal(&link.remote) {
         return Err(HelloError::Refused(refusal));
     }
-    let mut control = link.incoming.recv().await.ok_or(HelloError::Ended)?;
-    if control.read_u8().await.map_err(FrameError::from)? != STREAM_CONTROL {
-        return Err(HelloError::Form);
-    }
-    let accepted = match read_first_message(&mut control, shared).await? {
+    let read_first = async {
+        let mut control = link.incoming.recv().await.ok_or(HelloError::Ended)?;
+        if control.read_u8().await.map_err(FrameError::from)? != STREAM_CONTROL {
+            return Err(HelloError::Form);
+        }
+        Ok((read_first_message(&mut control, shared).await?, control))
+    };
+    // To the streams, a refused frame looks as if the peer had hung up.
+    let (first_message, mut control) =
+        read_first.await.map_err(|error| match link.meter.had_bad_frame() {
+            true => TransportError::Io(std::io::ErrorKind::InvalidData.into()).into(),
+            false => error,
+        })?;
+    let accepted = match first_message {
         FirstMessage::Hello(hello) => accept_peer(shared, &link, *hello, route, dialled),
         FirstMessage::Other(_) => Err(HelloError::Form),
     };

@@ -61,7 +61,7 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
             Ok(reason) => reason.clone().unwrap_or_default(),
             Err(_) => "closed".to_owned(),
         },
-        reason = read_control_stream(&shared, control_read, &meter, &got_goodbye) => reason,
+        reason = read_control_stream(&shared, control_read, is_paced.then_some(&*meter), &got_goodbye) => reason,
         reason = report_link_up(&shared, peer, up_event, &gossip_active, predecessor_ended, &link_up) => reason,
         reason = send_heartbeats(&shared, &mut control_write, &meter, is_paced) => reason,
         reason = watch_silence(&shared, &meter) => reason,
@@ -126,11 +126,12 @@ async fn say_goodbye(
     }
 }
 
-/// Reads the control stream: heartbeats and reports until a goodbye.
+/// Reads the control stream: heartbeats and reports until a goodbye. `meter` is `None` if the link is not paced here. Behind a
+/// forwarded port the peer may take it for paced, but it stops reporting to a side that does not.
 async fn read_control_stream(
     shared: &Shared,
     mut control: ReadHalf<Stream>,
-    meter: &Meter,
+    meter: Option<&Meter>,
     got_goodbye: &AtomicBool,
 ) -> String {
     // Silence is noticed by `watch_silence`, which counts any byte. So a pause on this stream is no fault, and the wait for
@@ -145,7 +146,9 @@ async fn read_control_stream(
         };
         match serde_json::from_slice(&json) {
             Ok(ControlMessage::Beat(_)) => {}
-            Ok(ControlMessage::Got(bytes, at)) => meter.on_report(bytes, at),
+            Ok(ControlMessage::Got(bytes, at)) => {
+                meter.into_iter().for_each(|meter| meter.on_report(bytes, at))
+            }
             Ok(ControlMessage::Bye(reason)) => {
                 got_goodbye.store(true, Ordering::Relaxed);
                 return format!("the peer said: {}", hello::clean_reason(&reason));

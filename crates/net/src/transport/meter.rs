@@ -41,6 +41,7 @@ pub(crate) struct Meter {
     pacer: Mutex<Option<Pacer>>,
     report_came: Notify,
     has_ended: AtomicBool,
+    had_bad_frame: AtomicBool,
 }
 
 impl Default for Meter {
@@ -55,6 +56,7 @@ impl Default for Meter {
             pacer: Mutex::default(),
             report_came: Notify::new(),
             has_ended: AtomicBool::default(),
+            had_bad_frame: AtomicBool::default(),
         }
     }
 }
@@ -98,6 +100,11 @@ impl Meter {
     /// Whether the connection is gone, so that no report will come.
     pub(crate) fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Relaxed)
+    }
+
+    /// Whether the connection has ended because [`FrameCheck`] refused a frame.
+    pub(crate) fn had_bad_frame(&self) -> bool {
+        self.had_bad_frame.load(Ordering::Relaxed)
     }
 
     /// Bytes received inside TLS.
@@ -145,7 +152,10 @@ impl<T> Metered<T> {
         self.meter.last_read_ms.store(self.meter.now(), Ordering::Relaxed);
         self.meter.bytes_came.notify_one();
         self.frame_check.on_streams_opened(self.meter.opened_streams.swap(0, Ordering::Relaxed));
-        self.frame_check.push(bytes).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))?;
+        if let Err(why) = self.frame_check.push(bytes) {
+            self.meter.had_bad_frame.store(true, Ordering::Relaxed);
+            return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+        }
         let small_frames = std::mem::take(&mut self.frame_check.small_frames);
         if small_frames > 0 {
             // The frames are read already, so the bucket may go into debt. Reading pauses until the debt is paid.
