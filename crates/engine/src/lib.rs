@@ -169,7 +169,7 @@ impl Engine {
                 self.on_chunks_fetched(now, fetch, outcome, here)
             }
             Event::ChunksHere { blob, chunks } => self.transfer.note_chunks(blob, chunks),
-            Event::Served { peer, blob } => self.transfer.on_served(peer, blob),
+            Event::Served { peer, blob } => self.on_served(now, peer, blob),
             Event::Tick => {}
         }
         // Any event may have made something due, or be the tick for it.

@@ -59,10 +59,12 @@ impl Engine {
         self.transfer.missing_bytes(blob)
     }
 
-    /// Bytes of a blob that is here, of this size, that no linked peer is known to hold. At 0 the linked peers have a whole copy
-    /// among them, even if none has all of it.
-    pub fn bytes_only_here(&self, blob: &BlobHash, size: u64) -> u64 {
-        self.transfer.bytes_only_here(blob, size)
+    /// Bytes of a blob that is here, of this size, that no member of an album who is online is known to hold. At 0 they have a whole
+    /// copy among them, even if none has all of it.
+    pub fn bytes_only_here(&self, album: &AlbumId, blob: &BlobHash, size: u64) -> u64 {
+        let is_online =
+            |device| self.transfer.shares(&device, album) || self.neighbours.hears_of(album, &device);
+        if self.copies(blob).any(is_online) { 0 } else { self.transfer.bytes_in_no_part(album, blob, size) }
     }
 
     /// As [`Engine::pending_obtainable`], without previews.
@@ -86,7 +88,7 @@ impl Engine {
         self.transfer.held_elsewhere(blob)
     }
 
-    /// The devices, linked or not, that have said since the start that they hold these bytes, or were sent all of them.
+    /// The devices, linked or not, that have said since the start that they hold these bytes.
     pub fn copies(&self, blob: &BlobHash) -> impl Iterator<Item = PublicKey> {
         self.transfer.copies(blob)
     }

@@ -82,9 +82,7 @@ impl Followers {
 impl Engine {
     /// From now on a peer is told what changes in an album; first of these blobs, and of all marks.
     pub(crate) fn add_follower(&mut self, album: AlbumId, peer: PublicKey, blobs: Vec<BlobHash>) {
-        self.links.end_requests(&peer, album, Purpose::Tell);
         let follower = self.followers.0.entry((album, peer)).or_default();
-        follower.take_back();
         follower.untold.blobs.extend(blobs);
         follower.untold.marks.extend(self.neighbours.marks(&album));
     }

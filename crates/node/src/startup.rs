@@ -195,6 +195,7 @@ impl RunningNode {
     pub fn limit_rates(&self, limits: net::RateLimits) {
         self.handle.enqueue(move |node| {
             node.rate_limits = limits;
+            node.engine.limit_download(limits.download);
             node.net.iter().for_each(|net| net.limit_rates(limits));
         });
     }

@@ -147,5 +147,12 @@ fn rates_are_limited_and_what_is_opened_comes_first() {
         );
         assert_eq!(alice.json(&["status"])["to_send"], json!({"images": 0, "bytes": 0}));
         assert!(alice.ok(&["status"]).contains("you may switch off"));
+
+        // Bob's copy is of no use to the members of another album.
+        world.home("carol").ok(&["register", "carol", "--password-file", "pw"]);
+        alice.ok(&["create-album", "other"]);
+        alice.ok(&["add-user", "carol", "--no-sync"]);
+        alice.ok(&["add-image", "photos/0.bmp", "--no-sync"]);
+        assert_eq!(alice.json(&["status"])["to_send"]["images"], 1);
     }
 }

@@ -1,6 +1,6 @@
 //! Moves the bytes of images. A member's uploads share its uplink equally; downlinks have no limit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{BlobHash, PublicKey};
 use engine::limits::{CHUNK_BYTES, SMALL_BYTES};
@@ -27,6 +27,11 @@ pub(super) struct Fetch {
 }
 
 impl Crowd {
+    /// The members from which one is fetching.
+    pub fn sources_of(&self, at: usize) -> BTreeSet<usize> {
+        self.fetches.values().filter(|fetch| fetch.to == at).map(|fetch| fetch.from).collect()
+    }
+
     pub(super) fn fetch(
         &mut self,
         to: usize,
@@ -53,10 +58,15 @@ impl Crowd {
     }
 
     pub(super) fn begin_upload(&mut self, number: u64) {
-        let Some(Fetch { from, blob, size, chunks, left, .. }) = self.fetches.get_mut(&number) else {
+        let Some(Fetch { from, to, blob, size, chunks, left, .. }) = self.fetches.get_mut(&number) else {
             return;
         };
-        let source = &self.members[*from];
+        let (source, count) = (&self.members[*from], size.div_ceil(CHUNK_BYTES) as u32);
+        if source.manner == Manner::Older && chunks.as_ref().is_some_and(|it| it.contains(count - 1)) {
+            let asker = &self.members[*to];
+            let part = asker.parts.get(blob).map_or(0, |part| part.iter().count() as u32);
+            assert!(part >= count - 1, "member {from} would count a copy that is none");
+        }
         let has_chunk = |chunk| source.parts.get(blob).is_some_and(|part| part.contains(chunk));
         let has_all =
             source.blobs.contains(blob) || chunks.as_ref().is_some_and(|it| it.iter().all(has_chunk));

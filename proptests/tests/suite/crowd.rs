@@ -1,9 +1,9 @@
 //! Large albums and narrow uplinks: how edits and photos spread, on good days and on bad ones. `SEED` chooses another crowd.
 
-use crdt::fact::Image;
-use engine::Activity;
+use crdt::fact::{Fact, Image};
 use engine::limits::{HELPERS_CALLED, LINKS_GOAL, RING_MS};
 use engine::wire::MarkKind;
+use engine::{Activity, Event};
 use proptests::crowd::{Counts, Crowd, Manner};
 use proptests::world::people;
 
@@ -22,7 +22,7 @@ fn started(count: usize) -> Crowd {
 
 fn is_out(crowd: &Crowd, at: usize, photos: &[Image]) -> bool {
     let blobs = photos.iter().flat_map(|it| [(it.hash, it.size), (it.preview.unwrap().hash, 1)]);
-    blobs.into_iter().all(|(blob, size)| crowd.engine(at).bytes_only_here(&blob, size) == 0)
+    blobs.into_iter().all(|(blob, size)| crowd.engine(at).bytes_only_here(&crowd.album, &blob, size) == 0)
 }
 
 fn online(crowd: &Crowd, at: usize) -> usize {
@@ -77,6 +77,50 @@ fn the_author_switches_off_when_a_copy_is_out_in_parts() {
         crowd.stop(0);
         converges(&mut crowd, 2 * MINUTE);
     }
+}
+
+#[test]
+fn a_copy_is_out_only_when_it_is_stored_at_members_who_are_online() {
+    let mut crowd = crowd(3);
+    crowd.members[1].manner = Manner::Older;
+    crowd.start_all();
+    crowd.stop(2);
+    let photos = crowd.add_photos(0, 1, PHOTO_BYTES);
+    let (peer, blob) = (crowd.key(1), photos[0].hash);
+    crowd.run(2_000);
+    crowd.with_engine(0, |engine, now| engine.handle(now, Event::Served { peer, blob }));
+    crowd.run_until(MINUTE, |crowd| is_out(crowd, 0, &photos));
+    assert!(crowd.has_converged(), "what was sent may still be on its way");
+    crowd.stop(1);
+    assert!(!is_out(&crowd, 0, &photos));
+}
+
+#[test]
+fn the_parts_of_an_image_that_is_removed_and_brought_back_are_still_passed_on() {
+    let mut crowd = started(6);
+    let (album, film) = (crowd.album, crowd.add_photos(5, 1, 8_000_000));
+    crowd.run_until(MINUTE, |crowd| is_out(crowd, 5, &film));
+    crowd.stop(5);
+    let id = crowd.engine(0).album(&album).unwrap().images().next().unwrap().id;
+    crowd.with_engine(0, |engine, now| engine.edit(now, album, Vec::new(), vec![id])).unwrap();
+    crowd.run(10_000);
+    crowd.write(1, vec![Fact::Image(film[0].clone())]);
+    crowd.run(1_000);
+    crowd.run_until(MINUTE, Crowd::has_converged);
+}
+
+#[test]
+fn under_a_download_limit_few_peers_are_asked_at_a_time() {
+    let mut crowd = started(12);
+    crowd.stop(1);
+    crowd.add_photos(0, 1, PHOTO_BYTES);
+    crowd.run_until(MINUTE, Crowd::has_converged);
+    crowd.start(1);
+    crowd.with_engine(1, |engine, _| engine.limit_download(std::num::NonZeroU64::new(50_000)));
+    crowd.run_until(MINUTE, |crowd| {
+        assert!(crowd.sources_of(1).len() <= 2);
+        crowd.has_converged()
+    });
 }
 
 #[test]

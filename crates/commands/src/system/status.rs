@@ -101,8 +101,10 @@ impl Command for Status {
                 Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
             let only_copies = node.engine.albums().flat_map(|album| {
                 album.images().filter(|view| {
-                    node.engine.is_here(&view.image.hash)
-                        && node.engine.bytes_only_here(&view.image.hash, view.image.size) > 0
+                    let (engine, blob) = (&node.engine, &view.image.hash);
+                    engine.is_here(blob)
+                        && !engine.held_elsewhere(blob)
+                        && engine.bytes_only_here(&album.id(), blob, view.image.size) > 0
                 })
             });
             let (refused, refused_from) = refused::refusals(node);

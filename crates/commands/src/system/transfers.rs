@@ -39,7 +39,7 @@ pub(crate) struct Transfers {
     pub missing: Amount,
     /// As much of that as can come now.
     pub coming: Amount,
-    /// Of this user's images in shared albums: what no other device is known to have.
+    /// Of this user's images in shared albums: what the members who are online lack for a whole copy.
     pub unsent: Amount,
     /// Whether the user has added images to a shared album since the node started.
     pub has_new_images: bool,
@@ -51,26 +51,38 @@ impl Transfers {
         let (engine, me) = (&node.engine, node.user());
         let (mut transfers, mut counted) = (Self::default(), BTreeSet::new());
         for album in albums {
-            let is_shared = has_other_members(node, album) || !engine.standing(&album.id()).is_empty();
+            let is_anybody_linked = !engine.standing(&album.id()).is_empty();
+            let is_shared = is_anybody_linked || has_other_members(node, album);
+            let has_new_images = is_shared && album.images().any(|view| is_new(node, &view));
+            transfers.has_new_images |= has_new_images;
+            let is_members = |device| {
+                let user = node.known_devices.get(&device).map(|known| known.certificate.user());
+                user.is_some_and(|user| album.role_of(&user) > Role::None)
+            };
+            // A copy at a member who has gone is enough only as long as nobody else waits for it.
+            let unsent_bytes = |blob, size| match !is_anybody_linked && engine.copies(&blob).any(is_members) {
+                true => 0,
+                false => engine.bytes_only_here(&album.id(), &blob, size),
+            };
             for view in album.images() {
-                let is_own = is_shared && Some(view.user) == me;
-                let is_new = is_own && is_new(node, &view);
-                transfers.has_new_images |= is_new;
+                let is_sent_now = (is_anybody_linked || has_new_images) && Some(view.user) == me;
                 let preview = view.image.preview.map(|preview| (preview.hash, preview.size, false));
                 for (blob, size, is_image) in
                     [(view.image.hash, view.image.size, true)].into_iter().chain(preview)
                 {
-                    // An older program is not asked which previews it had before this node started.
-                    let may_be_unsent =
-                        is_own && (is_image || is_new) && engine.copies(&blob).next().is_none();
-                    if !engine.is_here(&blob) && counted.insert(blob) {
-                        transfers.missing.add(is_image, engine.missing_bytes(&blob));
-                        if engine.may_come(&blob) {
-                            transfers.coming.add(is_image, engine.missing_bytes(&blob));
+                    if !engine.is_here(&blob) {
+                        if counted.insert(blob) {
+                            transfers.missing.add(is_image, engine.missing_bytes(&blob));
+                            if engine.may_come(&blob) {
+                                transfers.coming.add(is_image, engine.missing_bytes(&blob));
+                            }
                         }
-                    } else if may_be_unsent && counted.insert(blob) {
-                        let bytes = engine.bytes_only_here(&blob, size);
-                        transfers.unsent.add(is_image && bytes > 0, bytes);
+                    // An older program is not asked which previews it had before this node started.
+                    } else if is_sent_now && (is_image || is_new(node, &view)) {
+                        let bytes = unsent_bytes(blob, size);
+                        if bytes > 0 && counted.insert(blob) {
+                            transfers.unsent.add(is_image, bytes);
+                        }
                     }
                 }
             }

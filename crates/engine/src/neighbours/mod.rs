@@ -107,6 +107,11 @@ impl Neighbours {
         self.circles.get(album).into_iter().flat_map(|circle| circle.presence.marks())
     }
 
+    /// Whether the neighbours in a large album say that a device is online.
+    pub(crate) fn hears_of(&self, album: &AlbumId, device: &PublicKey) -> bool {
+        self.circles.get(album).is_some_and(|it| it.presence.of_device(MarkKind::Online, device).is_some())
+    }
+
     pub(crate) fn hops(&self, album: &AlbumId, mark: &Mark) -> Option<u8> {
         self.circles.get(album)?.presence.hops(mark)
     }
@@ -153,13 +158,14 @@ impl Engine {
 
     /// Whether a device is linked, or is online in any album by what the neighbours tell.
     pub fn is_device_online(&self, device: &PublicKey) -> bool {
-        let is_marked = |circle: &Circle| circle.presence.of_device(MarkKind::Online, device).is_some();
-        self.links.user(device).is_some() || self.neighbours.circles.values().any(is_marked)
+        self.links.user(device).is_some()
+            || self.neighbours.circles.keys().any(|album| self.neighbours.hears_of(album, device))
     }
 
-    /// How many other devices say this of themselves in a large album.
+    /// How many other devices of a large album say this of themselves. Made-up devices do not count.
     pub fn count_marks(&self, album: &AlbumId, kind: MarkKind) -> usize {
-        self.marks_of_kind(album, kind).count()
+        let Some(Circle { devices, presence, .. }) = self.neighbours.circles.get(album) else { return 0 };
+        devices.iter().filter(|device| presence.of_device(kind, device).is_some()).count()
     }
 
     fn marks_of_kind(&self, album: &AlbumId, kind: MarkKind) -> impl Iterator<Item = Mark> {

@@ -4,7 +4,7 @@
 //! RIP (RFC 2453). When a device goes, its neighbours hear its marks only from each other. The numbers then rise with each
 //! telling, and past [`HOPS_MAX`] the marks are gone. While nobody comes or goes, nothing is sent.
 //!
-//! Marks are not signed. A member can make them up, and so they only say whom to dial and whom to show as online.
+//! Marks are not signed. A member can make them up, and so nothing in an album depends on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -38,7 +38,7 @@ impl Engine {
                 Some(_) => transfer.may_get_from(&device, &id) && transfer.paused_until <= now,
                 None => now < since + VISIT_DIAL_MS && !self.neighbours.rests.is_resting(now, &device),
             };
-            if goes_on {
+            if goes_on && opened.is_none() {
                 return;
             }
             visits.current = None;

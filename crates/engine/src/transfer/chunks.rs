@@ -97,7 +97,10 @@ impl Transfer {
             self.chunk_fetches.values().filter(|fetch| fetch.blob == *blob && fetch.share.is_some());
         let fetches: Vec<&ChunkFetch> = fetches.collect();
         let mut by_rarity: BTreeMap<usize, Vec<u32>> = BTreeMap::new();
-        for chunk in want.missing_chunks().filter(|chunk| offered.has(*chunk)) {
+        // An older program takes it that whoever was sent the last chunk has the blob.
+        let waits_for_others = !holder.is_swarming && want.missing_chunks().nth(1).is_some();
+        let held_back = chunk_count(want.size).filter(|_| waits_for_others).map(|count| count - 1);
+        for chunk in want.missing_chunks().filter(|chunk| offered.has(*chunk) && Some(*chunk) != held_back) {
             let coming = || fetches.iter().filter(|fetch| fetch.chunks.contains(chunk));
             if coming().any(|fetch| !fetch.is_overdue || fetch.peer == *peer) {
                 continue;
@@ -273,12 +276,10 @@ impl Transfer {
         }
     }
 
-    /// Bytes of a blob that is here, of this size, that no linked peer is known to hold.
-    pub(crate) fn bytes_only_here(&self, blob: &BlobHash, size: u64) -> u64 {
-        if self.held_elsewhere(blob) {
-            return 0;
-        }
-        let parts = self.holders.values().filter_map(|holder| holder.parts.get(blob));
+    /// Bytes of a blob of this size that are in none of the parts of an album's linked members.
+    pub(crate) fn bytes_in_no_part(&self, album: &AlbumId, blob: &BlobHash, size: u64) -> u64 {
+        let members = self.holders.values().filter(|holder| holder.albums.contains(album));
+        let parts = members.filter_map(|holder| holder.parts.get(blob));
         let parts: Vec<&Holding> = parts.filter(|part| !part.whole).collect();
         match chunk_count(size).filter(|_| !parts.is_empty()) {
             Some(count) => {

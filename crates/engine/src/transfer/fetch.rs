@@ -5,6 +5,8 @@
 //! Only so many fetches run at once, from each peer and in all. Small blobs have limits of their own, which are much
 //! higher, since many of them travel in one answer. When the disk is full, all fetches pause for a while.
 
+use std::num::NonZeroU64;
+
 use crdt::id::{BlobHash, PublicKey};
 
 use super::chunks::{ChunkFetch, chunk_count};
@@ -15,7 +17,7 @@ use super::{Fetch, Transfer, WantedBlob};
 use crate::event::{FetchId, Outcome};
 use crate::limits::{
     CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES,
-    SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER,
+    SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER, WINDOW_MS,
 };
 use crate::{Action, Engine};
 
@@ -55,6 +57,11 @@ impl Engine {
             let Some(action) = action else { return };
             self.outbox.push(action);
         }
+    }
+
+    /// Has the engine ask for no more at a time than this many bytes a second let in. The shell keeps the rate.
+    pub fn limit_download(&mut self, rate: Option<NonZeroU64>) {
+        self.transfer.download_limit = rate;
     }
 
     /// Fetches a blob before all others, because somebody waits for it.
@@ -97,7 +104,7 @@ impl Transfer {
     /// What to fetch next from a peer.
     fn choose(&self, peer: &PublicKey) -> Option<Choice> {
         let holder = self.holders.get(peer)?;
-        let is_full = holder.window.as_ref().is_some_and(Window::is_full);
+        let is_full = holder.window.as_ref().is_some_and(Window::is_full) || self.is_at_limit();
         let has_room =
             holder.fetches.large < holder.large_fetches_max() && self.fetch_counts.large < FETCHES_MAX;
         let (mut least, mut rarest): (Option<(Class, usize)>, Vec<_>) = (None, Vec::new());
@@ -131,6 +138,16 @@ impl Transfer {
             }
         }
         least.map(|_| Choice::Chunks(rarest))
+    }
+
+    /// Whether as much is asked for as the user's limit lets in within a window's time. One peer alone never fills it: it may be
+    /// silent.
+    fn is_at_limit(&self) -> bool {
+        self.download_limit.is_some_and(|rate| {
+            let asked = self.holders.values().filter_map(|holder| holder.window.as_ref()).map(Window::asked);
+            let allowed = rate.get().saturating_mul(WINDOW_MS) / 1000;
+            asked.map(|bytes| bytes.min(allowed.div_ceil(2))).sum::<u64>() >= allowed
+        })
     }
 
     /// Books the fetch of a whole blob, and returns the action that starts it. `None` if there is no room.

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crdt::id::{AlbumId, BlobHash};
 
 use super::named::Rank;
+use super::sent::Sent;
 use super::stock::OpenStock;
 use super::window::{Share, Window};
 use super::{FetchCounts, WantedBlob};
@@ -40,6 +41,7 @@ pub(crate) struct Holder {
     /// Blobs that are here and that the peer may hold too. It is asked about them when there is no question about a
     /// wanted blob. From the answers people learn of which images theirs is the only copy (`status`).
     pub(crate) to_check: BTreeMap<AlbumId, BTreeSet<BlobHash>>,
+    pub(super) sent: Sent,
     /// The blobs of the `have` request under way, by album.
     pub(crate) asking: BTreeMap<AlbumId, Vec<BlobHash>>,
     /// Number of transfers from it that are under way.
@@ -284,7 +286,8 @@ impl Holder {
     /// When the next question is due. An album with a question under way is left out until the answer comes.
     pub(crate) fn next_due(&self) -> Option<u64> {
         let questions = self.queues_without_question().filter_map(|(_, queue)| Some(queue.first()?.0));
-        questions.chain(self.open_stocks.values().filter_map(|stock| stock.due_at)).min()
+        let stocks = self.open_stocks.values().filter_map(|stock| stock.due_at);
+        questions.chain(stocks).chain(self.sent.next_due()).min()
     }
 
     /// The queues of albums about which no question is under way.

@@ -14,15 +14,17 @@ mod holder;
 mod invariants;
 mod named;
 mod questions;
+mod sent;
 mod stock;
 mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
 use crate::event::FetchId;
-use crate::limits::{SMALL_BYTES, UNLINKED_COPIES_MAX};
+use crate::limits::{PARTS_MAX, SMALL_BYTES, UNLINKED_COPIES_MAX};
 use crate::small_set::SmallSet;
 use crate::wire::Bits;
 use chunks::ChunkFetch;
@@ -53,6 +55,10 @@ pub(crate) struct Transfer {
     salt: u16,
     /// For blobs of which no other copy is known: the chunks that peers have asked for.
     given: BTreeMap<BlobHash, Bits>,
+    /// The chunks that had come of blobs that are no longer wanted. They stay on the disk, and the blobs may be wanted again.
+    left_chunks: BTreeMap<BlobHash, Bits>,
+    /// Most bytes a second that the user allows for downloads.
+    download_limit: Option<NonZeroU64>,
     /// Blobs of which more or less is here than the peers that follow these albums know.
     news: Vec<(AlbumId, BlobHash)>,
     /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
@@ -125,6 +131,7 @@ impl Transfer {
             want.is_original |= !named.is_preview;
             let is_new_for_album = want.albums.insert(album);
             if is_new_for_album {
+                self.news.extend((!want.chunks.is_empty()).then_some((album, named.blob)));
                 for holder in self.holders.values_mut() {
                     holder.ask_about(named.blob, want);
                 }
@@ -141,7 +148,7 @@ impl Transfer {
             size,
             is_original: false,
             rank: named.rank(self.salt),
-            chunks: Bits::default(),
+            chunks: self.left_chunks.remove(&blob).unwrap_or_default(),
             albums: SmallSet::default(),
             fetch: old_fetch.map(|(id, _)| *id),
             broken_fetches: 0,
@@ -198,6 +205,9 @@ impl Transfer {
                 holder.parts.remove(blob);
             }
         }
+        if !self.blobs_here.contains(blob) && !want.chunks.is_empty() && self.left_chunks.len() < PARTS_MAX {
+            self.left_chunks.insert(*blob, want.chunks);
+        }
     }
 
     pub(crate) fn forget_album(&mut self, now: u64, album: AlbumId) {
@@ -239,19 +249,13 @@ impl Transfer {
         self.given.remove(&blob);
     }
 
-    /// Notes that a peer took the last chunk of a blob from us. An older program has the blob then; a newer one tells when it has.
-    pub(crate) fn on_served(&mut self, peer: PublicKey, blob: BlobHash) {
-        if self.holders.get(&peer).is_some_and(|holder| !holder.is_swarming) {
-            self.add_copy(blob, peer);
-        }
-    }
-
     /// Notes that a peer holds a blob, if that is here too.
     fn add_copy(&mut self, blob: BlobHash, peer: PublicKey) {
         if !self.blobs_here.contains(&blob) {
             return;
         }
         self.given.remove(&blob);
+        self.holders.get_mut(&peer).into_iter().for_each(|holder| holder.sent.confirm(&blob));
         let copies = self.copies.entry(blob).or_default();
         // In a large album, links with ever other devices come and go.
         let unlinked = copies.iter().filter(|device| !self.holders.contains_key(device));
@@ -330,6 +334,11 @@ impl Transfer {
     /// The devices, linked or not, that are known to hold a blob that is here.
     pub(crate) fn copies(&self, blob: &BlobHash) -> impl Iterator<Item = PublicKey> {
         self.copies.get(blob).into_iter().flat_map(|holders| holders.iter().copied())
+    }
+
+    /// Whether a device is linked, and may read an album.
+    pub(crate) fn shares(&self, device: &PublicKey, album: &AlbumId) -> bool {
+        self.holders.get(device).is_some_and(|holder| holder.albums.contains(album))
     }
 
     /// Whether a linked peer is known to hold a blob that is here.

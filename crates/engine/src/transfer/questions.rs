@@ -103,6 +103,7 @@ impl Engine {
     pub(super) fn ask_holdings(&mut self, now: u64, peer: PublicKey) {
         self.ask_stocks(now, peer);
         let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
+        holder.check_sent(now);
         let mut questions = holder.take_questions(now, &self.transfer.wants);
         questions.extend(holder.take_copy_checks());
         for (album, blobs) in questions {

@@ -28,6 +28,10 @@ impl Window {
         self.bytes
     }
 
+    pub(crate) fn asked(&self) -> u64 {
+        self.asked
+    }
+
     pub(crate) fn is_full(&self) -> bool {
         self.asked >= self.bytes
     }

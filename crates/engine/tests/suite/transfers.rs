@@ -325,6 +325,21 @@ fn wrong_answers_to_have() {
     }
 }
 
+/// Each request costs the shell a task until it is answered.
+#[test]
+fn a_peer_that_does_not_answer_news_gets_no_more_by_asking_for_the_stock_again() {
+    let mut alice = SingleEngine::new();
+    let names = ["a.jpg", "b.jpg", "c.jpg"];
+    bob_adds(&mut alice, &names);
+    let mut actions = Vec::new();
+    for name in names {
+        alice.call(&Call::Stock { album: alice.album, buckets: vec![0] });
+        alice.now += 1_000;
+        actions.extend(alice.feed(Event::BlobsHere { blobs: vec![people::blob(name)] }));
+    }
+    assert_eq!(asks(&actions).iter().filter(|(_, call)| matches!(call, Call::Tell { .. })).count(), 1);
+}
+
 /// A stored blob has rotted. It is gone, and wanted again.
 #[test]
 fn what_rots_is_fetched_again() {

@@ -114,7 +114,7 @@ impl Delivery {
         let images = self.images.borrow().clone();
         let find_spread = move |node: &mut Node| {
             let is_spread = |(blob, size): &(BlobHash, u64)| {
-                !node.engine.held_elsewhere(blob) && node.engine.bytes_only_here(blob, *size) == 0
+                !node.engine.held_elsewhere(blob) && node.engine.bytes_only_here(&album, blob, *size) == 0
             };
             (0..images.len()).filter(|position| is_spread(&images[*position].blobs[0])).collect()
         };

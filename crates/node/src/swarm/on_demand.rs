@@ -79,8 +79,8 @@ pub(crate) fn on_stage_message(node: &mut Node, album: AlbumId) -> bool {
     is_on_stage(node, album) || (node.handle.has_watchers() && enter_stage(node, album))
 }
 
-/// Takes part in an album's stage. If one is open elsewhere, waits until it is here too.
-/// Fails: `too_large` if the stage is full, `unreachable` if nobody on it can be reached.
+/// Takes part in an album's stage. If one is open elsewhere, waits a while for it to be here too.
+/// Fails: `too_large` if the stage is full.
 pub async fn join_stage(handle: &Handle, album: AlbumId) -> Result<(), Failure> {
     let is_heard = move |node: &mut Node| {
         let demand = node.swarm.demands.get(&album);
@@ -103,14 +103,8 @@ pub async fn join_stage(handle: &Handle, album: AlbumId) -> Result<(), Failure> 
         match handle.with(has_joined).await? {
             Some(true) => return Ok(()),
             Some(false) if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
-            Some(false) => {
-                let message = "a stage is open, and nobody who takes part can be reached";
-                return Err(Failure::new(
-                    Code::Unreachable,
-                    message,
-                    "try again; /doctor checks the connections",
-                ));
-            }
+            // The mark may be made up, and must not keep anybody from opening a stage.
+            Some(false) => return Ok(()),
             None => {
                 let message = format!("the stage is full: at most {STAGE_DEVICES_MAX} devices take part");
                 return Err(Failure::new(Code::TooLarge, message, "try again when somebody has left"));
