@@ -125,11 +125,8 @@ impl ReadReply for WrittenReply {
 
 /// Replaces characters that act on a terminal. In JSON they can only be inside strings, where an escape means the same.
 fn escape(json: String) -> String {
-    // A quick test for the usual case, plain ASCII. It uses `fold` and not `all`: without an early end, the compiler compares
-    // many bytes at once.
-    let is_plain_piece =
-        |piece: &[u8]| piece.iter().fold(true, |plain, byte| plain & matches!(byte, b' '..=b'~'));
-    let is_plain = json.as_bytes().chunks(4096).all(is_plain_piece);
+    // A quick test for the usual case. serde_json has escaped all ASCII controls but DEL.
+    let is_plain = json.is_ascii() && !json.as_bytes().contains(&0x7f);
     if is_plain || !json.contains(clean::is_control_or_invisible) {
         return json;
     }
@@ -168,5 +165,6 @@ mod tests {
         let json = escape(serde_json::to_string(text).unwrap());
         assert_eq!(json, r#""a\u202eb\u009bc\udb40\udc41d\u001b\n""#);
         assert_eq!(serde_json::from_str::<String>(&json).unwrap(), text);
+        assert_eq!(escape(serde_json::to_string("\x7f\x07").unwrap()), r#""\u007f\u0007""#);
     }
 }
