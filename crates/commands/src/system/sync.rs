@@ -15,6 +15,9 @@ use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// After this long, and then twice as long each time, albums that seemed to differ are compared again. A member that has got the
+/// missing change from a third one does not say so by itself.
+const COMPARE_AGAIN: Duration = Duration::from_secs(2);
 /// How long the command goes on after the last file has moved. Its node may end with it, and a `sync` on the other side has
 /// still to ask whether the file has arrived.
 const LINGER: Duration = Duration::from_millis(500);
@@ -111,8 +114,13 @@ impl Command for Sync {
         let mut delivery = Delivery::new(node, id, filter);
         // The most that had to come and to go, and the most bytes that the others lacked.
         let (mut most_coming, mut most_unsent, mut most_behind) = (Amount::default(), Amount::default(), 0);
+        let (mut compared_at, mut compare_again) = (Instant::now(), COMPARE_AGAIN);
         loop {
             let mut state = node.with(move |node| read_state(node, id)).await?;
+            if !state.report.awaited.is_empty() && compared_at.elapsed() >= compare_again {
+                (compared_at, compare_again) = (Instant::now(), 2 * compare_again);
+                node.enqueue(move |node| node.engine.compare(node.now(), id));
+            }
             delivery.update().await?;
             let is_copy_out = state.report.awaited.is_empty()
                 && state.is_anybody_online
