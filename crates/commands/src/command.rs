@@ -55,6 +55,16 @@ pub trait Command: Into<Request> + Send + Sized {
     ) -> impl Future<Output = Result<Reply>> + Send;
 }
 
+/// Runs a command with its state on the heap. Without optimisation, each arm of a `match` takes room of its own on the stack, and
+/// the states of all commands together fill half of a thread's.
+pub(crate) fn run_boxed(
+    command: impl Command,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> impl Future<Output = Result<Reply>> + Send {
+    Box::pin(command.run(node, progress_sender))
+}
+
 /// How a reply is shown to people. As JSON it is what serde makes of it, and there all replies use the same forms: ids,
 /// keys and hashes (BLAKE3) in hex; sizes in bytes; times as RFC 3339 in UTC, by the clock of whoever did it; roles as
 /// `viewer`, `contributor`, `curator`, `owner` or `none`; an element of an album as its dot (actor, seq), which are the

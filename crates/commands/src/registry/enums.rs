@@ -13,7 +13,7 @@
 //! enum CommonCommand { …, Why(crate::why::Why), … }
 //! enum Request       { …, Why(crate::why::Why), … }
 //! enum Reply         { …, Why(Story), … }
-//! match self         { …, Self::Why(request) => request.run(node, progress_sender).await, … }    in Request::run
+//! match self         { …, Self::Why(request) => run_boxed(request, node, progress_sender).await, … }    in Request::run
 //! ```
 //!
 //! Where repetitions are nested, the outer `$( … )*` goes over the lines of the list, and the inner ones over the words of
@@ -105,10 +105,11 @@ macro_rules! commands {
         // answer.
         impl Request {
             async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+                use crate::command::run_boxed;
                 match self {$(
-                    $(Self::$Ask(request) => request.run(node, progress_sender).await,)*
-                    $(Self::$Change(request) => request.run(node, progress_sender).await,)*
-                    $(Self::$Say => crate::$file::$Say {}.run(node, progress_sender).await,)*
+                    $(Self::$Ask(request) => run_boxed(request, node, progress_sender).await,)*
+                    $(Self::$Change(request) => run_boxed(request, node, progress_sender).await,)*
+                    $(Self::$Say => run_boxed(crate::$file::$Say {}, node, progress_sender).await,)*
                 )*}
             }
 
