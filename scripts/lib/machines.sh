@@ -56,7 +56,10 @@ stays() {
   rm -f "$WORLD/$1.ready"
   on "$1" up --ready-file "$WORLD/$1.ready" >>"$WORLD/$1.log" 2>&1 &
   PID[$1]=$!
+  unset "PROGRAM[$1]"
   until_true 20 "$1 gets ready" is_ready "$1"
+  # shellcheck disable=SC2034 # read by lib/peers.sh
+  PROGRAM["$1"]="$(pid_of "$1")"
 }
 # ends NAME: as `down`; what was started is a subshell around the program.
 ends() {

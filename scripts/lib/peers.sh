@@ -17,12 +17,14 @@ echo "internet = false" >"$WORLD/user/calotype/config.toml"
 echo "correct horse battery staple" >"$WORLD/password"
 CENTRAL=()
 declare -A PID=()
+# Where a PID is that of a subshell: the program that it waits for. Ending the subshell would leave that one writing into its home.
+declare -A PROGRAM=()
 
 end_all() {
   local code=$? name
   trap - EXIT
   for name in "${!PID[@]}"; do
-    kill "${PID[$name]}" 2>/dev/null || true
+    if [ -n "${PROGRAM[$name]:-}" ]; then kill -9 "${PROGRAM[$name]}"; else kill "${PID[$name]}"; fi 2>/dev/null || true
   done
   for name in "${!PID[@]}"; do
     wait "${PID[$name]}" 2>/dev/null || true

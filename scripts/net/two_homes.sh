@@ -60,6 +60,7 @@ before="$(asked south)"
 on bob --no-internet up --ready-file "$WORLD/bob.ready" >>"$WORLD/bob.log" 2>&1 &
 PID[bob]=$!
 until_true 20 "bob gets ready" is_ready bob
+PROGRAM[bob]="$(pid_of bob)"
 sleep 5
 [ "$(asked south)" = "$before" ] || fail "his home asked the DHT"
 apart_of bob alice || fail "they are linked"
