@@ -29,6 +29,7 @@ pub mod edits;
 mod history;
 pub mod host;
 mod images;
+mod keep;
 mod people;
 mod prelude;
 mod progress;
@@ -55,6 +56,7 @@ use images::{
     add_image, export, get_images, get_metadata, image_choice, open, rate_image, remove_image, save, select,
     show, watch_folder,
 };
+use keep::{borrow, free_space, holders, pin, storage, unpin};
 use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
 use system::{
     block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,

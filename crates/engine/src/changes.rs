@@ -44,12 +44,11 @@ impl Engine {
         }
     }
 
-    /// A blob was lost from this disk. It is fetched again for each album that has it.
+    /// A blob was lost from this disk. It is fetched again for each album that has it, if it is kept.
     pub(crate) fn on_blob_gone(&mut self, blob: BlobHash) {
         self.transfer.note_gone(blob);
-        for (id, replica) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&blob)) {
-            let named_blobs = transfer::blobs_of_album(&replica.album).into_iter();
-            self.transfer.want_blobs(*id, named_blobs.filter(|named| named.blob == blob));
+        self.want_again(blob);
+        for (id, _) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&blob)) {
             self.transfer.tell_of(*id, blob);
         }
     }
@@ -72,6 +71,7 @@ fn update_wanted_blobs(
                     transfer.tell_of(album.id(), named.blob);
                 }
                 transfer.want_blobs(album.id(), [named]);
+                transfer.ask_for_receipts(album.id(), named.blob);
             }
         }
         Change::Dead { id: fact } => {

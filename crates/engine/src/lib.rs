@@ -19,6 +19,7 @@
 //! | *gossip*: sending new ops to the linked members at once | `publish`, `gossip`, `receive` |
 //! | *anti-entropy*: comparing an album with a peer, and getting the ops that were missed | `sync` |
 //! | fetching blobs, and telling peers which have arrived | `transfer`, `tell` |
+//! | which blobs to keep, who else has them, and when one may be deleted | `keep` |
 //! | with whom to keep links, and who is online | `neighbours` |
 //! | peers, requests and answers | `links`, `membership`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
@@ -33,6 +34,7 @@ mod cost;
 mod edit;
 mod event;
 mod gossip;
+mod keep;
 pub mod limits;
 mod links;
 mod membership;
@@ -55,12 +57,13 @@ pub mod wire;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::id::{AlbumId, PublicKey};
+use crdt::id::{AlbumId, BlobHash, PublicKey};
 use rand::{Rng as _, SeedableRng as _};
 
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
+pub use keep::{Copies, Freeing, Intake, Policy, Question, Room, Spare, Witness};
 use links::Links;
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
@@ -85,6 +88,8 @@ pub struct Engine {
     neighbours: Neighbours,
     followers: Followers,
     transfer: Transfer,
+    /// See [`Engine::begin_freeing`].
+    being_freed: BTreeSet<BlobHash>,
     outbox: Outbox,
     /// Number of refused messages and ops, by kind.
     refused: BTreeMap<&'static str, u64>,
@@ -138,6 +143,7 @@ impl Engine {
             neighbours: Neighbours::default(),
             followers: Followers::default(),
             transfer: Transfer::new(u16::from_le_bytes([seed[0], seed[1]])),
+            being_freed: BTreeSet::new(),
             outbox: Outbox::default(),
             refused: BTreeMap::new(),
             fresh_refusals: BTreeMap::new(),

@@ -155,3 +155,7 @@ pub const TRAFFIC_PEERS_MAX: usize = 256;
 pub const CHAT_KEPT: usize = 500;
 /// Most bytes of a chat line.
 pub const CHAT_BYTES_MAX: usize = crdt::limits::CHAT_BYTES_MAX;
+/// Milliseconds for which an original that is not kept stays after its last use.
+pub const BORROWED_MS: u64 = 10 * 60_000;
+/// Largest file that is kept for browsing: a preview, or a picture too small to have one.
+pub const BROWSING_BYTES_MAX: u64 = 1024 * 1024;

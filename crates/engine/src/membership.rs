@@ -122,6 +122,9 @@ impl Engine {
     /// has too. Returns false if that was started before.
     pub(crate) fn start_sharing(&mut self, peer: PublicKey, album: AlbumId) -> bool {
         let traits = self.links.link(&peer).and_then(|link| link.traits);
+        if let Some(user) = self.links.user(&peer) {
+            self.transfer.receipts.meet(peer, user, |device| self.links.user(device).is_some());
+        }
         let is_new = self.transfer.start_sharing(peer, album, traits);
         let has_stock = traits.is_some_and(|traits| traits.is_swarming);
         if let Some(replica) = self.albums.get(&album).filter(|_| is_new && !has_stock) {

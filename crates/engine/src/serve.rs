@@ -79,11 +79,13 @@ impl Engine {
             }
             Call::Have { blobs, .. } => {
                 let are_here: Vec<bool> = blobs.iter().map(|blob| self.serves(album, blob)).collect();
+                let is_declined = |blob| album.names_blob(blob) && self.is_left_out(blob);
+                let declined: Vec<bool> = blobs.iter().map(is_declined).collect();
                 let more = blobs
                     .into_iter()
                     .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
                 self.followers.add_blobs(id, peer, more);
-                self.answer(call, peer, kind, vec![encode_answer::have(&are_here)]);
+                self.answer(call, peer, kind, vec![encode_answer::have_and_declined(&are_here, &declined)]);
             }
             Call::Stock { buckets, .. } => {
                 let (stock, to_tell) = self.stock(album, &buckets);
@@ -125,7 +127,7 @@ impl Engine {
         self.serves(album, blob) || (self.transfer.has_part(blob) && album.names_blob(blob))
     }
 
-    fn may_read(&self, peer: PublicKey, id: &AlbumId) -> bool {
+    pub(crate) fn may_read(&self, peer: PublicKey, id: &AlbumId) -> bool {
         let has_genesis = self.albums.get(id).is_some_and(|replica| replica.album.has_genesis());
         has_genesis && self.membership(&peer, id) == Some(Membership::Member)
     }

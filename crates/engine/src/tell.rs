@@ -152,6 +152,7 @@ impl Engine {
         let Some(replica) = self.albums.get(&album) else { return };
         // A blob that the album does not name yet is asked about when it does.
         for holding in blobs.into_iter().filter(|holding| replica.album.names_blob(&holding.blob)) {
+            self.transfer.receipts.note(&peer, &holding.blob, holding.whole);
             self.transfer.on_told(now, peer, holding);
         }
         self.neighbours.hear(album, peer, marks);

@@ -14,6 +14,7 @@
 //! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
+//! | keeping less than everything | [`keep`] |
 //! | importing and listing images | `images`: [`import`], [`view`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
@@ -31,6 +32,7 @@ pub mod control;
 mod discovery;
 mod health;
 mod images;
+pub mod keep;
 pub mod news;
 pub mod run;
 pub mod stage;

@@ -119,6 +119,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     }
     handle.with(Node::check_unread_ops).await?;
     let parts = tokio::spawn(blobs::find_parts(handle.clone()));
+    let keep = tokio::spawn(crate::keep::run(handle.clone()));
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
@@ -138,7 +139,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts],
+        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts, keep],
         loop_beat,
         _watchdog: watchdog,
     })
@@ -180,7 +181,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 7],
+    input_tasks: [JoinHandle<()>; 8],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,

@@ -22,7 +22,7 @@ use super::download_stream::{PieceWriter, stream_body};
 use super::limits::DOWNLOADS_MAX;
 use super::pictures::{Wanted, find_file};
 use super::responses::{Answer, json_response, response};
-use commands::api::{Code, Failure, OriginalFile, OriginalFiles, Originals, PageImage};
+use commands::api::{Borrow, Code, Failure, OriginalFile, OriginalFiles, Originals, PageImage};
 use commands::gallery::archive_time;
 use commands::ui::json;
 
@@ -89,7 +89,7 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
     };
     // A single file goes as it is, if its name is safe. Otherwise it goes into an archive too.
     if let [file] = &originals.files[..]
-        && let Some(path) = find_original(&gallery, file).await
+        && let Some(path) = find_original(&gallery, file, None).await
         && has_fitting_ending(&path, &file.name)
     {
         let name = file.name.clone();
@@ -101,8 +101,9 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
     let runtime = Handle::current();
     let write_archive = move |out: &mut PieceWriter| {
         let mut zip = ZipWriter::new_stream(out);
+        let mut last_file = None;
         for file in &originals.files {
-            let Some(path) = runtime.block_on(find_original(&gallery, file)) else {
+            let Some(path) = runtime.block_on(find_original(&gallery, file, last_file.replace(file))) else {
                 // The file was here when the download was prepared, but is gone now. Breaking off tells the browser that the
                 // download failed.
                 return Err(std::io::ErrorKind::NotFound.into());
@@ -116,8 +117,14 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
     attachment(&name, stream_body(write_archive))
 }
 
-/// The path of an original file. `None` if only its preview is here, or the node does not answer.
-async fn find_original(gallery: &Gallery, file: &OriginalFile) -> Option<String> {
+/// The path of an original file, which is fetched if it is not here. `None` if it does not come, or the node does not answer.
+async fn find_original(
+    gallery: &Gallery,
+    file: &OriginalFile,
+    done: Option<&OriginalFile>,
+) -> Option<String> {
+    let done = done.map(|file| file.hash.clone());
+    gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }.into()).await.ok()?;
     let found = find_file(&gallery.node, &gallery.album, &file.hash, Wanted::Original).await.ok()?;
     (!found.is_preview).then_some(found.path)
 }

@@ -53,16 +53,17 @@ impl Pictures {
         if let Some(picture) = self.cache().get(&key) {
             return Ok(picture);
         }
+        let wanted = match size {
+            Size::Small => Wanted::Preview,
+            Size::Large => Wanted::Original,
+        };
+        // This may wait for a download, so it holds no permit.
+        let file = find_file(node, album, hash, wanted).await?;
         let _permit = self.decode_permits.acquire().await;
         // While this request waited, another one may have made the same picture.
         if let Some(picture) = self.cache().get(&key) {
             return Ok(picture);
         }
-        let wanted = match size {
-            Size::Small => Wanted::Preview,
-            Size::Large => Wanted::Original,
-        };
-        let file = find_file(node, album, hash, wanted).await?;
         let result = match self.make_jpeg(file.path, size).await {
             // Previews come from the image's author and may be damaged while the image itself is good.
             Err(_) if size == Size::Small && file.is_preview => {

@@ -3,6 +3,7 @@
 mod delivery;
 mod devices;
 mod invite;
+mod keep;
 mod lost_central;
 mod lying;
 mod meet;

@@ -49,6 +49,12 @@ pub struct Copy {
 }
 
 impl Disk {
+    /// Deletes a blob, and the chunks in which it came.
+    pub fn free(&mut self, blob: &BlobHash) {
+        self.blobs.remove(blob);
+        self.parts.remove(blob);
+    }
+
     pub fn new(incarnation: Incarnation) -> Disk {
         Disk {
             ops: BTreeMap::new(),

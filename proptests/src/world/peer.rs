@@ -213,6 +213,14 @@ impl World {
         token
     }
 
+    /// Lets a peer's engine do something, and carries out its actions.
+    pub fn with_engine<T>(&mut self, at: PeerIndex, act: impl FnOnce(&mut Engine, u64) -> T) -> T {
+        let now = self.now + self.peers[at].base;
+        let result = act(self.peers[at].engine.as_mut().expect("that peer runs"), now);
+        self.drain(at);
+        result
+    }
+
     /// Writes one fact. Panics if the engine refuses it.
     pub fn write(&mut self, at: PeerIndex, album: AlbumId, fact: Fact) {
         self.edit(at, album, vec![fact], vec![]).expect("the command works");

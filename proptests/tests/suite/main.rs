@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod crowd;
+mod keep;
 mod mutants;
 mod scenarios;
 mod seeds;

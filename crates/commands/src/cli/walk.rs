@@ -12,6 +12,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "set-role" => &["bob", "viewer"],
         "create-album" | "enter-album" => &["trip"],
         "remove-image" | "show" | "open" | "why" | "restore" | "verify" | "compare" => &["a.jpg"],
+        "pin" | "unpin" => &["a.jpg"],
         "add-image" => &["a.jpg", "b.jpg"],
         "rate-image" => &["a.jpg", "5"],
         "filter" | "preview" => &["a.jpg", "sepia"],

@@ -152,7 +152,7 @@ impl Show for RestoredImages {
         let names: Vec<String> = self.restored.iter().map(|image| image.name.clone()).collect();
         let text = format!("restored {} in {}", human::list_names(&names, 5), clean(&self.album));
         let mut page = page_with_next(text, "/getImages, /undo");
-        let not_downloaded = self.restored.iter().filter(|image| !image.local);
+        let not_downloaded = self.restored.iter().filter(|image| !image.local && !image.preview_only);
         let missing_names: Vec<String> = not_downloaded.map(|image| image.name.clone()).collect();
         if !missing_names.is_empty() {
             let missing = human::list_names(&missing_names, 5);

@@ -36,11 +36,8 @@ pub async fn find_local_image(
         Ok::<_, Failure>(LocalImage { name: view.name, file_name: view.image.name, hash: view.image.hash })
     };
     let image = node.with(find_image).await??;
-    crate::transfers::download(node, image.hash, &image.name, progress_sender).await?;
-    match node.with(move |node| node.engine.is_here(&image.hash)).await? {
-        true => Ok(image),
-        false => Err(not_downloaded(&image.name)),
-    }
+    crate::transfers::require(node, image.hash, &image.name, progress_sender).await?;
+    Ok(image)
 }
 
 /// Makes a read-only copy of an image's bytes, and returns its path.

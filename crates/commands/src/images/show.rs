@@ -116,7 +116,10 @@ impl Command for Picture {
             let preview =
                 view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));
             let blob = preview.map_or(view.image.hash, |preview| preview.hash);
-            transfers::download(node, blob, &view.name, progress_sender).await?;
+            match file_choice.whole {
+                true => transfers::require(node, blob, &view.name, progress_sender).await?,
+                false => _ = transfers::download(node, vec![blob], &view.name, progress_sender).await?,
+            }
         }
         let image = picture_file(node, &view, file_choice).await?;
         let source = match second_image {
@@ -146,6 +149,9 @@ fn find_source(album: &Album, view: &ImageView, is_for_compare: bool) -> Result<
     })
 }
 
+/// Largest original that is fetched to be looked at.
+pub(crate) const GLANCE_BYTES_MAX: u64 = 128 << 20;
+
 /// Which file of an image is wanted.
 #[derive(Clone, Copy)]
 pub struct FileChoice {
@@ -162,7 +168,10 @@ pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -
     if choice.whole {
         files.reverse();
     }
-    transfers::hurry(node, files[0].0);
+    // A film must not be fetched because somebody looks at its picture.
+    if files[0].1 || view.image.size <= GLANCE_BYTES_MAX {
+        transfers::hurry(node, files[0].0);
+    }
     for (hash, is_preview) in files {
         if let Some(mut path) = intact_path(node, hash).await {
             if choice.copy {

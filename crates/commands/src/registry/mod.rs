@@ -107,6 +107,13 @@ commands! {
     trash: in_pages Trash asks Trash answers Trash(TrashList);
     restore: typed Restore(Arguments) changes Restore changes RestoreImages answers Restored(RestoredImages);
 
+    // What this machine keeps.
+    storage: typed Storage(Arguments) asks Storage answers Storage(StorageUse);
+    holders: typed Holders(Holders) asks Holders answers Holders(HolderList);
+    pin: typed Pin(Arguments) asks Pin answers Pinned(PinnedImages);
+    unpin: typed Unpin(Unpin);
+    free_space: in_album FreeSpace asks FreeSpace answers Freed(FreedSpace);
+
     // Members and chat.
     add_user: typed AddUser(AddUser) changes AddUser;
     set_role: in_album SetRole changes SetRole;
@@ -134,6 +141,7 @@ commands! {
     // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
+    borrow: asks Borrow;
     complete: asks Names answers Names(NameList);
     seen: asks Seen answers Away(MissedChanges);
     unsent: asks Unsent answers NotSent(UnsentImages);

@@ -16,7 +16,7 @@ const REFUSED_KINDS_SHOWN: usize = 4;
 
 /// Show how things stand: account, album, downloads, connections
 ///
-/// Also tells when you may switch off after adding images, how much disk is used, which images only you have, whether filtered versions are what they say, and what
+/// Also tells when you may switch off after adding images, how much disk is used, whether your images are safe on a second machine, whether filtered versions are what they say, and what
 /// was refused from others (docs/errors.md explains the words).
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -50,6 +50,14 @@ pub struct NodeState {
     pub disk_full: Option<NoRoomFor>,
     /// Images that the connected members are not known to have, whole or in parts. One that is in two albums counts twice.
     pub only_copies: u64,
+    /// Number of images that are known to be on at least two machines, online or not, and of those that are not.
+    #[serde(default)]
+    pub safe_images: u64,
+    #[serde(default)]
+    pub unsafe_images: u64,
+    /// Number of images whose originals are fetched only when they are needed.
+    #[serde(default)]
+    pub previews_only: u64,
     /// The filtered versions here, counted by whether they are what their recipes give.
     #[serde(default)]
     pub versions: VersionCounts,
@@ -107,6 +115,19 @@ impl Command for Status {
                         && engine.bytes_only_here(&album.id(), blob, view.image.size) > 0
                 })
             });
+            let (mut safe_images, mut unsafe_images, mut previews_only) = (0, 0, 0);
+            for album in node.engine.albums() {
+                let copies = node.engine.copies_in(album);
+                for (_, image, _) in album.entries_from(&BlobHash([0; 32])) {
+                    match copies.count(&image.hash) {
+                        // An entry that was added without a file.
+                        0 if image.shape.is_none() => continue,
+                        0 | 1 => unsafe_images += 1,
+                        _ => safe_images += 1,
+                    }
+                    previews_only += u64::from(node.engine.is_left_out(&image.hash));
+                }
+            }
             let (refused, refused_from) = refused::refusals(node);
             let account = node.account.as_ref().filter(|_| node.signed_in);
             let album = node.current_album.and_then(|id| node.engine.album(&id));
@@ -124,6 +145,9 @@ impl Command for Status {
                 disk_bytes,
                 disk_full: no_room_for(node, room),
                 only_copies: only_copies.count() as u64,
+                safe_images,
+                unsafe_images,
+                previews_only,
                 versions: node.version_counts(),
                 inexact,
                 central: node.central.state_name(node.signed_in).into(),
@@ -168,9 +192,15 @@ impl Show for NodeState {
             Some(machine) => format!("{central}, on {machine}"),
             None => central,
         };
-        let only_copies = match self.only_copies {
+        let images = |count| human::count(count, "image", "images");
+        let copies = match (self.safe_images, self.unsafe_images) {
+            (0, 0) => String::new(),
+            (_, 0) => "all images are safe on at least 2 machines".to_owned(),
+            (_, n) => format!("no second copy known of {}; see /holders --copies 1", images(n)),
+        };
+        let previews_only = match self.previews_only {
             0 => String::new(),
-            n => format!("no other copy known of {}", human::count(n, "image", "images")),
+            n => format!("; only previews of {}", images(n)),
         };
         let device = if self.revoked { "REVOKED: nobody accepts what it adds" } else { "" };
         let mut lines = vec![
@@ -179,9 +209,9 @@ impl Show for NodeState {
             ("peers", format!("{} linked", self.peers)),
             ("to download", to_download),
             ("to send", to_send.unwrap_or_default()),
-            ("on disk", human::bytes(self.disk_bytes)),
+            ("on disk", human::bytes(self.disk_bytes) + &previews_only),
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
-            ("copies", only_copies),
+            ("copies", copies),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),

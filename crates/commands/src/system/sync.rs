@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use crate::api::Progress;
 use crate::prelude::*;
 use crate::status::to_send_text;
-use crate::transfers::{Amount, Transfers};
+use crate::transfers::{Amount, Transfers, is_pending};
 use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
@@ -234,7 +234,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         names.dedup();
         names
     };
-    let pending_images = album.images().filter(|view| !node.engine.is_here(&view.image.hash)).count() as u64;
+    let pending_images = album.images().filter(|view| is_pending(node, &view.image.hash)).count() as u64;
     let report = SyncReport {
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,

@@ -2,9 +2,11 @@
 //! has opened.
 
 use node::delivery::is_new;
+use node::keep;
 use tokio::time::{Instant, sleep};
 
 use crate::api::Progress;
+use crate::keep::holders::holders_hint;
 use crate::prelude::*;
 use crate::sync::has_other_members;
 
@@ -71,10 +73,12 @@ impl Transfers {
                     [(view.image.hash, view.image.size, true)].into_iter().chain(preview)
                 {
                     if !engine.is_here(&blob) {
-                        if counted.insert(blob) {
-                            transfers.missing.add(is_image, engine.missing_bytes(&blob));
+                        if is_pending(node, &blob) && counted.insert(blob) {
+                            let bytes =
+                                if engine.lacks_room(&blob) { size } else { engine.missing_bytes(&blob) };
+                            transfers.missing.add(is_image, bytes);
                             if engine.may_come(&blob) {
-                                transfers.coming.add(is_image, engine.missing_bytes(&blob));
+                                transfers.coming.add(is_image, bytes);
                             }
                         }
                     // An older program is not asked which previews it had before this node started.
@@ -91,6 +95,25 @@ impl Transfers {
     }
 }
 
+/// Whether a file is not here and is to come by itself, now or when the disk has room.
+pub(crate) fn is_pending(node: &Node, blob: &BlobHash) -> bool {
+    !node.engine.is_here(blob) && (!node.engine.is_left_out(blob) || keep::waits_for_disk(node, blob))
+}
+
+/// Whether a file is here, or it is worth waiting for it.
+pub(crate) fn is_within_reach(node: &Node, blob: &BlobHash) -> bool {
+    node.engine.is_here(blob) || node.engine.may_come(blob) || keep::is_holder_near(node, blob)
+}
+
+/// The failure for an image that is not here. It says who has it.
+pub(crate) fn not_here(node: &Node, blob: &BlobHash, name: &str) -> Failure {
+    let message = match node.engine.is_left_out(blob) {
+        true => format!("the original of {name} is not on this machine"),
+        false => format!("{name} is not downloaded yet"),
+    };
+    Failure::new(Code::NotFound, message, holders_hint(node, blob))
+}
+
 /// Has a file downloaded before all others, if it is not here.
 pub(crate) fn hurry(node: &Handle, blob: BlobHash) {
     node.enqueue(move |node| {
@@ -101,28 +124,49 @@ pub(crate) fn hurry(node: &Handle, blob: BlobHash) {
     });
 }
 
-/// As [`hurry`], and waits until the file is here or cannot come now.
-pub(crate) async fn download(
+/// As [`download`], for one file. Errors: `not_found` if it does not come.
+pub(crate) async fn require(
     node: &Handle,
     blob: BlobHash,
     name: &str,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
-    hurry(node, blob);
+    download(node, vec![blob], name, progress_sender).await?;
+    let name = name.to_owned();
+    node.with(move |node| if node.engine.is_here(&blob) { Ok(()) } else { Err(not_here(node, &blob, &name)) })
+        .await?
+}
+
+/// As [`hurry`], and waits until the files are here or cannot come now. They then stay for a while, even if they are not kept.
+/// Returns what [`keep::borrow`] does.
+pub(crate) async fn download(
+    node: &Handle,
+    blobs: Vec<BlobHash>,
+    name: &str,
+    progress_sender: &ProgressSender,
+) -> Result<bool> {
+    let has_room = Box::pin(keep::borrow(node, blobs.clone())).await?;
     let (began, mut last_change) = (Instant::now(), None);
+    // The missing bytes, if any of them may come.
     let read = move |node: &mut Node| {
+        let now = node.now();
+        blobs.iter().for_each(|blob| node.engine.use_blob(now, *blob));
         let engine = &node.engine;
-        let names_it = |id: &AlbumId| engine.album(id).is_some_and(|album| album.names_blob(&blob));
-        let is_searched = engine.large_albums().any(|id| names_it(&id)) && engine.linked().next().is_some();
-        (!engine.is_here(&blob)).then(|| (engine.missing_bytes(&blob), engine.may_come(&blob), is_searched))
+        let is_expected = |blob: &&BlobHash| {
+            let names_it = |id: AlbumId| engine.album(&id).is_some_and(|album| album.names_blob(blob));
+            let is_searched = engine.large_albums().any(names_it) && engine.linked().next().is_some();
+            let is_dialled = keep::is_starting(node) && keep::is_holder_near(node, blob);
+            engine.may_come(blob) || is_dialled || (is_searched && began.elapsed() < SEARCH_WAIT)
+        };
+        let expected = blobs.iter().filter(|blob| !engine.is_here(blob)).filter(is_expected);
+        expected.map(|blob| engine.missing_bytes(blob)).reduce(u64::saturating_add)
     };
     let mut total = 0;
-    while let Some((missing, may_come, is_searched)) = node.with(read).await? {
+    while let Some(missing) = node.with(read.clone()).await? {
         total = total.max(missing);
         last_change.take_if(|(bytes, _)| *bytes != missing);
         let (_, changed_at) = last_change.get_or_insert((missing, Instant::now()));
-        let has_hope = may_come || (is_searched && began.elapsed() < SEARCH_WAIT);
-        if !has_hope || changed_at.elapsed() > STALL_WAIT || progress_sender.is_closed() {
+        if changed_at.elapsed() > STALL_WAIT || progress_sender.is_closed() {
             break;
         }
         let _ = progress_sender.try_send(Progress::new(
@@ -133,5 +177,10 @@ pub(crate) async fn download(
         ));
         sleep(POLL_INTERVAL).await;
     }
-    Ok(())
+    Ok(has_room)
+}
+
+/// Lets files that were downloaded for one use be freed at once.
+pub(crate) fn end_use(node: &Handle, blobs: Vec<BlobHash>) {
+    node.enqueue(move |node| blobs.iter().for_each(|blob| node.engine.end_use(blob)));
 }

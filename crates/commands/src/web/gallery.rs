@@ -157,7 +157,7 @@ impl Command for Details {
 }
 
 impl Command for PictureOf {
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let recipe = match &self.recipe {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
             None => None,
@@ -172,6 +172,11 @@ impl Command for PictureOf {
             Ok::<_, Failure>((album.name().to_owned(), view))
         };
         let (album, view) = node.with(find_image).await??;
+        let blob = view.image.hash;
+        let is_wanted = self.whole && view.image.size <= crate::show::GLANCE_BYTES_MAX;
+        if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {
+            crate::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
+        }
         let file_choice = FileChoice { whole: self.whole, copy: false };
         Ok(Reply::Shown(ShownImage {
             album,

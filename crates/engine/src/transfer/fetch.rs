@@ -47,6 +47,13 @@ impl Engine {
     fn fetch_from(&mut self, now: u64, peer: PublicKey) {
         let me = self.me.as_ref().map(|me| me.author.certificate.device);
         while let Some(choice) = self.transfer.choose(&peer) {
+            let is_booked = match &choice {
+                Choice::Whole(blob) => self.transfer.book(*blob),
+                Choice::Chunks(chunks) => chunks.iter().all(|(blob, _)| self.transfer.book(*blob)),
+            };
+            if !is_booked {
+                continue;
+            }
             let action = match choice {
                 Choice::Whole(blob) => self.transfer.start_fetch(now, peer, blob),
                 Choice::Chunks(chunks) => {
@@ -64,8 +71,9 @@ impl Engine {
         self.transfer.download_limit = rate;
     }
 
-    /// Fetches a blob before all others, because somebody waits for it.
+    /// Fetches a blob before all others, because somebody waits for it. One that is left out is borrowed.
     pub fn hurry(&mut self, now: u64, blob: BlobHash) {
+        self.use_blob(now, blob);
         for album in self.transfer.hurry(blob) {
             self.neighbours.look_for(&album, blob);
         }

@@ -2,7 +2,7 @@
 //! known by their hash. The shell (the node) moves the bytes and verifies them.
 //!
 //! A blob takes this way:
-//! 1. An album names it, and it is not here. Now it is *wanted*. This file keeps the table of wanted blobs.
+//! 1. An album names it, it is not here, and the user keeps it (`selection`). Now it is *wanted*. This file keeps the table of wanted blobs.
 //! 2. The linked members of that album are asked whether they hold it (`stock`, `questions`), or tell when they get it. A
 //!    [`Holder`] keeps what one of them said.
 //! 3. It is fetched from one that does (`fetch`), or if it is large chunk by chunk from several (`chunks`).
@@ -14,6 +14,7 @@ mod holder;
 mod invariants;
 mod named;
 mod questions;
+mod selection;
 mod sent;
 mod stock;
 mod window;
@@ -24,13 +25,15 @@ use std::num::NonZeroU64;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
 use crate::event::FetchId;
+use crate::keep::Receipts;
 use crate::limits::{PARTS_MAX, SMALL_BYTES, UNLINKED_COPIES_MAX};
 use crate::small_set::SmallSet;
 use crate::wire::Bits;
 use chunks::ChunkFetch;
 use holder::{Holder, State};
 use named::{Class, Rank};
-pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact};
+pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact, blobs_with_hash};
+use selection::Selection;
 use window::Share;
 
 #[derive(Default)]
@@ -64,6 +67,8 @@ pub(crate) struct Transfer {
     /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
     /// a blob any more, as all devices keep the files of removed images, which may be brought back.
     copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
+    pub(crate) receipts: Receipts,
+    pub(crate) selection: Selection,
     /// Until when fetches pause because this disk was full; 0 if they do not.
     pub(crate) paused_until: u64,
 }
@@ -75,6 +80,9 @@ pub(crate) struct WantedBlob {
     size: u64,
     /// Whether an image has it as its file, and not only as its preview.
     pub(crate) is_original: bool,
+    is_for_browsing: bool,
+    /// Whether room was set aside for it.
+    is_booked: bool,
     rank: Rank,
     /// Its chunks that are here.
     chunks: Bits,
@@ -124,11 +132,12 @@ impl Transfer {
             if self.blobs_here.contains(&named.blob) {
                 continue;
             }
-            if !self.wants.contains_key(&named.blob) {
+            if !self.wants.contains_key(&named.blob) && self.selection.selects(album, &named) {
                 self.add_want(named);
             }
             let Some(want) = self.wants.get_mut(&named.blob) else { continue };
             want.is_original |= !named.is_preview;
+            want.is_for_browsing |= named.is_for_browsing;
             let is_new_for_album = want.albums.insert(album);
             if is_new_for_album {
                 self.news.extend((!want.chunks.is_empty()).then_some((album, named.blob)));
@@ -147,6 +156,8 @@ impl Transfer {
         let want = WantedBlob {
             size,
             is_original: false,
+            is_for_browsing: false,
+            is_booked: false,
             rank: named.rank(self.salt),
             chunks: self.left_chunks.remove(&blob).unwrap_or_default(),
             albums: SmallSet::default(),
@@ -233,6 +244,7 @@ impl Transfer {
     pub(crate) fn note_here(&mut self, blobs: Vec<BlobHash>) {
         for blob in blobs {
             self.blobs_here.insert(blob);
+            self.selection.without_room.remove(&blob);
             let Some(want) = self.wants.get(&blob) else { continue };
             self.news.extend(want.albums.iter().map(|album| (*album, blob)));
             let holders = self.holders.iter().filter(|(_, holder)| holder.offers(&blob));
@@ -251,6 +263,7 @@ impl Transfer {
 
     /// Notes that a peer holds a blob, if that is here too.
     fn add_copy(&mut self, blob: BlobHash, peer: PublicKey) {
+        self.receipts.note(&peer, &blob, true);
         if !self.blobs_here.contains(&blob) {
             return;
         }
@@ -272,7 +285,9 @@ impl Transfer {
     }
 
     pub(crate) fn on_link_down(&mut self, peer: PublicKey) {
-        self.holders.remove(&peer);
+        if self.holders.remove(&peer).is_some() {
+            self.receipts.on_link_down();
+        }
         for fetch in self.fetches.values_mut().filter(|fetch| fetch.peer == peer) {
             fetch.is_link_lost = true;
         }

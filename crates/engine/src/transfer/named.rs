@@ -7,6 +7,8 @@ use crdt::fact::{Fact, Image};
 use crdt::id::BlobHash;
 use crdt::{Album, FactId};
 
+use crate::limits::BROWSING_BYTES_MAX;
+
 /// A blob that a fact names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NamedBlob {
@@ -15,6 +17,8 @@ pub(crate) struct NamedBlob {
     pub(crate) size: u64,
     /// Whether it is a preview. Previews are fetched first.
     pub(crate) is_preview: bool,
+    /// Whether it is what people see of its image in lists, and so is kept also where originals are not.
+    pub(crate) is_for_browsing: bool,
     /// When its image was taken, or else added: days since 1970.
     pub(crate) day: i32,
 }
@@ -58,11 +62,26 @@ pub(crate) fn blobs_of_fact(album: &Album, id: &FactId) -> Vec<NamedBlob> {
     }
 }
 
+/// How the images of an album name one blob. An original is found quickly; a preview takes a look at all images.
+pub(crate) fn blobs_with_hash(album: &Album, blob: BlobHash) -> Vec<NamedBlob> {
+    let entries = album.entries_from(&blob).take_while(|(_, image, _)| image.hash == blob);
+    let mut named: Vec<NamedBlob> = entries.flat_map(|(_, image, _)| blobs_of(&image)).collect();
+    if named.is_empty() && album.names_blob(&blob) {
+        named = blobs_of_album(album);
+    }
+    named.retain(|named| named.blob == blob);
+    named
+}
+
 fn blobs_of(image: &Image) -> impl Iterator<Item = NamedBlob> + use<> {
     let day_added = i32::try_from(image.at / 86_400_000).unwrap_or(i32::MAX);
     let day = image.taken.as_deref().and_then(day_of).unwrap_or(day_added);
-    let original = NamedBlob { blob: image.hash, size: image.size, is_preview: false, day };
-    let preview = image.preview.map(|it| NamedBlob { blob: it.hash, size: it.size, is_preview: true, day });
+    let named = |blob, size, is_preview| {
+        let is_shown = is_preview || image.preview.is_none();
+        NamedBlob { blob, size, is_preview, is_for_browsing: is_shown && size <= BROWSING_BYTES_MAX, day }
+    };
+    let original = named(image.hash, image.size, false);
+    let preview = image.preview.map(|it| named(it.hash, it.size, true));
     preview.into_iter().chain([original])
 }
 

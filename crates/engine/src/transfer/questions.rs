@@ -54,10 +54,9 @@ impl Transfer {
     pub(crate) fn check_copies(&mut self, peer: PublicKey, album: AlbumId, named_blobs: Vec<NamedBlob>) {
         let Some(holder) = self.holders.get_mut(&peer) else { return };
         let originals = named_blobs.into_iter().filter(|named| !named.is_preview).map(|named| named.blob);
-        let originals_here: BTreeSet<BlobHash> =
-            originals.filter(|blob| self.blobs_here.contains(blob)).collect();
-        if !originals_here.is_empty() {
-            holder.to_check.insert(album, originals_here);
+        let unwanted: BTreeSet<BlobHash> = originals.filter(|blob| !self.wants.contains_key(blob)).collect();
+        if !unwanted.is_empty() {
+            holder.to_check.entry(album).or_default().extend(unwanted);
         }
     }
 
@@ -125,6 +124,7 @@ impl Engine {
         let answers = answers.into_iter().chain(std::iter::repeat(false));
         let mut copies = Vec::new();
         for (blob, is_held) in asked_blobs.into_iter().zip(answers) {
+            self.transfer.receipts.note(&peer, &blob, is_held);
             let want = self.transfer.wants.get(&blob).filter(|_| holder.is_asked(&blob));
             let Some(want) = want else {
                 // The question was about a blob that is here, or that came meanwhile.

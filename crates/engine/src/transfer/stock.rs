@@ -143,9 +143,15 @@ impl Engine {
                     BucketStock::Each(is_held) => *is_held,
                     BucketStock::Some(positions) => positions.contains(position),
                 });
-                match (self.transfer.wants.get(&blob), is_held) {
+                let want = self.transfer.wants.get(&blob);
+                if want.is_some() && !holder.is_to_ask(&blob) {
                     // The peer has told something newer.
-                    (Some(_), _) if !holder.is_to_ask(&blob) => {}
+                    continue;
+                }
+                if let Some(is_held) = is_held {
+                    self.transfer.receipts.note(&peer, &blob, is_held);
+                }
+                match (want, is_held) {
                     (Some(want), Some(true)) => holder.set_state(blob, want, State::Holds),
                     (Some(want), Some(false)) => holder.note_part(blob, want),
                     (Some(want), None) => holder.ask_again(blob, want),

@@ -113,6 +113,16 @@ pub fn decode_answer(frame: &[u8]) -> Result<Answer, Unreadable> {
     if is_within_limits { Ok(answer) } else { Err(Unreadable::TooLong) }
 }
 
+/// For each blob of an answer to `have` that [`decode_answer`] has taken: whether the peer does not mean to fetch it. The list may be
+/// shorter, or empty.
+pub fn decode_declined(frame: &[u8]) -> Vec<bool> {
+    #[derive(Deserialize)]
+    struct Declined {
+        declined: Vec<bool>,
+    }
+    serde_json::from_slice(frame).map(|it: Declined| it.declined).unwrap_or_default()
+}
+
 /// Every key that a received frame may have. This is not an untagged enum, since serde would buffer the frame for that,
 /// and raw ops cannot be read from its buffer.
 #[derive(Deserialize)]
@@ -173,6 +183,14 @@ pub mod encode_answer {
         text(&SentFrame::Have { have })
     }
 
+    /// As [`have`], and for each blob whether this device does not mean to fetch it.
+    pub fn have_and_declined(are_here: &[bool], declined: &[bool]) -> Vec<u8> {
+        match declined.contains(&true) {
+            true => text(&SentFrame::Declined { have: are_here, declined }),
+            false => have(are_here),
+        }
+    }
+
     /// The answer to `stock`.
     pub fn stock(stock: &[Option<BucketStock>]) -> Vec<u8> {
         text(&SentFrame::Stock { stock })
@@ -196,6 +214,7 @@ enum SentFrame<'a> {
     Hashes { hashes: &'a [Digest] },
     Heads { heads: &'a [Head] },
     Have { have: &'a [bool] },
+    Declined { have: &'a [bool], declined: &'a [bool] },
     Size { size: u64 },
     Stock { stock: &'a [Option<BucketStock>] },
 }

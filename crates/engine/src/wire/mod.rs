@@ -10,7 +10,7 @@ mod gossip;
 mod request;
 mod swarm;
 
-pub use answer::{Answer, Head, RefusalCode, Refused, decode_answer, encode_answer};
+pub use answer::{Answer, Head, RefusalCode, Refused, decode_answer, decode_declined, encode_answer};
 pub use bits::Bits;
 pub(crate) use gossip::message_len;
 pub use gossip::{Epoch, Message, Unreadable, decode_message, encode_message};

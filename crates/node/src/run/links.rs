@@ -86,6 +86,9 @@ impl Node {
             net::Event::Request { peer, body, reply } if body == returning::album_list::REQUEST => {
                 returning::album_list::answer(self, peer, reply);
             }
+            net::Event::Request { peer, body, reply } if crate::keep::proofs::is_request(&body) => {
+                crate::keep::proofs::answer(self, peer, &body, reply);
+            }
             net::Event::Request { peer, body, reply } => {
                 self.last_call += 1;
                 let call = CallId(self.last_call);

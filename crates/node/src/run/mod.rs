@@ -75,6 +75,7 @@ impl Node {
     }
 
     async fn end(&mut self) {
+        crate::keep::store_receipts(self, true);
         if let Some(net) = self.net.take() {
             net.shutdown().await;
         }

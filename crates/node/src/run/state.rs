@@ -29,6 +29,7 @@ use crate::disk_room::DiskRoom;
 use crate::display_names::NameOwners;
 use crate::gate::Gate;
 use crate::internet::Internet;
+use crate::keep::Keep;
 use crate::news::ToldMembership;
 use crate::refused::Refusals;
 use crate::returning::AlbumSources;
@@ -126,6 +127,8 @@ pub struct Node {
     pub(super) pending_writes: BTreeMap<Token, Vec<oneshot::Sender<Result<(), Failure>>>>,
     /// What waits for room on the disk.
     pub(crate) disk_room: DiskRoom,
+    /// How much is kept here.
+    pub(crate) keep: Keep,
     /// The previews and small images that are still to be fetched.
     pub(crate) small_blobs: SmallBlobs,
     /// Requests of peers that the engine has not answered yet.
@@ -222,6 +225,7 @@ impl Node {
             peer_inputs: peer_inputs_sender,
             pending_writes: BTreeMap::new(),
             disk_room: DiskRoom::default(),
+            keep: Keep::default(),
             small_blobs: SmallBlobs::default(),
             pending_calls: BTreeMap::new(),
             last_call: 0,

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use crdt::ImageView;
 use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
 use engine::limits::HAVE_MAX;
-use engine::wire::{Answer, Call, decode_answer, encode_call};
+use engine::wire::{Answer, Call, decode_answer, decode_declined, encode_call};
 use messages::Failure;
 use net::Net;
 use tokio::sync::watch;
@@ -48,6 +48,8 @@ struct Answers {
     asked_about: Arc<[Image]>,
     /// Positions in `asked_about`, in order.
     lacking: Vec<usize>,
+    /// How many of these the device means to fetch, and their bytes. It may keep only previews.
+    awaited_count: u64,
     lacking_bytes: u64,
 }
 
@@ -141,7 +143,7 @@ impl Delivery {
     pub fn awaited(&self) -> BTreeSet<String> {
         let images = self.images.borrow();
         let has_all =
-            |answers: &Answers| Arc::ptr_eq(&answers.asked_about, &images) && answers.lacking.is_empty();
+            |answers: &Answers| Arc::ptr_eq(&answers.asked_about, &images) && answers.awaited_count == 0;
         let is_awaited =
             |device: &&Device| !images.is_empty() && !device.answers.borrow().as_ref().is_some_and(has_all);
         self.devices.values().filter(is_awaited).map(|device| device.user.clone()).collect()
@@ -151,9 +153,9 @@ impl Delivery {
     pub fn behind(&self) -> Vec<Arrived> {
         let arrived = |device: &Device| {
             let answers = device.answers.borrow();
-            let answers = answers.as_ref().filter(|answers| !answers.lacking.is_empty())?;
+            let answers = answers.as_ref().filter(|answers| answers.awaited_count > 0)?;
             let of = answers.asked_about.len() as u64;
-            let images = of - answers.lacking.len() as u64;
+            let images = of - answers.awaited_count;
             Some(Arrived { user: device.user.clone(), images, of, missing_bytes: answers.lacking_bytes })
         };
         let mut behind: Vec<_> = self.devices.values().filter_map(arrived).collect();
@@ -224,22 +226,29 @@ impl Asker {
                 continue;
             };
             confirmed.extend(told);
+            let mut declined = BTreeSet::new();
             for blobs in open.chunks(HAVE_MAX) {
                 // A device that refuses has confirmed nothing.
-                let Some(answers) = self.ask(blobs).await else { break };
-                confirmed
-                    .extend(blobs.iter().zip(answers).filter(|(_, is_held)| *is_held).map(|(blob, _)| *blob));
+                let Some((are_held, are_declined)) = self.ask(blobs).await else { break };
+                let those = |flags: Vec<bool>| blobs.iter().zip(flags).filter(|it| it.1).map(|it| *it.0);
+                confirmed.extend(those(are_held));
+                declined.extend(those(are_declined));
             }
-            let (mut lacking, mut lacking_bytes, mut lacking_blobs) = (Vec::new(), 0u64, 0);
+            let (mut lacking, mut awaited_count, mut lacking_bytes, mut lacking_blobs) =
+                (Vec::new(), 0, 0u64, 0);
             for (position, image) in asked_about.iter().enumerate() {
-                for (_, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
+                let blobs_before = lacking_blobs;
+                for (blob, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
                     lacking.push(position);
-                    lacking_bytes = lacking_bytes.saturating_add(*size);
-                    lacking_blobs += 1;
+                    if !declined.contains(blob) {
+                        lacking_bytes = lacking_bytes.saturating_add(*size);
+                        lacking_blobs += 1;
+                    }
                 }
+                awaited_count += u64::from(lacking_blobs > blobs_before);
             }
             lacking.dedup();
-            report.send_replace(Some(Answers { asked_about, lacking, lacking_bytes }));
+            report.send_replace(Some(Answers { asked_about, lacking, awaited_count, lacking_bytes }));
             if lacking_blobs > 0 {
                 let pause = (start.elapsed() * PAUSE_PER_ROUND).min(PAUSE_PER_BLOB * lacking_blobs);
                 tokio::time::sleep(pause.max(PAUSE_MIN)).await;
@@ -249,8 +258,8 @@ impl Asker {
         }
     }
 
-    /// For each blob, whether the device holds it.
-    async fn ask(&self, blobs: &[BlobHash]) -> Option<Vec<bool>> {
+    /// For each blob, whether the device holds it, and whether it does not mean to fetch it.
+    async fn ask(&self, blobs: &[BlobHash]) -> Option<(Vec<bool>, Vec<bool>)> {
         let question = encode_call(&Call::Have { album: self.album, blobs: blobs.to_vec() });
         let question_bytes = question.len();
         let mut replies = self.net.request(self.peer, question).await.ok()?;
@@ -259,6 +268,6 @@ impl Asker {
         replies.next().await;
         self.node.blob_traffic.asked(self.peer, question_bytes, frame.len());
         let Ok(Answer::Have(answers)) = decode_answer(&frame) else { return None };
-        Some(answers)
+        Some((answers, decode_declined(&frame)))
     }
 }

@@ -91,7 +91,8 @@ pub fn no_room_for(node: &Node, room: Room) -> Option<NoRoomFor> {
     if node.disk_room.ops.is_present || room == Room::Nothing {
         Some(NoRoomFor::Changes)
     } else {
-        (node.disk_room.downloads.is_present || room == Room::Edits).then_some(NoRoomFor::Images)
+        let is_short = node.disk_room.downloads.is_present || crate::keep::is_disk_tight(node);
+        (is_short || room == Room::Edits).then_some(NoRoomFor::Images)
     }
 }
 
@@ -111,6 +112,16 @@ pub(crate) fn on_failed_download(node: &mut Node) {
     let now = node.now();
     if node.disk_room.downloads.note_failure(now) {
         tell_user(node, NoRoomFor::Images);
+    }
+    watch(node);
+}
+
+/// Called when originals begin to be left out, because they would take the last of the disk.
+pub(crate) fn on_originals_left_out(node: &mut Node) {
+    let now = node.now();
+    if node.disk_room.downloads.note_failure(now) {
+        let what = "no room for more originals, so calotype goes on with previews; they come when you free some space";
+        news::warn(node, format!("the disk of {} is nearly full: {what}", node.home.path().display()));
     }
     watch(node);
 }

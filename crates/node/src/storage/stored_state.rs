@@ -16,6 +16,7 @@ impl Node {
     /// Reads all that earlier runs have stored.
     pub(crate) fn open_albums(&mut self) -> Result<(), Failure> {
         self.list_image_files()?;
+        crate::keep::load(self)?;
         self.load_entered_albums()?;
         self.load_blocked()?;
         self.load_seen_op_counts()?;

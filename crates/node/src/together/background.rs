@@ -20,6 +20,8 @@ pub async fn load_background(node: &Handle, album: AlbumId, recipe: Recipe) -> R
         let message = "the image for the background is not in the album";
         Failure::new(Code::NotFound, message, "/restore brings it back if it was removed")
     })?;
+    // A recipe that names its background has fetched it already. With a hash, the next try finds it here.
+    Box::pin(crate::keep::borrow(node, vec![hash])).await?;
     let blobs = node.blobs.clone();
     let file = blocking(move || blobs.read(&hash.0)).await.map_err(|_| {
         let message = format!("{name} is needed for the recipe and not downloaded yet");

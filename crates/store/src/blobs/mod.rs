@@ -14,6 +14,7 @@ mod list;
 mod part;
 mod parts;
 mod paths;
+mod proof;
 mod room;
 mod serve;
 mod verify;

@@ -3,7 +3,8 @@
 //!
 //! The system does not tell how much of a quota is left. There only the database's own reserve (`db/ballast.rs`) helps.
 
-use std::io;
+use std::path::Path;
+use std::{fs, io};
 
 use crate::Home;
 use crate::blobs::paths::BlobPaths;
@@ -14,6 +15,11 @@ use crate::files;
 const RESERVE_BYTES: u64 = 32 * 1024 * 1024;
 /// On a small disk the reserve is at most this share of it: 1/4.
 const RESERVE_DIVISOR: u64 = 4;
+
+/// Bytes beyond the reserve that originals leave free, for previews and other programs, unless somebody asks for the file.
+const SPARE_BYTES: u64 = 2_000_000_000;
+/// On a small disk that is at most this share of it: 1/10.
+const SPARE_DIVISOR: u64 = 10;
 
 /// What fits on the disk now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,6 +51,25 @@ impl Blobs {
         }
     }
 
+    /// Bytes of the disk that originals may take by themselves.
+    pub fn room_for_originals(&self) -> u64 {
+        files::disk_space(&self.paths.tmp()).map_or(u64::MAX, |space| {
+            let spare_bytes = SPARE_BYTES.min(space.total_bytes / SPARE_DIVISOR);
+            space.free_bytes.saturating_sub(self.paths.reserve_bytes + spare_bytes)
+        })
+    }
+
+    /// Bytes of all files in the home. Looks at each, which takes some microseconds.
+    pub fn home_bytes(&self) -> u64 {
+        self.other_bytes() + self.total_bytes().unwrap_or(0)
+    }
+
+    /// Bytes of the home's files that are no blobs.
+    pub fn other_bytes(&self) -> u64 {
+        let blobs = self.paths.blobs();
+        blobs.parent().map_or(0, |home| bytes_in(home, &blobs))
+    }
+
     /// As [`Blobs::room`], but also writes a temporary file, to notice a quota that is used up.
     pub fn try_room(&self) -> Room {
         let room = self.room();
@@ -59,6 +84,15 @@ impl Blobs {
             _ => room,
         }
     }
+}
+
+fn bytes_in(folder: &Path, left_out: &Path) -> u64 {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten().filter(|it| it.path() != left_out);
+    let bytes_of = |entry: fs::DirEntry| match entry.metadata() {
+        Ok(about) if about.is_dir() => bytes_in(&entry.path(), left_out),
+        about => about.map_or(0, |about| about.len()),
+    };
+    entries.map(bytes_of).sum()
 }
 
 impl BlobPaths {

@@ -18,6 +18,7 @@ use crate::editing::lab::{self, Lab};
 use crate::editing::together;
 use crate::editing::versions::make_version;
 use crate::prelude::*;
+use crate::transfers;
 
 /// Images that are filtered at the same time on this machine: two decoded images, as in an import.
 const IMAGES_AT_ONCE: usize = 2;
@@ -112,7 +113,14 @@ async fn make_versions(
             let (node, maker) = (node.clone(), maker.clone());
             let image_progress = progress.begin_image(&source);
             let task = tasks.spawn(async move {
-                let version = maker.make(&node, &source, image_progress.clone()).await;
+                let progress_sender = &image_progress.run.sender;
+                let version =
+                    match transfers::require(&node, source.hash, &source.name, progress_sender).await {
+                        Ok(()) => maker.make(&node, &source, image_progress.clone()).await,
+                        Err(_) if progress_sender.is_closed() => Ok(None),
+                        Err(failure) => Err(failure),
+                    };
+                transfers::end_use(&node, vec![source.hash]);
                 image_progress.report_finished();
                 version
             });

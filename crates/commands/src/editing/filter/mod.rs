@@ -157,7 +157,7 @@ impl Command for Filter {
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
         let recipe = load_background(node, id, recipe).await?;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
-        let (source_name, source) = find_source(node, id, self.name).await?;
+        let (source_name, source) = find_source(node, id, self.name, progress_sender).await?;
         let version = match self.together {
             true => {
                 let image_count = 1;
@@ -181,7 +181,7 @@ impl Command for FilterAtLab {
         let id = require_right_to_add(node, album.clone()).await?;
         let order = Order::read(node, album.as_deref(), &recipe).await?.with_background(node, id).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
-        let (source_name, source) = find_source(node, id, name).await?;
+        let (source_name, source) = find_source(node, id, name, progress_sender).await?;
         let lab = Lab::open(node, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
@@ -191,18 +191,16 @@ impl Command for FilterAtLab {
     }
 }
 
-/// Finds the image that a name means, with its full name. Its bytes must be here.
-async fn find_source(node: &Handle, id: AlbumId, name: String) -> Result<(String, Image)> {
-    let find = move |node: &mut Node| {
-        let view = image_named(album_here(node, id)?, &name)?;
-        if node.engine.is_here(&view.image.hash) {
-            return Ok((view.name, view.image));
-        }
-        let message = format!("{} is not downloaded yet", view.name);
-        let hint = "/sync fetches what online members have";
-        Err(Failure::new(Code::NotFound, message, hint))
-    };
-    node.with(find).await?
+/// Finds the image that a name means, with its full name. Its bytes are fetched if they are not here.
+async fn find_source(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    progress_sender: &ProgressSender,
+) -> Result<(String, Image)> {
+    let view = node.with(move |node| image_named(album_here(node, id)?, &name)).await??;
+    crate::transfers::require(node, view.image.hash, &view.name, progress_sender).await?;
+    Ok((view.name, view.image))
 }
 
 /// Adds a finished version of the image named `source` to the album.

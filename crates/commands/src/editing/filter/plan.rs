@@ -32,12 +32,12 @@ pub(super) fn plan(
     for view in selected {
         if let Some((name, hash)) = known_versions.get(&view.image.hash) {
             report.already.push(KnownVersion { source: view.name, name: name.clone(), hash: hash.hex() });
-        } else if !node.engine.is_here(&view.image.hash) {
+        } else if !crate::transfers::is_within_reach(node, &view.image.hash) {
             report.failed.push(FailedVersion {
                 source: view.name,
                 code: Code::NotFound,
                 message: "not downloaded yet".to_owned(),
-                hint: "/sync fetches what online members have".to_owned(),
+                hint: crate::holders::holders_hint(node, &view.image.hash),
             });
         } else if hashes.insert(view.image.hash) {
             images.push((view.name, view.image));

@@ -49,12 +49,13 @@ async fn decode_image(
     let (album_label, name) = (album_label.map(str::to_owned), name.to_owned());
     let find_image = move |node: &mut Node| {
         let view = image_named(node.album(album_label.as_deref())?, &name);
-        Ok::<_, Failure>(view.map(|view| (node.engine.is_here(&view.image.hash), view.image.hash, view.name)))
+        Ok::<_, Failure>(view.map(|view| (view.image.hash, view.name)))
     };
-    let (is_here, hash, name) = node.with(find_image).await??.map_err(explain_missing)?;
-    if !is_here {
+    let (hash, name) = node.with(find_image).await??.map_err(explain_missing)?;
+    let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
+    if let Err(failure) = crate::transfers::require(node, hash, &name, &progress_sender).await {
         let message = format!("{name} is needed for the recipe and not downloaded yet");
-        return Err(Failure::new(Code::NotFound, message, "/sync fetches what online members have"));
+        return Err(Failure::new(Code::NotFound, message, failure.hint));
     }
     let bytes = read_image_bytes(node, hash).await?;
     Ok((hash, node.decoder.decode(&bytes).await.map_err(|error| error.failure_of(&name))?))

@@ -78,6 +78,7 @@ impl SelectFlags {
         let has_min_rating = |view: &ImageView, min_rating: f64| {
             sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
         };
+        let copies = node.engine.copies_in(album);
         // Each flag that is not given selects every image.
         let is_selected = |view: &ImageView| {
             self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
@@ -85,6 +86,7 @@ impl SelectFlags {
                 && self.since.is_none_or(|since| view.image.at >= since)
                 && self.filter.as_ref().is_none_or(|filter| filter.selects(&view.image))
                 && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
+                && self.copies.is_none_or(|most| copies.count(&view.image.hash) as usize <= most)
                 && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
         };
         let views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();

@@ -39,6 +39,10 @@ pub struct SelectFlags {
     /// Only versions made with this filter; any: all versions; none: only originals
     #[arg(long, value_name = "FILTER", value_parser = parse_version_filter)]
     pub filter: Option<FilterChoice>,
+    /// Only those that are on at most N machines, this one included
+    #[arg(long, value_name = "N", value_parser = parse_offset, allow_negative_numbers = true)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copies: Option<usize>,
     /// At most N images
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,

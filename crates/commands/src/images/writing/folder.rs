@@ -52,11 +52,11 @@ impl ImageWriter for FolderWriter {
         let (mut positions, mut copies) = (Vec::new(), Vec::new());
         for (image, path) in images.iter().zip(&paths) {
             let size = blobs.size(&image.hash.0);
-            let has_content = |path: &Path| size.is_some_and(|size| has_bytes(path, size, &image.hash));
-            outcomes.push(if size.is_none() {
-                WriteOutcome::NotDownloaded
-            } else if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
+            let has_content = |path: &Path| has_bytes(path, size.unwrap_or(image.size), &image.hash);
+            outcomes.push(if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
                 WriteOutcome::AlreadyThere
+            } else if size.is_none() {
+                WriteOutcome::NotDownloaded
             } else {
                 positions.push(outcomes.len());
                 copies.push((image.hash.0, path.as_path()));

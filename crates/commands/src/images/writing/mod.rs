@@ -12,19 +12,18 @@ use std::collections::VecDeque;
 
 use node::blobs::discard_if_damaged;
 use store::Blobs;
-use tokio::time::{Instant, sleep};
 
 pub use self::archive::{ArchiveWriter, archive_time};
 pub use self::folder::{FolderWriter, create_folder};
 use crate::export::ExportReport;
+use crate::holders::holders_hint;
 use crate::images::file_names::{FileName, file_names};
 use crate::prelude::*;
 use crate::progress::report_progress;
+use crate::transfers;
 
-/// How long to wait for damaged images while a connected member may send them again.
-const RESEND_WAIT: Duration = Duration::from_secs(60);
-/// Time between two checks whether these images have come.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Bytes of images that are fetched together. A home with a limit needs room for them.
+const FETCH_BYTES_MAX: u64 = 8 << 20;
 /// Largest group of images that are written together, by their number and by their bytes. After each group the progress
 /// is reported, and the work can be stopped.
 const GROUP_IMAGES_MAX: usize = 128;
@@ -35,6 +34,8 @@ pub struct ImageToWrite {
     shown_name: String,
     pub file: FileName,
     pub hash: BlobHash,
+    /// As the album states it.
+    pub size: u64,
     /// When the photo was taken, or if that is not known when it was added.
     pub time: String,
 }
@@ -48,7 +49,7 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
     let image_to_write = |view: crdt::ImageView| {
         let file = files.remove(&view.id)?;
         let time = view.image.taken.unwrap_or_else(|| rfc3339(view.image.at));
-        Some(ImageToWrite { shown_name: view.name, file, hash: view.image.hash, time })
+        Some(ImageToWrite { shown_name: view.name, file, hash: view.image.hash, size: view.image.size, time })
     };
     chosen.into_iter().filter_map(image_to_write).collect()
 }
@@ -75,7 +76,7 @@ pub trait ImageWriter: Send + Sized + 'static {
 }
 
 /// Writes the images, and counts them in `report`. If some are not written, the failure carries the report, which names
-/// them. Images that turn out to be damaged are waited for, as long as a connected member may send them.
+/// them. Images that are not here or turn out to be damaged are fetched, if a connected member has them.
 pub async fn write_images<W: ImageWriter>(
     node: &Handle,
     progress_sender: &ProgressSender,
@@ -85,37 +86,56 @@ pub async fn write_images<W: ImageWriter>(
 ) -> Result<Reply> {
     let mut writer = blocking(open_writer).await?;
     let total = images.len() as u64;
-    let mut remaining = images;
-    // Damaged images get a second try, once members have had time to send them again.
-    for is_last_try in [false, true] {
-        let (blobs, task_progress) = (node.blobs.clone(), progress_sender.clone());
+    let write = |mut writer: W, mut report: ExportReport, images| {
+        let (blobs, progress_sender) = (node.blobs.clone(), progress_sender.clone());
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.
-        let write_remaining = move || {
-            let damaged =
-                write_in_groups(&mut writer, &blobs, remaining, &mut report, total, &task_progress)?;
-            Ok::<_, Failure>((writer, report, damaged))
-        };
-        (writer, report, remaining) = blocking(write_remaining).await?;
-        if remaining.is_empty() {
-            break;
+        blocking(move || {
+            let unwritten =
+                write_in_groups(&mut writer, &blobs, images, &mut report, total, &progress_sender)?;
+            Ok::<_, Failure>((writer, report, unwritten))
+        })
+    };
+    let mut unwritten;
+    (writer, report, unwritten) = write(writer, report, images).await?;
+    let sort = move |node: &mut Node| -> (VecDeque<_>, VecDeque<_>) {
+        unwritten.into_iter().partition(|image| transfers::is_within_reach(node, &image.hash))
+    };
+    let (mut to_fetch, mut missing) = node.with(sort).await?;
+    let mut groups_without_room = 0;
+    while !to_fetch.is_empty() && !progress_sender.is_closed() && groups_without_room < 2 {
+        let group = take_group(&mut to_fetch, FETCH_BYTES_MAX);
+        let blobs: Vec<BlobHash> = group.iter().map(|image| image.hash).collect();
+        for blob in blobs.iter().copied() {
+            if node.with(move |node| node.engine.is_here(&blob)).await? {
+                discard_if_damaged(node, blob).await;
+            }
         }
-        for image in &remaining {
-            // Sets the damaged bytes aside, and has members send them again.
-            discard_if_damaged(node, image.hash).await;
-        }
-        if !is_last_try {
-            wait_for_images(node, progress_sender, remaining.iter().map(|image| image.hash).collect())
-                .await?;
-        }
+        let left = human::count((to_fetch.len() + group.len()) as u64, "image", "images");
+        let has_room =
+            transfers::download(node, blobs.clone(), &format!("({left} left)"), progress_sender).await?;
+        // One group may be a film that is larger than the limit. If even that is not freed afterwards, nothing will be.
+        groups_without_room = if has_room { 0 } else { groups_without_room + 1 };
+        (writer, report, unwritten) = write(writer, report, group).await?;
+        transfers::end_use(node, blobs);
+        missing.extend(unwritten);
     }
-    report.missing.extend(remaining.into_iter().map(|image| image.shown_name));
+    let first_missing = missing.front().map(|image| image.hash);
+    let mut hint = node.with(move |node| first_missing.map(|blob| holders_hint(node, &blob))).await?;
+    if !to_fetch.is_empty() && !progress_sender.is_closed() {
+        missing.append(&mut to_fetch);
+        hint = Some(
+            "the limit is reached, and no machine proves the copies that would make room; see /storage"
+                .to_owned(),
+        );
+    }
+    report.missing.extend(missing.into_iter().map(|image| image.shown_name));
     let was_stopped = progress_sender.is_closed();
     blocking(move || writer.finish(was_stopped)).await?;
-    report.into_reply()
+    report.into_reply(&hint.unwrap_or_default())
 }
 
-/// Writes images until all are done or the user stops the command. Counts them in `report`, except the damaged ones, which it
-/// returns. `total` is the number of images of the whole command, for the progress.
+/// Writes images until all are done or the user stops the command. Counts them in `report`, except those that are
+/// not here or damaged, which it returns. `total` is the number of images of the whole command, for the progress.
 fn write_in_groups(
     writer: &mut impl ImageWriter,
     blobs: &Blobs,
@@ -124,63 +144,42 @@ fn write_in_groups(
     total: u64,
     progress_sender: &ProgressSender,
 ) -> Result<Vec<ImageToWrite>> {
-    let (mut damaged, mut queue) = (Vec::new(), VecDeque::from(images));
+    let (mut unwritten, mut queue) = (Vec::new(), VecDeque::from(images));
     while !queue.is_empty() {
-        let done = total - (queue.len() + damaged.len()) as u64;
+        let done = report.written + report.already + report.clashes.len() as u64;
         if report_progress(progress_sender, "exporting", done, total, "images").is_break() {
             break;
         }
-        let group = take_group(blobs, &mut queue);
+        let group = take_group(&mut queue, GROUP_BYTES_MAX);
         let outcomes = writer.write_group(blobs, &group)?;
         for (image, outcome) in group.into_iter().zip(outcomes) {
             match outcome {
                 WriteOutcome::Written => report.written += 1,
                 WriteOutcome::AlreadyThere => report.already += 1,
                 WriteOutcome::NameTaken => report.clashes.push(image.file.name),
-                WriteOutcome::NotDownloaded => report.missing.push(image.shown_name),
-                WriteOutcome::Damaged => damaged.push(image),
+                WriteOutcome::NotDownloaded | WriteOutcome::Damaged => unwritten.push(image),
             }
         }
     }
-    Ok(damaged)
+    Ok(unwritten)
 }
 
 /// Takes the next images, which are written together.
-fn take_group(blobs: &Blobs, queue: &mut VecDeque<ImageToWrite>) -> Vec<ImageToWrite> {
+fn take_group(queue: &mut VecDeque<ImageToWrite>, bytes_max: u64) -> Vec<ImageToWrite> {
     let (mut group, mut group_bytes) = (Vec::new(), 0);
     while group.len() < GROUP_IMAGES_MAX
-        && group_bytes < GROUP_BYTES_MAX
+        && group_bytes < bytes_max
         && let Some(image) = queue.pop_front()
     {
-        group_bytes += blobs.size(&image.hash.0).unwrap_or(0);
+        group_bytes = image.size.saturating_add(group_bytes);
         group.push(image);
     }
     group
 }
 
-/// Waits until these images are here again, or nobody who is connected can send the missing ones.
-async fn wait_for_images(
-    node: &Handle,
-    progress_sender: &ProgressSender,
-    hashes: Vec<BlobHash>,
-) -> Result<()> {
-    let deadline = Instant::now() + RESEND_WAIT;
-    let hashes = std::sync::Arc::new(hashes);
-    loop {
-        let hashes = hashes.clone();
-        let some_may_come = move |node: &mut Node| {
-            hashes.iter().any(|hash| !node.engine.is_here(hash) && node.engine.may_come(hash))
-        };
-        if !node.with(some_may_come).await? || progress_sender.is_closed() || Instant::now() >= deadline {
-            return Ok(());
-        }
-        sleep(POLL_INTERVAL).await;
-    }
-}
-
 impl ExportReport {
     /// The reply, or if some images were not written, a failure that carries it.
-    fn into_reply(self) -> Result<Reply> {
+    fn into_reply(self, missing_hint: &str) -> Result<Reply> {
         let missing_text = match self.missing.len() {
             0 => None,
             1 => Some("1 image is not downloaded yet".to_owned()),
@@ -193,9 +192,9 @@ impl ExportReport {
         };
         let hint = match (&missing_text, &clash_text) {
             (None, None) => return Ok(Reply::Exported(self)),
-            (Some(_), None) => "/sync fetches what online members have",
-            (None, Some(_)) => "move them away, or write into another folder",
-            (Some(_), Some(_)) => "/sync fetches what online members have; move the other files away",
+            (Some(_), None) => missing_hint.to_owned(),
+            (None, Some(_)) => "move them away, or write into another folder".to_owned(),
+            (Some(_), Some(_)) => format!("{missing_hint}; move the other files away"),
         };
         let message = missing_text.into_iter().chain(clash_text).collect::<Vec<_>>().join("; ");
         let mut failure = Failure::new(Code::Partial, message, hint);

@@ -122,6 +122,9 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
         disk_bytes: 1_250_000_000,
         disk_full: None,
         only_copies: 1,
+        safe_images: 10,
+        unsafe_images: 1,
+        previews_only: 0,
         versions: VersionCounts {
             verified: 12,
             not_as_stated: 1,

@@ -7,6 +7,7 @@ mod codes;
 mod devices;
 mod history;
 mod inside;
+mod keep;
 mod look;
 mod meet;
 mod people;
@@ -44,6 +45,8 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         verified: None,
         damaged: false,
         local: true,
+        copies: 2,
+        preview_only: false,
         state: "ready".into(),
     }
 }
@@ -552,6 +555,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(stage::replies());
     all.extend(meet::replies());
     all.extend(history::replies());
+    all.extend(keep::replies());
     all.extend(codes::replies());
     all
 }

@@ -4,6 +4,7 @@
 use super::{PageImage, entries_with_hashes};
 use crate::images::writing::images_to_write;
 use crate::prelude::*;
+use crate::transfers::{is_within_reach, not_here};
 
 /// Asks for the original files of some images.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -37,7 +38,12 @@ impl Command for Originals {
             let album = node.album(self.album.as_deref())?;
             let (views, mut missing) = entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
             let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
-                views.into_iter().partition(|view| node.engine.is_here(&view.image.hash));
+                views.into_iter().partition(|view| is_within_reach(node, &view.image.hash));
+            if let ([], [view, ..]) = (&downloaded[..], &missing_bytes[..])
+                && node.engine.copies_in(album).count(&view.image.hash) > 0
+            {
+                return Err(not_here(node, &view.image.hash, &view.name));
+            }
             missing.extend(missing_bytes.into_iter().map(|view| view.name));
             let sizes: BTreeMap<BlobHash, u64> =
                 downloaded.iter().map(|view| (view.image.hash, view.image.size)).collect();

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use crdt::fact::Role;
 use crdt::id::{BlobHash, UserId};
 use crdt::{Album, ImageView};
+use engine::Copies;
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Node, rfc3339};
@@ -52,6 +53,12 @@ pub struct ImageEntry {
     pub damaged: bool,
     /// Whether its bytes are here.
     pub local: bool,
+    /// Number of machines that are known to have its bytes, this one included.
+    #[serde(default)]
+    pub copies: u32,
+    /// Whether its bytes are fetched only when they are needed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub preview_only: bool,
     /// `ready`, `fetching` or `missing`.
     pub state: Cow<'static, str>,
 }
@@ -72,21 +79,27 @@ impl Node {
     }
 
     pub fn image_entry(&self, album: &Album, view: &ImageView) -> ImageEntry {
-        self.image_entry_by(album, view.clone(), self.name_of(&view.added_by))
+        self.image_entry_by(album, view.clone(), self.name_of(&view.added_by), &self.engine.copies_in(album))
     }
 
     /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
     /// the rest.
     pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
-        let mut authors = BTreeMap::new();
+        let (mut authors, copies) = (BTreeMap::new(), self.engine.copies_in(album));
         let entry = |view: ImageView| {
             let author = authors.entry(view.added_by).or_insert_with(|| self.name_of(&view.added_by));
-            self.image_entry_by(album, view, author.clone())
+            self.image_entry_by(album, view, author.clone(), &copies)
         };
         views.into_iter().map(entry).collect()
     }
 
-    fn image_entry_by(&self, album: &Album, view: ImageView, author: String) -> ImageEntry {
+    fn image_entry_by(
+        &self,
+        album: &Album,
+        view: ImageView,
+        author: String,
+        copies: &Copies<'_>,
+    ) -> ImageEntry {
         let image = &view.image;
         let local = self.engine.is_here(&image.hash);
         let state = match (local, self.engine.is_fetching(&image.hash)) {
@@ -115,6 +128,8 @@ impl Node {
             verified: version.and_then(|version| self.findings.get(version, &image.hash)),
             damaged: image.damaged,
             local,
+            copies: u32::from(local) + copies.count_elsewhere(&image.hash),
+            preview_only: !local && self.engine.is_left_out(&image.hash),
             state: state.into(),
         }
     }

@@ -48,7 +48,7 @@ impl Node {
         let made_alone_here = is_own && !self.known_helpers.was_helped(&image.hash);
         let needs_nothing = if missing {
             // A version that is not as stated cannot be made again.
-            is_as_stated == Some(false)
+            is_as_stated == Some(false) || self.engine.is_left_out(&image.hash)
         } else {
             is_as_stated.is_some() || made_alone_here || !self.config.verify
         };

@@ -1,0 +1,107 @@
+//! `free-space`: deletes originals here that other machines have.
+
+use node::keep;
+
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Delete originals here that other machines have
+///
+/// The images stay in the album, with their previews; an original is fetched again when you need it. Each is deleted only after
+/// another machine has read its own copy and proved it, so that machine must be online. /storage copies 2 asks for two. Without
+/// names or flags: all of the album but the pinned ones. /pin brings originals back, and /storage keep all brings all.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype free-space --sort size --limit 10
+  /freeSpace film.mp4")]
+pub struct FreeSpace {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Names of images, or patterns; without any: all
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct FreedSpace {
+    pub album: String,
+    /// Names of the images whose originals were deleted here.
+    pub freed: Vec<String>,
+    pub bytes: u64,
+    /// Those that stay because too few machines have proved a copy.
+    pub kept: Vec<String>,
+    pub pinned: Vec<String>,
+    /// How many stay because they serve as previews, or lie in the trash of another album too.
+    pub needed: u64,
+}
+
+impl Command for FreeSpace {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let find = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let views = match self.names.is_empty() {
+                true => self.select.find(node, album)?.views,
+                false => ImageChoice { names: self.names, select: self.select }.find(node, album)?,
+            };
+            let images: Vec<_> = views.into_iter().map(|view| (view.name, view.image.hash)).collect();
+            Ok::<_, Failure>((album.name().to_owned(), images))
+        };
+        let (album, images) = node.with(find).await??;
+        let freed =
+            keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
+        let is_stopped = progress_sender.is_closed();
+        let report = move |node: &mut Node| {
+            let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
+            for (name, blob) in images {
+                if freed.blobs.contains(&blob) {
+                    report.freed.push(name);
+                } else if freed.refused.contains(&blob) {
+                    report.kept.push(name);
+                } else if node.engine.policy().pinned.contains(&blob) {
+                    report.pinned.push(name);
+                } else {
+                    report.needed += u64::from(node.engine.is_here(&blob) && !is_stopped);
+                }
+            }
+            (report, keep::limits(node).copies)
+        };
+        let (report, copies) = node.with(report).await?;
+        if report.kept.is_empty() {
+            return Ok(Reply::Freed(report));
+        }
+        let who = if copies == 1 {
+            "no other machine has".to_owned()
+        } else {
+            format!("fewer than {copies} machines have")
+        };
+        let message = format!("{who} proved a copy, so not freed: {}", human::list_names(&report.kept, 10));
+        let hint = "/holders shows who has them; that machine must be online, and older programs cannot prove a copy";
+        Err(Failure {
+            reply: Reply::Freed(report).for_failure(),
+            ..Failure::new(Code::Partial, message, hint)
+        })
+    }
+}
+
+impl Show for FreedSpace {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (album, originals) =
+            (clean(&self.album), human::count(self.freed.len() as u64, "original", "originals"));
+        let out = match self.freed.len() {
+            0 => format!("freed nothing in {album}\n"),
+            _ => format!("freed {} in {album}: {originals}\n", human::bytes(self.bytes)),
+        };
+        let mut notes = String::new();
+        if !self.pinned.is_empty() {
+            notes += &format!("pinned, so not freed: {}\n", human::list_names(&self.pinned, 10));
+        }
+        if self.needed > 0 {
+            let images = human::count(self.needed, "image", "images");
+            notes += &format!("needed as a preview or for another album's trash, so not freed: {images}\n");
+        }
+        Page { out, notes, next: None }
+    }
+}

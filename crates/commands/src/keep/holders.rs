@@ -1,0 +1,192 @@
+//! `holders`: lists which machines have each image.
+
+use engine::Witness;
+
+use crate::image_choice::ImageChoice;
+use crate::images::entries::ListPart;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Most machines that a line names. `--json` has all.
+const HOLDERS_SHOWN: usize = 4;
+
+/// List which machines have each image
+///
+/// A machine that is online tells when it gets or loses a file. For one that is off you see when it last confirmed its copies.
+/// Machines that were revoked, or whose users have left the album, do not count.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype holders --copies 1
+  /holders sunset.jpg")]
+pub struct Holders {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Names of images, or patterns; without any: all
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Holders {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        self.select.limit = self.select.limit.or(context.lines_per_page());
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct HolderList {
+    pub album: String,
+    pub images: Vec<ImageHolders>,
+    /// Number of images that are chosen, and how many of them were left out before the first one here.
+    pub total: u64,
+    pub offset: u64,
+    pub in_album: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ImageHolders {
+    pub name: String,
+    pub hash: String,
+    pub size: u64,
+    /// Number of machines that have it, this one included.
+    pub copies: u32,
+    pub local: bool,
+    pub pinned: bool,
+    /// The other machines, the one that confirmed last first.
+    pub holders: Vec<Holder>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Holder {
+    pub user: String,
+    /// The device's key, hex.
+    pub device: String,
+    /// What the device calls itself.
+    pub label: Option<String>,
+    pub online: bool,
+    /// When it last confirmed its copies, RFC 3339 UTC.
+    pub confirmed: String,
+}
+
+impl Holder {
+    fn of(node: &Node, witness: &Witness) -> Self {
+        let online = node.engine.linked().any(|(device, _)| device == witness.device);
+        Holder {
+            user: node.name_of(&witness.user),
+            device: witness.device.hex(),
+            label: node.known_devices.get(&witness.device).and_then(|known| known.label.clone()),
+            online,
+            confirmed: rfc3339(if online || witness.confirmed_ms == 0 {
+                clock_ms()
+            } else {
+                witness.confirmed_ms
+            }),
+        }
+    }
+
+    /// `bob on attic (online)`, `carol (2026-11-21 08:30)`
+    fn text(&self) -> String {
+        let label = self.label.as_ref().map(|label| format!(" on {}", shorten(label, USER_NAME_COLUMNS)));
+        let when =
+            if self.online { "online".to_owned() } else { terminal::time::date_and_time(&self.confirmed) };
+        format!("{}{} ({when})", shorten(&self.user, USER_NAME_COLUMNS), label.unwrap_or_default())
+    }
+}
+
+fn holders_in(node: &Node, album: &Album, blob: &BlobHash) -> Vec<Holder> {
+    let mut holders: Vec<_> =
+        node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, it)).collect();
+    holders.sort_by(|a, b| (b.online, &b.confirmed, &a.user).cmp(&(a.online, &a.confirmed, &b.user)));
+    holders
+}
+
+/// For a file that is not here: who has it, and what to do.
+pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
+    let albums = node.engine.albums().filter(|album| album.names_blob(blob));
+    match &albums.flat_map(|album| holders_in(node, album, blob)).collect::<Vec<_>>()[..] {
+        [] => "/sync fetches what online members have".to_owned(),
+        holders if holders[0].online => {
+            format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))
+        }
+        holders => {
+            format!("a copy is at {}; try again when that is online", list(holders.iter().map(Holder::text)))
+        }
+    }
+}
+
+fn list(texts: impl Iterator<Item = String>) -> String {
+    let mut texts: Vec<String> = texts.collect();
+    if texts.len() > HOLDERS_SHOWN {
+        let more = texts.split_off(HOLDERS_SHOWN - 1).len();
+        texts.push(format!("{more} more"));
+    }
+    texts.join(", ")
+}
+
+impl Command for Holders {
+    const ONLY_LOOKS: bool = true;
+
+    fn next_page(&self, reply: &Reply) -> Option<Self> {
+        let Reply::Holders(page) = reply else { return None };
+        Some(Self { select: self.select.next_page(page.images.len(), page.total)?, ..self.clone() })
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let selected = match self.names.is_empty() {
+                true => self.select.find(node, album)?,
+                false => self.select.select_from(
+                    node,
+                    album,
+                    ImageChoice::from_names(self.names).find(node, album)?,
+                )?,
+            };
+            let describe = |view: crdt::ImageView| {
+                let blob = view.image.hash;
+                let (holders, local) = (holders_in(node, album, &blob), node.engine.is_here(&blob));
+                ImageHolders {
+                    name: view.name,
+                    hash: blob.hex(),
+                    size: view.image.size,
+                    copies: holders.len() as u32 + u32::from(local),
+                    local,
+                    pinned: node.engine.policy().pinned.contains(&blob),
+                    holders,
+                }
+            };
+            Ok(Reply::Holders(HolderList {
+                album: album.name().to_owned(),
+                images: selected.views.into_iter().map(describe).collect(),
+                total: selected.total,
+                offset: selected.offset,
+                in_album: album.image_count() as u64,
+            }))
+        };
+        node.with(read).await?
+    }
+}
+
+impl Show for HolderList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let row = |image: &ImageHolders| {
+            let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
+            let places = list(here.into_iter().chain(image.holders.iter().map(Holder::text)));
+            let is_safe = image.copies > 1;
+            vec![
+                left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
+                left(human::count(image.copies.into(), "copy", "copies"))
+                    .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
+                left(if places.is_empty() { "nobody is known to have it".to_owned() } else { places }),
+            ]
+        };
+        let Self { offset, total, in_album, .. } = *self;
+        let shown_count = self.images.len() as u64;
+        let (notes, next) =
+            ListPart { album: &self.album, shown_count, offset, total, in_album }.note_and_next();
+        Page { out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()), notes, next }
+    }
+}

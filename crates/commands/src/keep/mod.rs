@@ -1,0 +1,8 @@
+//! The commands about what this machine keeps, and who else has it.
+
+pub(crate) mod borrow;
+pub(crate) mod free_space;
+pub(crate) mod holders;
+pub(crate) mod pin;
+pub(crate) mod storage;
+pub(crate) mod unpin;

@@ -1,0 +1,29 @@
+//! `unpin`: takes back what `pin` did.
+
+use crate::api::Pin;
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Let pinned originals be freed again
+///
+/// They are then kept like the other images of their album.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype unpin '*'
+  /unpin sunset.jpg")]
+pub struct Unpin {
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Unpin {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let which =
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/unpin sunset.jpg")?;
+        Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: false }.into()))
+    }
+}

@@ -1,0 +1,130 @@
+//! Decides when an original may be deleted here, so that its last copy never goes (docs/internals/protocol.md §20).
+//!
+//! 1. The device marks the file as *being freed*. From now until it is deleted or kept, it neither vouches for it nor sends it.
+//! 2. It asks other devices to prove that they have the file. The shell asks, and checks the proofs.
+//! 3. With enough proofs in each album that names the file, the shell deletes it.
+//!
+//! Of all devices that have deleted a file, take the one that marked it last. Those who gave it their proofs had the file after that
+//! mark, and had none of their own. To delete it they would have to mark it later, so they still have it. This needs no clock, and
+//! nothing on the disk: a crash ends the mark and its proofs together.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::Album;
+use crdt::id::{AlbumId, BlobHash, PublicKey};
+
+use crate::Engine;
+
+/// Files that are being freed. It must be handed to [`Engine::end_freeing`].
+#[must_use]
+pub struct Freeing {
+    copies: usize,
+    /// For each file and each album that names it: the devices that have proved it.
+    proofs: BTreeMap<BlobHash, BTreeMap<AlbumId, BTreeSet<PublicKey>>>,
+    asked: BTreeSet<(PublicKey, AlbumId)>,
+}
+
+/// Asks a device for proofs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Question {
+    /// The device.
+    pub peer: PublicKey,
+    /// The album of the files.
+    pub album: AlbumId,
+    /// The files.
+    pub blobs: Vec<BlobHash>,
+}
+
+impl Freeing {
+    /// Notes a right proof in the answer to a question of this freeing.
+    pub fn note_proof(&mut self, question: &Question, blob: &BlobHash) {
+        if let Some(provers) = self.proofs.get_mut(blob).and_then(|albums| albums.get_mut(&question.album)) {
+            provers.insert(question.peer);
+        }
+    }
+}
+
+impl Engine {
+    /// Marks those of the files that are here and not being freed already. Each is to stay on `copies` other devices, at least one.
+    pub fn begin_freeing(&mut self, blobs: &[BlobHash], copies: usize) -> Freeing {
+        let mut proofs = BTreeMap::new();
+        // An album that is being read again may name them too.
+        for blob in blobs.iter().filter(|_| self.failed_albums.is_empty()) {
+            let albums = self.albums().filter(|album| album.names_blob(blob));
+            let albums: BTreeMap<_, _> = albums.map(|album| (album.id(), BTreeSet::new())).collect();
+            let is_spare = self.is_here(blob) && !self.policy().pinned.contains(blob);
+            if is_spare && !albums.is_empty() && self.being_freed.insert(*blob) {
+                proofs.insert(*blob, albums);
+            }
+        }
+        Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
+    }
+
+    /// Whether enough devices that could prove a file are linked, by their receipts.
+    pub fn has_provers(&self, blob: &BlobHash, copies: usize) -> bool {
+        let mut albums = self.albums().filter(|album| album.names_blob(blob));
+        albums.all(|album| self.provers(album.id(), *blob).count() >= copies)
+    }
+
+    fn provers(&self, album: AlbumId, blob: BlobHash) -> impl Iterator<Item = PublicKey> {
+        self.links.devices().map(|(peer, _)| peer).filter(move |peer| {
+            self.links.is_swarming(peer)
+                && self.transfer.shares(peer, &album)
+                && self.transfer.receipts.has(peer, &blob)
+        })
+    }
+
+    /// Whom to ask next. The user's own devices come first. `None` when nobody is left who could help.
+    pub fn next_question(&self, freeing: &mut Freeing) -> Option<Question> {
+        let me = self.me().map(|me| me.author.user());
+        let mut questions: BTreeMap<(bool, PublicKey, AlbumId), Vec<BlobHash>> = BTreeMap::new();
+        for (blob, albums) in &freeing.proofs {
+            for (album, _) in albums.iter().filter(|(_, provers)| provers.len() < freeing.copies) {
+                for peer in self.provers(*album, *blob).filter(|it| !freeing.asked.contains(&(*it, *album))) {
+                    questions.entry((self.links.user(&peer) != me, peer, *album)).or_default().push(*blob);
+                }
+            }
+        }
+        let ((_, peer, album), blobs) = questions.pop_first()?;
+        freeing.asked.insert((peer, album));
+        Some(Question { peer, album, blobs })
+    }
+
+    /// The files that may be deleted now. One may have been pinned, removed or added to another album since it was marked.
+    pub fn proven(&self, freeing: &Freeing) -> Vec<BlobHash> {
+        let is_proven = |(blob, albums): &(&BlobHash, &BTreeMap<AlbumId, BTreeSet<PublicKey>>)| {
+            self.albums().filter(|album| album.names_blob(blob)).map(Album::id).eq(albums.keys().copied())
+                && albums.values().all(|provers| provers.len() >= freeing.copies)
+                && !self.policy().pinned.contains(blob)
+                && self.failed_albums.is_empty()
+        };
+        freeing.proofs.iter().filter(is_proven).map(|(blob, _)| *blob).collect()
+    }
+
+    /// Drops the receipt of a device whose proof was wrong.
+    pub fn note_wrong_proof(&mut self, peer: &PublicKey, blob: &BlobHash) {
+        self.transfer.receipts.note(peer, blob, false);
+    }
+
+    /// Takes the marks away, after the shell has deleted these of the proven files.
+    pub fn end_freeing(&mut self, now: u64, freeing: Freeing, deleted: &[BlobHash]) {
+        for blob in deleted {
+            self.transfer.selection.borrowed.remove(blob);
+            self.on_blob_gone(*blob);
+            self.transfer.leave_out(*blob);
+        }
+        for blob in freeing.proofs.keys() {
+            self.being_freed.remove(blob);
+        }
+        self.fetch_due(now);
+        self.tell_due(now);
+    }
+
+    /// Whether this device may prove a file to a peer that asks for that now.
+    pub fn vouches_for(&self, peer: PublicKey, album: &AlbumId, blob: &BlobHash) -> bool {
+        self.may_read(peer, album)
+            && self.album(album).is_some_and(|album| album.names_blob(blob))
+            && self.is_here(blob)
+            && !self.being_freed.contains(blob)
+    }
+}

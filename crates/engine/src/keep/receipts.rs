@@ -1,0 +1,221 @@
+//! Remembers which other devices have said that they hold which blobs, also while they are off. Such a *receipt* is only the
+//! device's word: it is shown to people and chooses whom to ask, but nothing is deleted because of it (`freeing`).
+//!
+//! Each device has a place in a table, and each blob a bit for each place. A linked device tells when it loses a blob, so all its
+//! receipts have one date: when it was last linked.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::Album;
+use crdt::id::{BlobHash, PublicKey, UserId};
+use serde::{Deserialize, Serialize};
+
+use crate::Engine;
+use crate::membership::{Membership, membership};
+use crate::transfer::blobs_of_album;
+
+/// Most devices whose receipts are remembered. The one that was not heard for the longest time makes room.
+const WITNESSES_MAX: usize = u128::BITS as usize;
+/// The receipts are stored in 1,024 pages, by the first bits of the hash.
+const PAGE_SHIFT: u32 = 54;
+/// Bytes of a stored entry: the start of the hash, and the bits of the devices.
+const ENTRY_BYTES: usize = 8 + 16;
+const WITNESSES_KEY: &[u8] = b"devices";
+/// Milliseconds after which the date of a device that stays linked is stored again.
+const DATE_STORED_MS: u64 = 10 * 60_000;
+
+/// A device that has given receipts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Witness {
+    /// Its key.
+    pub device: PublicKey,
+    /// Its user.
+    pub user: UserId,
+    /// When its receipts were last known to hold, in milliseconds since 1970.
+    pub confirmed_ms: u64,
+    /// It has said something since it was last given a date.
+    #[serde(skip)]
+    has_spoken: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Receipts {
+    witnesses: Vec<Witness>,
+    /// By the first 8 bytes of the hash, which take a third of the memory and are hard enough to hit.
+    bits: BTreeMap<u64, u128>,
+    changed_pages: BTreeSet<u16>,
+    /// When `witnesses` was last stored; `None` if it must be stored.
+    dates_stored_ms: Option<u64>,
+}
+
+fn short(blob: &BlobHash) -> u64 {
+    u64::from_be_bytes(std::array::from_fn(|index| blob.0[index]))
+}
+
+fn page_of(short: u64) -> u16 {
+    (short >> PAGE_SHIFT) as u16
+}
+
+impl Receipts {
+    fn place_of(&self, device: &PublicKey) -> Option<usize> {
+        self.witnesses.iter().position(|witness| witness.device == *device)
+    }
+
+    /// Gives a member's device a place, unless all are taken by linked ones.
+    pub(crate) fn meet(&mut self, device: PublicKey, user: UserId, is_linked: impl Fn(&PublicKey) -> bool) {
+        if self.place_of(&device).is_some() {
+            return;
+        }
+        let witness = Witness { device, user, confirmed_ms: 0, has_spoken: true };
+        if self.witnesses.len() < WITNESSES_MAX {
+            return self.witnesses.push(witness);
+        }
+        let unlinked = self.witnesses.iter().enumerate().filter(|(_, it)| !is_linked(&it.device));
+        let Some((place, _)) = unlinked.min_by_key(|(_, it)| it.confirmed_ms) else { return };
+        self.witnesses[place] = witness;
+        for (short, bits) in self.bits.iter_mut().filter(|(_, bits)| **bits & (1 << place) != 0) {
+            *bits &= !(1 << place);
+            self.changed_pages.insert(page_of(*short));
+        }
+    }
+
+    /// Notes what a device says of a blob that an album names.
+    pub(crate) fn note(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
+        let Some(place) = self.place_of(device) else { return };
+        self.witnesses[place].has_spoken = true;
+        if self.has(device, blob) != is_held {
+            *self.bits.entry(short(blob)).or_default() ^= 1 << place;
+            self.changed_pages.insert(page_of(short(blob)));
+        }
+    }
+
+    pub(crate) fn has(&self, device: &PublicKey, blob: &BlobHash) -> bool {
+        self.place_of(device).is_some_and(|place| self.bits_of(blob) & (1 << place) != 0)
+    }
+
+    pub(crate) fn has_any(&self, blob: &BlobHash) -> bool {
+        self.bits_of(blob) != 0
+    }
+
+    pub(crate) fn on_link_down(&mut self) {
+        self.dates_stored_ms = None;
+    }
+
+    fn bits_of(&self, blob: &BlobHash) -> u128 {
+        self.bits.get(&short(blob)).copied().unwrap_or(0)
+    }
+
+    fn page(&self, page: u16) -> Vec<u8> {
+        let first = u64::from(page) << PAGE_SHIFT;
+        let mut bytes = Vec::new();
+        for (short, bits) in self.bits.range(first..=first | ((1 << PAGE_SHIFT) - 1)) {
+            if *bits != 0 {
+                bytes.extend(short.to_be_bytes());
+                bytes.extend(bits.to_be_bytes());
+            }
+        }
+        bytes
+    }
+}
+
+/// Who has the files of one album. Devices that were revoked or whose users have left it do not count.
+pub struct Copies<'a> {
+    engine: &'a Engine,
+    members: u128,
+}
+
+impl<'a> Copies<'a> {
+    /// Number of machines that have a blob, this one included.
+    pub fn count(&self, blob: &BlobHash) -> u32 {
+        u32::from(self.engine.is_here(blob)) + self.count_elsewhere(blob)
+    }
+
+    /// The same without this one.
+    pub fn count_elsewhere(&self, blob: &BlobHash) -> u32 {
+        self.bits_of(blob).count_ones()
+    }
+
+    /// The other devices that have a blob.
+    pub fn elsewhere(&self, blob: &BlobHash) -> impl Iterator<Item = &'a Witness> + use<'a> {
+        let bits = self.bits_of(blob);
+        let witnesses = self.engine.transfer.receipts.witnesses.iter().enumerate();
+        witnesses.filter(move |(place, _)| bits & (1 << place) != 0).map(|(_, witness)| witness)
+    }
+
+    fn bits_of(&self, blob: &BlobHash) -> u128 {
+        self.engine.transfer.receipts.bits_of(blob) & self.members
+    }
+}
+
+impl Engine {
+    /// Who has the files of an album, by the receipts.
+    pub fn copies_in(&self, album: &Album) -> Copies<'_> {
+        let witnesses = self.transfer.receipts.witnesses.iter().enumerate();
+        let members =
+            witnesses.filter(|(_, it)| membership(album, &it.user, &it.device) == Membership::Member);
+        Copies { engine: self, members: members.fold(0, |bits, (place, _)| bits | (1 << place)) }
+    }
+
+    /// Takes in one of the values that [`Engine::take_receipts`] gave in an earlier run.
+    pub fn load_receipts(&mut self, key: &[u8], value: &[u8]) {
+        let receipts = &mut self.transfer.receipts;
+        if key == WITNESSES_KEY {
+            receipts.witnesses = serde_json::from_slice(value).unwrap_or_default();
+            receipts.witnesses.truncate(WITNESSES_MAX);
+            return;
+        }
+        for entry in value.as_chunks::<ENTRY_BYTES>().0 {
+            let short = u64::from_be_bytes(std::array::from_fn(|index| entry[index]));
+            receipts.bits.insert(short, u128::from_be_bytes(std::array::from_fn(|index| entry[8 + index])));
+        }
+    }
+
+    /// Dates the receipts of the linked devices, and returns the keys and values that are to be stored, in one write.
+    /// `is_last` says that the shell is about to end.
+    pub fn take_receipts(&mut self, clock_ms: u64, is_last: bool) -> Vec<(Vec<u8>, Vec<u8>)> {
+        let Engine { transfer, links, .. } = self;
+        let receipts = &mut transfer.receipts;
+        let mut is_any_dated = false;
+        for witness in &mut receipts.witnesses {
+            if std::mem::take(&mut witness.has_spoken) || links.user(&witness.device).is_some() {
+                (witness.confirmed_ms, is_any_dated) = (clock_ms, true);
+            }
+        }
+        let are_dates_due = receipts.dates_stored_ms.is_none_or(|stored_ms| {
+            is_any_dated && (is_last || clock_ms.abs_diff(stored_ms) >= DATE_STORED_MS)
+        });
+        if receipts.witnesses.is_empty() || (receipts.changed_pages.is_empty() && !are_dates_due) {
+            return Vec::new();
+        }
+        receipts.dates_stored_ms = Some(clock_ms);
+        let witnesses = serde_json::to_vec(&receipts.witnesses).expect("plain data has a JSON text");
+        let pages = std::mem::take(&mut receipts.changed_pages).into_iter();
+        let pages = pages.map(|page| (page.to_be_bytes().to_vec(), receipts.page(page)));
+        pages.chain([(WITNESSES_KEY.to_vec(), witnesses)]).collect()
+    }
+
+    /// Has the next [`Engine::take_receipts`] return all, because a write has failed.
+    pub fn store_receipts_again(&mut self) {
+        let receipts = &mut self.transfer.receipts;
+        receipts.changed_pages = receipts.bits.keys().map(|short| page_of(*short)).collect();
+    }
+
+    /// Asks the linked older programs, which tell nothing by themselves, for the originals that they did not have so far. Returns how
+    /// many are asked for.
+    pub fn ask_older_programs(&mut self, now: u64) -> usize {
+        let mut count = 0;
+        for (id, replica) in &self.albums {
+            let is_older = |peer: &PublicKey| !self.links.is_swarming(peer) && self.transfer.shares(peer, id);
+            let peers: Vec<PublicKey> = self.links.devices().map(|(peer, _)| peer).filter(is_older).collect();
+            let named = if peers.is_empty() { Vec::new() } else { blobs_of_album(&replica.album) };
+            for peer in peers {
+                let mut unknown = named.clone();
+                unknown.retain(|it| !it.is_preview && !self.transfer.receipts.has(&peer, &it.blob));
+                count += unknown.len();
+                self.transfer.check_copies(peer, *id, unknown);
+            }
+        }
+        self.fetch_due(now);
+        count
+    }
+}

@@ -1,0 +1,140 @@
+//! Deletes originals that enough other devices have proved to hold. `engine::Freeing` says why that never takes the last copy.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crdt::id::{AlbumId, BlobHash};
+use engine::Spare;
+use messages::{Failure, Progress};
+
+use super::{change_policy, is_holder_near, is_starting, proofs};
+use crate::ProgressSender;
+use crate::blobs::blocking;
+use crate::run::{Handle, Node};
+
+/// Files are freed in groups of about this many bytes. Between them the work can be stopped.
+const GROUP_BYTES: u64 = 256 << 20;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// What came of freeing files.
+#[derive(Debug, Default)]
+pub struct Freed {
+    pub blobs: BTreeSet<BlobHash>,
+    pub bytes: u64,
+    /// Those that stay, because too few machines have proved a copy.
+    pub refused: BTreeSet<BlobHash>,
+}
+
+/// Frees those of the files that are spare, and keeps all from being downloaded by themselves. Stops when `progress` is closed.
+pub async fn free_now(
+    handle: &Handle,
+    blobs: BTreeSet<BlobHash>,
+    progress: &ProgressSender,
+) -> Result<Freed, Failure> {
+    let (handle, progress) = (handle.clone(), progress.clone());
+    // As a task it ends in order, also if the command is dropped.
+    super::tending::to_the_end(async move {
+        let tending = handle.with(|node| node.keep.tending.clone()).await?;
+        let _tending = tending.lock().await;
+        let plan = move |node: &mut Node| {
+            let engine = &node.engine;
+            let mut spares = engine.spare_originals(node.now());
+            spares.retain(|spare| blobs.contains(&spare.blob));
+            let absent = blobs.into_iter().filter(|blob| !engine.is_here(blob));
+            let albums_of = |blob: BlobHash| {
+                engine
+                    .albums()
+                    .filter(move |album| album.names_blob(&blob))
+                    .map(move |album| (album.id(), blob))
+            };
+            let marks = spares.iter().map(|spare| spare.blob).chain(absent).flat_map(albums_of);
+            let marks: BTreeSet<(AlbumId, BlobHash)> =
+                marks.filter(|it| !engine.policy().freed.contains(it)).collect();
+            (spares, marks)
+        };
+        let (spares, mut marks) = handle.with(plan).await?;
+        wait_for_first_links(&handle, &spares).await?;
+        let new_marks = marks.clone();
+        // On a full disk this cannot be stored, and freeing must work all the more.
+        if let Err(failure) = change_policy(&handle, |policy| policy.freed.extend(new_marks)).await {
+            tracing::warn!("freed files may be downloaded again after a restart: {}", failure.message);
+        }
+        let total = spares.iter().fold(0, |sum: u64, spare| sum.saturating_add(spare.size));
+        let (mut freed, mut done) = (Freed::default(), 0u64);
+        for group in groups(&spares).take_while(|_| !progress.is_closed()) {
+            let _ = progress.try_send(Progress::new("checking the other copies", done, total, "bytes"));
+            free_group(&handle, group, &mut freed).await?;
+            done = group.iter().fold(done, |sum, spare| sum.saturating_add(spare.size));
+        }
+        let staying = spares.iter().map(|spare| spare.blob).filter(|blob| !freed.blobs.contains(blob));
+        let staying: BTreeSet<BlobHash> = staying.collect();
+        marks.retain(|(_, blob)| staying.contains(blob));
+        if !marks.is_empty() {
+            change_policy(&handle, move |policy| policy.freed.retain(|it| !marks.contains(it))).await?;
+        }
+        Ok(freed)
+    })
+    .await
+}
+
+/// A node that was started for one command has no links yet.
+async fn wait_for_first_links(handle: &Handle, spares: &[Spare]) -> Result<(), Failure> {
+    let Some(blob) = spares.first().map(|spare| spare.blob) else { return Ok(()) };
+    let is_early = move |node: &mut Node| {
+        let copies = node.keep.limits.copies.into();
+        is_starting(node) && is_holder_near(node, &blob) && !node.engine.has_provers(&blob, copies)
+    };
+    while handle.with(is_early).await? {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}
+
+pub(super) fn groups(mut spares: &[Spare]) -> impl Iterator<Item = &[Spare]> {
+    std::iter::from_fn(move || {
+        let mut bytes = 0u64;
+        let fits = |spare: &&Spare| {
+            let sum = bytes.saturating_add(spare.size);
+            std::mem::replace(&mut bytes, sum) < GROUP_BYTES
+        };
+        let count = spares.iter().take(proofs::BLOBS_MAX).take_while(fits).count();
+        spares.split_off(..count).filter(|group| !group.is_empty())
+    })
+}
+
+/// Frees what can be freed of one group. The future must not be dropped while the node runs, or its files stay marked.
+pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<(), Failure> {
+    let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
+    let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, node.keep.limits.copies.into());
+    let mut freeing = handle.with(begin).await?;
+    loop {
+        let next = move |node: &mut Node| {
+            let question = node.engine.next_question(&mut freeing).zip(node.net.clone());
+            (freeing, question)
+        };
+        let question;
+        (freeing, question) = handle.with(next).await?;
+        let Some((question, net)) = question else { break };
+        for (blob, is_right) in proofs::ask(handle, &net, &question).await {
+            let peer = question.peer;
+            match is_right {
+                true => freeing.note_proof(&question, &blob),
+                false => handle.enqueue(move |node| node.engine.note_wrong_proof(&peer, &blob)),
+            }
+        }
+    }
+    let (proven, freeing) = handle.with(move |node| (node.engine.proven(&freeing), freeing)).await?;
+    let store = handle.blobs.clone();
+    let delete = move |blob: BlobHash| {
+        let size = store.size(&blob.0).unwrap_or(0);
+        store.remove(&blob.0).inspect_err(|error| tracing::warn!("cannot free a file: {error}")).ok()?;
+        Some((blob, size))
+    };
+    let deleted: Vec<(BlobHash, u64)> =
+        blocking(move || proven.into_iter().filter_map(delete).collect()).await;
+    let (deleted, sizes): (Vec<BlobHash>, Vec<u64>) = deleted.into_iter().unzip();
+    freed.bytes += sizes.iter().sum::<u64>();
+    freed.blobs.extend(&deleted);
+    freed.refused.extend(group.iter().map(|spare| spare.blob).filter(|blob| !deleted.contains(blob)));
+    handle.with(move |node| node.engine.end_freeing(node.now(), freeing, &deleted)).await
+}

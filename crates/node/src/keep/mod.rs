@@ -1,0 +1,176 @@
+//! Keeps less than everything: the user's limit and policy, and the deleting of originals that others hold. The engine decides
+//! (`engine::Policy`, `engine::Freeing`); this folder stores the choices, measures the disk and talks to the holders.
+//!
+//! `tending` is the task that watches the room, `freeing` deletes, and `proofs` has the request by which a holder shows its copy.
+
+mod freeing;
+pub(crate) mod proofs;
+mod tending;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crdt::id::{AlbumId, BlobHash};
+use decoder::explain::ExplainedError as _;
+use engine::Policy;
+use messages::Failure;
+use serde::{Deserialize, Serialize};
+use store::Write;
+use tokio::sync::{Mutex, Semaphore};
+
+use crate::blobs::blocking;
+use crate::explain_read_error;
+use crate::run::{Handle, Node, clock_ms};
+
+pub use freeing::{Freed, free_now};
+pub use tending::borrow;
+pub(crate) use tending::run;
+
+/// The database's spaces: the user's choices, and what other devices hold.
+const CHOICES: &str = "keep";
+const RECEIPTS: &str = "receipts";
+const LIMITS_KEY: &[u8] = b"limits";
+/// For how many milliseconds after the start a command waits for the link with a holder.
+const FIRST_LINKS_MS: u64 = 5_000;
+
+/// What the user has set for the whole home.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Limits {
+    /// Most bytes that the home is to take.
+    pub bytes: Option<u64>,
+    /// On how many other machines an original must stay when it is freed here.
+    pub copies: u8,
+}
+
+pub(crate) struct Keep {
+    limits: Limits,
+    /// Whether the disk, and not the limit, decides what fits.
+    is_disk_the_limit: bool,
+    /// Held while room is measured or made.
+    tending: Arc<Mutex<tending::Tending>>,
+    /// Lets only few peers have files read for proofs at once.
+    provers: Arc<Semaphore>,
+}
+
+impl Default for Keep {
+    fn default() -> Self {
+        Keep {
+            limits: Limits { bytes: None, copies: 1 },
+            is_disk_the_limit: true,
+            tending: Arc::default(),
+            provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),
+        }
+    }
+}
+
+pub fn limits(node: &Node) -> Limits {
+    node.keep.limits
+}
+
+/// Whether a file is left out only because the disk is nearly full.
+pub fn waits_for_disk(node: &Node, blob: &BlobHash) -> bool {
+    node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
+}
+
+pub(crate) fn is_disk_tight(node: &Node) -> bool {
+    node.keep.is_disk_the_limit && node.engine.lacks_room_for_any()
+}
+
+/// Whether a device that has a file is linked, or may be in a moment because the node has just started.
+pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
+    let engine = &node.engine;
+    let mut holders =
+        engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
+    holders.any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))
+}
+
+/// Whether links with members who are online may still be missing.
+pub fn is_starting(node: &Node) -> bool {
+    node.net.is_some() && node.now() < FIRST_LINKS_MS
+}
+
+/// Reads the choices and receipts. It comes before the albums, so that nothing is wanted that is not kept.
+pub(crate) fn load(node: &mut Node) -> Result<(), Failure> {
+    for (key, value) in node.db().scan(RECEIPTS, b"").map_err(explain_read_error)? {
+        node.engine.load_receipts(&key, &value);
+    }
+    let mut policy = Policy::default();
+    for (key, value) in node.db().scan(CHOICES, b"").map_err(explain_read_error)? {
+        let Some((kind, ids)) = key.split_first() else { continue };
+        match (kind, ids.as_chunks::<32>().0) {
+            (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
+            (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
+            (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
+            _ if key == LIMITS_KEY => {
+                node.keep.limits = serde_json::from_slice(&value).unwrap_or(limits(node))
+            }
+            _ => {}
+        }
+    }
+    node.engine.set_policy(node.now(), policy);
+    tending::measure_at_start(node);
+    Ok(())
+}
+
+/// The keys under which a policy is stored: a letter for the kind, then the ids.
+fn keys_of(policy: &Policy) -> BTreeSet<Vec<u8>> {
+    let albums = policy.previews_only.iter().map(|album| [&b"a"[..], &album.0].concat());
+    let pinned = policy.pinned.iter().map(|blob| [&b"p"[..], &blob.0].concat());
+    let freed = policy.freed.iter().map(|(album, blob)| [&b"f"[..], &album.0, &blob.0].concat());
+    albums.chain(pinned).chain(freed).collect()
+}
+
+/// Changes the policy at once, and returns when that is on the disk.
+/// Fails: `disk_full`; the change then holds until the node ends.
+pub async fn change_policy(
+    handle: &Handle,
+    change: impl FnOnce(&mut Policy) + Send + 'static,
+) -> Result<(), Failure> {
+    let apply = move |node: &mut Node| {
+        let mut policy = node.engine.policy().clone();
+        let old_keys = keys_of(&policy);
+        change(&mut policy);
+        let keys = keys_of(&policy);
+        let put = |key: &Vec<u8>| Write::Put { space: CHOICES, key: key.clone(), value: Vec::new() };
+        let delete = |key: &Vec<u8>| Write::Delete { space: CHOICES, key: key.clone() };
+        let writes = keys.difference(&old_keys).map(put).chain(old_keys.difference(&keys).map(delete));
+        let writes: Vec<Write> = writes.collect();
+        node.engine.set_policy(node.now(), policy);
+        (node.db().clone(), writes)
+    };
+    let (db, writes) = handle.with(apply).await?;
+    blocking(move || db.commit_wait(writes)).await.map_err(|error| error.failure())
+}
+
+/// As [`change_policy`], for the limits.
+pub async fn change_limits(
+    handle: &Handle,
+    change: impl FnOnce(&mut Limits) + Send + 'static,
+) -> Result<(), Failure> {
+    let apply = move |node: &mut Node| {
+        change(&mut node.keep.limits);
+        node.keep.limits
+    };
+    let limits = handle.with(apply).await?;
+    tending::measure_now(handle).await?;
+    handle.keep_json(CHOICES, LIMITS_KEY, &limits).await
+}
+
+/// Stores the receipts that have changed, and returns the number of values. `is_last` says that the node is ending.
+pub(crate) fn store_receipts(node: &mut Node, is_last: bool) -> usize {
+    let values = node.engine.take_receipts(clock_ms(), is_last).into_iter();
+    let writes: Vec<Write> = values.map(|(key, value)| Write::Put { space: RECEIPTS, key, value }).collect();
+    let count = writes.len();
+    if count == 0 {
+        return 0;
+    }
+    let handle = node.handle.clone();
+    let on_written = move |result: Result<(), store::CommitError>| {
+        if let Err(error) = result {
+            tracing::info!("cannot store receipts: {error}");
+            handle.enqueue(|node| node.engine.store_receipts_again());
+        }
+    };
+    node.db().commit(writes, Box::new(on_written));
+    count
+}

@@ -1,0 +1,125 @@
+//! The request `prove`, by which a device shows that it has files (docs/internals/protocol.md §20).
+//!
+//! A *proof* is a hash of the whole file, with a key made of the asker's random number and the prover's device. So it cannot be
+//! made in advance, from a damaged file, or by asking somebody else.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
+use engine::Question;
+use net::{Net, ReplyError, Responder};
+use serde::{Deserialize, Serialize};
+use tokio::sync::Semaphore;
+
+use crate::blobs::{blocking, discard_if_damaged};
+use crate::random_bytes;
+use crate::run::{Handle, Node};
+
+/// Most files in one request.
+pub(super) const BLOBS_MAX: usize = 64;
+/// Most files that are read for peers at once.
+pub(super) const AT_ONCE: usize = 2;
+/// How often an empty frame says that the work goes on. An asker gives up after 30 s without a byte.
+const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
+/// An answer may take this long, and a second for each [`SLOWEST_BYTES_PER_S`].
+const ANSWER_WAIT: Duration = Duration::from_secs(20);
+const SLOWEST_BYTES_PER_S: u64 = 5_000_000;
+const REQUEST_START: &[u8] = br#"{"do":"prove","#;
+/// The frame in place of a proof.
+const NO_PROOF: &[u8] = b"-";
+
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "do", rename = "prove")]
+struct Request {
+    v: u32,
+    album: AlbumId,
+    nonce: Digest,
+    blobs: Vec<BlobHash>,
+}
+
+pub(crate) fn is_request(body: &[u8]) -> bool {
+    body.starts_with(REQUEST_START)
+}
+
+/// The proof for the copy here. A damaged one is set aside. Dropping the future ends the reading.
+async fn prove(handle: &Handle, blob: BlobHash, nonce: Digest, prover: PublicKey) -> Option<[u8; 32]> {
+    let key = blake3::derive_key("calotype proof of a copy 1", &[nonce.0, prover.0].concat());
+    let (blobs, waiter) = (handle.blobs.clone(), Arc::new(()));
+    let is_waited_for = Arc::downgrade(&waiter);
+    let go_on = move || is_waited_for.upgrade().map_or(ControlFlow::Break(()), |_| ControlFlow::Continue(()));
+    let proof = blocking(move || blobs.keyed_hash(&blob.0, &key, &go_on)).await;
+    if proof.is_err() {
+        discard_if_damaged(handle, blob).await;
+    }
+    proof.ok().flatten()
+}
+
+/// Answers a request with one frame for each file. One that cannot be read gets no answer.
+pub(crate) fn answer(node: &Node, peer: PublicKey, body: &[u8], reply: Responder) {
+    let request = serde_json::from_slice::<Request>(body).ok();
+    let Some(Request { album, nonce, blobs, .. }) =
+        request.filter(|it| it.v == 1 && it.blobs.len() <= BLOBS_MAX)
+    else {
+        return;
+    };
+    let Some(me) = node.account.as_ref().map(|account| account.certificate.device) else { return };
+    let vouched = blobs.into_iter().map(|blob| node.engine.vouches_for(peer, &album, &blob).then_some(blob));
+    let sending =
+        send_proofs(node.handle.clone(), node.keep.provers.clone(), vouched.collect(), (nonce, me), reply);
+    tokio::spawn(async { sending.await.unwrap_or_else(|error| tracing::debug!("proofs: {error}")) });
+}
+
+async fn send_proofs(
+    handle: Handle,
+    provers: Arc<Semaphore>,
+    blobs: Vec<Option<BlobHash>>,
+    (nonce, me): (Digest, PublicKey),
+    mut reply: Responder,
+) -> Result<(), ReplyError> {
+    for blob in blobs {
+        let mut proving = std::pin::pin!(async {
+            let (blob, _permit) = (blob?, provers.acquire().await.ok()?);
+            prove(&handle, blob, nonce, me).await
+        });
+        let proof = loop {
+            match tokio::time::timeout(SIGN_OF_LIFE, &mut proving).await {
+                Ok(proof) => break proof,
+                Err(_) => reply.send(&[]).await?,
+            }
+        };
+        reply.send(proof.as_ref().map_or(NO_PROOF, |proof| proof)).await?;
+    }
+    reply.finish().await
+}
+
+/// Asks for proofs. Returns the files for which one came, each with whether it is right.
+pub(super) async fn ask(handle: &Handle, net: &Net, question: &Question) -> Vec<(BlobHash, bool)> {
+    let Question { peer, album, blobs } = question.clone();
+    let bytes: u64 = blobs.iter().filter_map(|blob| handle.blobs.size(&blob.0)).sum();
+    let nonce = Digest(random_bytes());
+    let body =
+        serde_json::to_vec(&Request { v: 1, album, nonce, blobs }).expect("plain data has a JSON text");
+    let mut proofs: Vec<Option<[u8; 32]>> = Vec::new();
+    let read_answer = async {
+        let mut replies = net.request(peer, body).await.ok()?;
+        while proofs.len() <= question.blobs.len() {
+            let frame = replies.next().await?.ok()?;
+            proofs.extend((!frame.is_empty()).then(|| frame.try_into().ok()));
+        }
+        Some(())
+    };
+    // The proofs that have come count, however the answer ends.
+    let wait = ANSWER_WAIT + Duration::from_secs(bytes / SLOWEST_BYTES_PER_S);
+    let _ = tokio::time::timeout(wait, read_answer).await;
+    let mut verdicts = Vec::new();
+    for (blob, theirs) in question.blobs.iter().zip(proofs) {
+        if let Some(theirs) = theirs
+            && let Some(ours) = prove(handle, *blob, nonce, peer).await
+        {
+            verdicts.push((*blob, theirs == ours));
+        }
+    }
+    verdicts
+}

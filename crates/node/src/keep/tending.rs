@@ -1,0 +1,281 @@
+//! The task that keeps the home within its room. It tells the engine what fits, frees originals that are not kept or are too many,
+//! and stores the receipts.
+//!
+//! Originals come by themselves up to 90 % of the limit. The rest is for previews, the database and files that people ask for. At
+//! 95 % originals are freed until it is 90 % again, so that no file comes and goes by turns.
+
+use std::collections::BTreeSet;
+use std::future::Future;
+use std::time::{Duration, Instant};
+
+use crdt::id::BlobHash;
+use engine::{Intake, Room, Spare};
+use messages::Failure;
+use store::Blobs;
+use terminal::human;
+
+use super::freeing::{Freed, free_group, groups};
+use crate::blobs::blocking;
+use crate::run::{Handle, Node};
+use crate::{disk_room, news, random_bytes};
+
+const INTERVAL: Duration = Duration::from_secs(1);
+const FILL_PERCENT: u64 = 90;
+const FREE_PERCENT: u64 = 95;
+/// Milliseconds after its last use for which an original stays even above the limit.
+const IN_USE_MS: u64 = 60_000;
+/// Longest pause between two runs of work that found nothing to do.
+const PAUSE_MAX: Duration = Duration::from_secs(600);
+/// Work that looks at all files takes at most a twentieth of the time.
+const PAUSE_PER_WORK: u32 = 20;
+/// The pause after a question to an older program, for each file. A question has 67 bytes a file.
+const PAUSE_PER_QUESTION: Duration = Duration::from_millis(50);
+/// The pause after storing receipts, for each page of them.
+const PAUSE_PER_PAGE: Duration = Duration::from_millis(20);
+/// After this time a round begins no further group, so that commands get their turn.
+const ROUND_MAX: Duration = Duration::from_secs(5);
+/// How long a command waits for room before its download begins anyway.
+const ROOM_WAIT: Duration = Duration::from_secs(30);
+
+/// What the task remembers between its rounds.
+#[derive(Default)]
+pub(super) struct Tending {
+    /// The home's bytes when they were counted, and the settled [`Intake`] then.
+    usage: (u64, u64),
+    counting: Pace,
+    freeing: Pace,
+    asking: Pace,
+    /// Originals whose holders gave no proof. They wait until all others have had their turn.
+    refused: BTreeSet<BlobHash>,
+    /// Whether the user was told that the limit is reached, and that the disk is nearly full.
+    told: (bool, bool),
+}
+
+/// Says when work is due that looks at all files: soon after something has changed, and else ever more seldom.
+#[derive(Default)]
+struct Pace {
+    /// Numbers that change when the work may have something to do.
+    stamp: [u64; 4],
+    /// When the last run ended, and the least pause after it.
+    last: Option<(Instant, Duration)>,
+    idle_pause: Duration,
+}
+
+impl Pace {
+    fn is_due(&self, stamp: [u64; 4]) -> bool {
+        self.last.is_none_or(|(ended, least)| {
+            ended.elapsed() >= least && (stamp != self.stamp || ended.elapsed() >= self.idle_pause)
+        })
+    }
+
+    fn note_run(&mut self, stamp: [u64; 4], least_pause: Duration) {
+        let is_new = std::mem::replace(&mut self.stamp, stamp) != stamp;
+        self.idle_pause = if is_new { INTERVAL } else { (2 * self.idle_pause).clamp(INTERVAL, PAUSE_MAX) };
+        self.last = Some((Instant::now(), least_pause));
+    }
+}
+
+/// What a round reads from the node.
+struct Look {
+    limit: Option<u64>,
+    intake: Intake,
+    stamp: [u64; 4],
+}
+
+impl Look {
+    fn at(node: &Node) -> Self {
+        let (engine, limits) = (&node.engine, node.keep.limits);
+        let (intake, policy) = (engine.intake(), engine.policy());
+        let choices = [policy.previews_only.len(), policy.pinned.len(), limits.copies.into()];
+        let choices =
+            choices.iter().fold(limits.bytes.unwrap_or(0), |sum, it| sum.rotate_left(16) ^ *it as u64);
+        let things = engine.blob_count() + engine.albums().map(crdt::Album::image_count).sum::<usize>();
+        let stamp = [things as u64, intake.settled, engine.linked().count() as u64, choices];
+        Look { limit: limits.bytes, intake, stamp }
+    }
+}
+
+fn share(limit: u64, percent: u64) -> u64 {
+    limit / 100 * percent
+}
+
+impl Tending {
+    /// The bytes of the home now, if there is a limit. This may block.
+    fn used(&mut self, blobs: &Blobs, look: &Look) -> u64 {
+        if look.limit.is_some() && self.counting.is_due(look.stamp) {
+            let began = Instant::now();
+            self.usage = (blobs.home_bytes(), look.intake.settled);
+            self.counting.note_run(look.stamp, began.elapsed() * PAUSE_PER_WORK);
+        }
+        self.usage.0.saturating_add(look.intake.settled.saturating_sub(self.usage.1))
+    }
+}
+
+/// Tells the engine what fits, if the home takes `used` bytes and the disk has `on_disk` for originals.
+fn set_room(node: &mut Node, look: &Look, used: u64, on_disk: u64) {
+    let up_to = |percent| look.limit.map_or(u64::MAX, |limit| share(limit, percent).saturating_sub(used));
+    node.keep.is_disk_the_limit = on_disk < up_to(FILL_PERCENT);
+    let room = Room { originals: up_to(FILL_PERCENT).min(on_disk), previews: up_to(100) };
+    node.engine.set_room(node.now(), look.intake.settled, room);
+}
+
+pub(super) fn measure_at_start(node: &mut Node) {
+    let (look, blobs, tending) = (Look::at(node), node.handle.blobs.clone(), node.keep.tending.clone());
+    let used = tending.try_lock().map_or(0, |mut tending| tending.used(&blobs, &look));
+    set_room(node, &look, used, blobs.room_for_originals());
+}
+
+/// Applies a new limit to the downloads.
+pub(super) async fn measure_now(handle: &Handle) -> Result<(), Failure> {
+    let (look, blobs) = (handle.with(|node| Look::at(node)).await?, handle.blobs.clone());
+    let (used, on_disk) = blocking(move || (blobs.home_bytes(), blobs.room_for_originals())).await;
+    handle.with(move |node| set_room(node, &look, used, on_disk)).await
+}
+
+pub(crate) async fn run(handle: Handle) {
+    let storing = async {
+        loop {
+            let blobs = handle.blobs.clone();
+            let has_room = blocking(move || blobs.room()).await != store::Room::Nothing;
+            let store = move |node: &mut Node| if has_room { super::store_receipts(node, false) } else { 0 };
+            let Ok(count) = handle.with(store).await else { return };
+            tokio::time::sleep(INTERVAL + PAUSE_PER_PAGE * count as u32).await;
+        }
+    };
+    let tending = async {
+        while Box::pin(round(handle.clone(), Vec::new())).await.is_ok() {
+            // Two devices that free the same file at the same moment refuse each other, so they must not keep step.
+            tokio::time::sleep(INTERVAL + Duration::from_millis(random_bytes::<1>()[0].into())).await;
+        }
+    };
+    tokio::select! {
+        () = storing => {}
+        () = tending => {}
+    }
+}
+
+/// Has files downloaded before all others. For those that are left out it makes room first. Returns false if they take the
+/// home above its limit, and nothing could be freed.
+pub async fn borrow(handle: &Handle, blobs: Vec<BlobHash>) -> Result<bool, Failure> {
+    let mut has_room = true;
+    let all = blobs.clone();
+    let is_coming =
+        |node: &Node, blob: &BlobHash| node.engine.is_left_out(blob) && super::is_holder_near(node, blob);
+    if handle.with(move |node| all.iter().any(|blob| is_coming(node, blob))).await? {
+        let round = tokio::time::timeout(ROOM_WAIT, to_the_end(round(handle.clone(), blobs.clone()))).await;
+        has_room = !matches!(round, Ok(Ok(false)));
+    }
+    handle.with(move |node| hurry(node, &blobs)).await?;
+    Ok(has_room)
+}
+
+fn hurry(node: &mut Node, blobs: &[BlobHash]) {
+    blobs.iter().for_each(|blob| node.engine.hurry(node.now(), *blob));
+}
+
+/// Runs work as a task, which goes on if its caller is dropped.
+pub(super) async fn to_the_end<T: Send + 'static>(
+    work: impl Future<Output = Result<T, Failure>> + Send + 'static,
+) -> Result<T, Failure> {
+    let broke_off = |_| Failure::new(messages::Code::Internal, "freeing broke off", "please report this");
+    tokio::spawn(Box::pin(work)).await.map_err(broke_off)?
+}
+
+/// Measures and frees once. `asked_for` are files that are to come now. Returns what [`borrow`] does.
+async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure> {
+    let tending = handle.with(|node| node.keep.tending.clone()).await?.lock_owned().await;
+    let blobs = asked_for.clone();
+    let read = move |node: &mut Node| {
+        // They must not make room for each other.
+        let (here, absent): (Vec<_>, Vec<_>) = blobs.into_iter().partition(|blob| node.engine.is_here(blob));
+        hurry(node, &here);
+        let sizes = absent.into_iter().filter_map(|blob| node.engine.stated_size(blob));
+        (Look::at(node), sizes.fold(0, u64::saturating_add))
+    };
+    let (look, needed) = handle.with(read).await?;
+    let blobs = handle.blobs.clone();
+    let measure = move || {
+        let mut tending = tending;
+        (tending.used(&blobs, &look), blobs.room_for_originals(), tending, look)
+    };
+    let (used, on_disk, mut tending, look) = blocking(measure).await;
+    let (stamp, coming) = (look.stamp, look.intake.coming.saturating_add(needed));
+    let will_use = used.saturating_add(coming);
+    let is_too_much = |limit: &u64| will_use > share(*limit, FREE_PERCENT);
+    let excess = look.limit.filter(is_too_much).map_or(0, |limit| will_use - share(limit, FILL_PERCENT));
+    let mut has_room = look.limit.is_none_or(|limit| will_use <= limit);
+    if asked_for.is_empty() {
+        let (limit, told, is_asking_due) = (look.limit, tending.told, tending.asking.is_due(stamp));
+        let tend = move |node: &mut Node| {
+            set_room(node, &look, used, on_disk);
+            let asked = is_asking_due.then(|| node.engine.ask_older_programs(node.now()));
+            (tell_user(node, limit, told), asked)
+        };
+        let asked;
+        (tending.told, asked) = handle.with(tend).await?;
+        if let Some(count) = asked {
+            tending.asking.note_run(stamp, (PAUSE_PER_QUESTION * count as u32).min(PAUSE_MAX));
+        }
+    }
+    let is_disk_short = on_disk <= coming;
+    let is_urgent = needed > 0 && (excess > 0 || is_disk_short);
+    if is_urgent || tending.freeing.is_due(stamp) {
+        let refused = std::mem::take(&mut tending.refused);
+        let plan = move |node: &mut Node| {
+            let began = Instant::now();
+            let spares = choose(node, excess, is_disk_short, &refused);
+            (began.elapsed() * PAUSE_PER_WORK, spares, Freed { refused, ..Freed::default() })
+        };
+        let (least_pause, spares, mut freed) = handle.with(plan).await?;
+        let (began, mut groups) = (Instant::now(), groups(&spares));
+        while began.elapsed() < ROUND_MAX
+            && let Some(group) = groups.next()
+        {
+            free_group(&handle, group, &mut freed).await?;
+        }
+        has_room |= freed.bytes > 0;
+        tending.usage.0 = tending.usage.0.saturating_sub(freed.bytes);
+        tending.freeing.note_run(stamp, least_pause);
+        if groups.next().is_some() {
+            (tending.refused, tending.freeing.idle_pause) = (freed.refused, Duration::ZERO);
+        }
+    }
+    handle.with(move |node| hurry(node, &asked_for)).await?;
+    Ok(has_room)
+}
+
+/// The originals to free now: those that are not kept and not used, and as many more as the limit is passed by.
+fn choose(node: &Node, mut excess: u64, is_disk_short: bool, refused: &BTreeSet<BlobHash>) -> Vec<Spare> {
+    if excess == 0 && !node.engine.may_have_unkept() {
+        return Vec::new();
+    }
+    let (now, copies) = (node.now(), node.keep.limits.copies.into());
+    let mut spares = node.engine.spare_originals(now);
+    spares.retain(|spare| {
+        let is_unneeded = !spare.is_kept && (spare.used_at.is_none() || is_disk_short);
+        let goes = (is_unneeded || excess > 0)
+            && spare.used_at.is_none_or(|at| now >= at + IN_USE_MS)
+            && !refused.contains(&spare.blob)
+            && node.engine.has_provers(&spare.blob, copies);
+        excess = excess.saturating_sub(if goes { spare.size } else { 0 });
+        goes
+    });
+    spares
+}
+
+/// Says once that originals are left out. Returns what has been told.
+fn tell_user(node: &mut Node, limit: Option<u64>, told: (bool, bool)) -> (bool, bool) {
+    let (is_tight, is_disk) = (node.engine.lacks_room_for_any(), node.keep.is_disk_the_limit);
+    if is_tight && is_disk && !told.1 {
+        disk_room::on_originals_left_out(node);
+    }
+    let is_at_limit = is_tight && !is_disk;
+    if let Some(limit) = limit.filter(|_| is_at_limit && !told.0) {
+        let limit = human::bytes(limit);
+        news::warn(
+            node,
+            format!("the limit of {limit} is reached: calotype goes on with previews; see /storage"),
+        );
+    }
+    (told.0 || is_at_limit, is_tight && is_disk)
+}

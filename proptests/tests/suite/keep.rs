@@ -1,0 +1,183 @@
+//! Members free the same originals at once, amid crashes, cuts, full disks, older programs and cheats. No honest last copy may go.
+
+use std::collections::BTreeSet;
+
+use crdt::fact::Role;
+use crdt::id::{AlbumId, BlobHash};
+use engine::{Freeing, Policy, Question, Room, Strategy};
+use proptests::world::{PeerIndex, World, people};
+use rand::Rng as _;
+
+/// It says that it has all files, and cannot prove that. Its disk does not count.
+const CHEAT: PeerIndex = 4;
+const OLDER: PeerIndex = 3;
+
+/// How far a peer is with freeing. Anything may happen between two steps.
+enum Step {
+    Ask,
+    /// The question is on its way.
+    Sent(Question),
+    /// The proofs for these files are on their way back.
+    Answered(Question, Vec<BlobHash>),
+    /// These are still to be deleted, and those have been.
+    Delete(Vec<BlobHash>, Vec<BlobHash>),
+}
+
+fn world_with_photos(seed: u64, people: usize, count: usize) -> (World, AlbumId, Vec<BlobHash>) {
+    let mut world = World::of(seed, people, Strategy::Op);
+    if let Some(older) = world.peers.get_mut(OLDER) {
+        older.is_older = true;
+        world.crash(OLDER);
+        world.start(OLDER);
+    }
+    let album = world.shared_album(Role::Contributor);
+    let names: Vec<String> = (0..count).map(|number| format!("{number}.jpg")).collect();
+    names.iter().for_each(|name| world.add_image(0, album, name));
+    world.settle(album);
+    world.run(2_000);
+    (world, album, names.iter().map(|name| people::blob(name)).collect())
+}
+
+fn keep_previews(world: &mut World, at: PeerIndex, album: AlbumId) {
+    let policy = Policy { previews_only: BTreeSet::from([album]), ..Policy::default() };
+    world.with_engine(at, |engine, now| engine.set_policy(now, policy));
+}
+
+/// Does the shell's part of the next step. Returns `None` when the freeing has ended.
+fn advance(world: &mut World, at: PeerIndex, mut freeing: Freeing, step: Step) -> Option<(Freeing, Step)> {
+    let next = match step {
+        Step::Ask => match world.engine(at).next_question(&mut freeing) {
+            Some(question) => Step::Sent(question),
+            None => Step::Delete(world.engine(at).proven(&freeing), Vec::new()),
+        },
+        Step::Sent(question) => {
+            let prover = world.peers.iter().position(|peer| peer.key() == question.peer).unwrap();
+            assert_ne!(prover, OLDER, "an older program is asked");
+            let peer = &world.peers[prover];
+            let proves = |blob: &&BlobHash| {
+                let vouches =
+                    |it: &engine::Engine| it.vouches_for(world.peers[at].key(), &question.album, blob);
+                prover != CHEAT && peer.disk.blobs.contains(blob) && peer.engine.as_ref().is_some_and(vouches)
+            };
+            let proofs = question.blobs.iter().filter(proves).copied().collect();
+            Step::Answered(question, proofs)
+        }
+        Step::Answered(question, proofs) => {
+            proofs.iter().for_each(|blob| freeing.note_proof(&question, blob));
+            Step::Ask
+        }
+        Step::Delete(mut left, mut deleted) => {
+            let Some(blob) = left.pop() else {
+                world.with_engine(at, |engine, now| engine.end_freeing(now, freeing, &deleted));
+                return None;
+            };
+            world.peers[at].disk.free(&blob);
+            deleted.push(blob);
+            Step::Delete(left, deleted)
+        }
+    };
+    Some((freeing, next))
+}
+
+/// Returns how many copies the three peers that free have deleted in the end.
+fn free_at_random(seed: u64) -> usize {
+    let (mut world, album, blobs) = world_with_photos(seed, 5, 3);
+    let copies = 1 + seed as usize % 2;
+    let mut work: [Option<(Freeing, Step)>; 3] = Default::default();
+    let copies_of =
+        |world: &World, blob| (0..3).filter(|at| world.peers[*at].disk.blobs.contains(blob)).count();
+    (0..3).for_each(|at| keep_previews(&mut world, at, album));
+    for _ in 0..150 {
+        let at = world.rng().gen_range(0..3);
+        if world.peers[at].engine.is_none() {
+            world.start(at);
+            keep_previews(&mut world, at, album);
+        }
+        match world.rng().gen_range(0..40) {
+            0 => {
+                work[at] = None;
+                world.crash(at);
+            }
+            1 => world.partition(&[at]),
+            2 | 3 => world.heal(),
+            4 => world.peers[at].disk.is_full ^= true,
+            5..8 => {
+                let blob = blobs[world.rng().gen_range(0..blobs.len())];
+                world.with_engine(at, |engine, now| engine.hurry(now, blob));
+            }
+            8..14 => world.run(700),
+            _ => {
+                work[at] = match work[at].take() {
+                    Some((freeing, step)) => advance(&mut world, at, freeing, step),
+                    None => {
+                        Some((world.with_engine(at, |it, _| it.begin_freeing(&blobs, copies)), Step::Ask))
+                    }
+                }
+            }
+        }
+        assert!(
+            blobs.iter().all(|blob| copies_of(&world, blob) >= copies),
+            "seed {seed}: a copy too many went"
+        );
+    }
+    let deleted = blobs.iter().map(|blob| 3 - copies_of(&world, blob)).sum();
+    // After a restart all keep everything again.
+    world.end_faults();
+    for at in 0..3 {
+        world.crash(at);
+        world.start(at);
+    }
+    world.settle(album);
+    deleted
+}
+
+#[test]
+fn no_last_copy_goes_whoever_frees_at_whatever_moment() {
+    let deleted: usize = (0..40).map(free_at_random).sum();
+    assert!(deleted > 40, "only {deleted} copies were freed, so little was tested");
+}
+
+#[test]
+fn originals_that_do_not_fit_are_left_out_until_there_is_room() {
+    let (mut world, album, _) = world_with_photos(1, 2, 0);
+    let give_room = |world: &mut World, originals| {
+        let room = Room { originals, previews: u64::MAX };
+        world.with_engine(1, |engine, now| engine.set_room(now, engine.intake().settled, room));
+        world.run(10_000);
+    };
+    give_room(&mut world, 0);
+    let names = ["a", "b", "c", "d", "e"];
+    names.iter().for_each(|name| world.add_image(0, album, name));
+    let here =
+        |world: &World| names.iter().filter(|name| world.engine(1).is_here(&people::blob(name))).count();
+    for (room, count) in [(0, 0), (2 * 300_001 - 1, 1), (2 * 300_001, 3), (u64::MAX, 5)] {
+        give_room(&mut world, room);
+        assert_eq!((here(&world), world.engine(1).pending().0), (count, 0), "with {room} bytes of room");
+        assert_eq!(world.peers[1].disk.blobs.len(), count + names.len(), "all previews are here");
+    }
+}
+
+#[test]
+fn receipts_follow_the_holders_and_outlast_a_restart() {
+    let (mut world, album, _) = world_with_photos(2, 4, 0);
+    keep_previews(&mut world, 1, album);
+    world.add_image(0, album, "a");
+    world.run(10_000);
+    world.with_engine(1, |engine, now| engine.ask_older_programs(now));
+    world.run(2_000);
+    let blob = people::blob("a");
+    let count = |world: &World| world.engine(1).copies_in(world.album(1, album)).count(&blob);
+    assert_eq!(count(&world), 3);
+
+    keep_previews(&mut world, 2, album);
+    world.peers[2].disk.blobs.remove(&blob);
+    world.feed(2, engine::Event::BlobGone { blob });
+    world.run(2_000);
+    assert_eq!(count(&world), 2, "a lost copy does not count");
+
+    let stored = world.with_engine(1, |engine, _| engine.take_receipts(people::AT, true));
+    (0..4).for_each(|at| world.crash(at));
+    world.start(1);
+    world.with_engine(1, |engine, _| stored.iter().for_each(|(key, value)| engine.load_receipts(key, value)));
+    assert_eq!(count(&world), 2);
+}

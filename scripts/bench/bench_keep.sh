@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# Measures homes that keep less than everything. CALOTYPE is the program; it needs namespaces.
+#
+#   bench_keep.sh small [PHOTOS]   an album of 2 GB (625 photos) on a disk of 200 MB, with a limit of 150 MB
+#   bench_keep.sh lists [IMAGES]   /storage and /holders with 100,000 images that two machines have
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+# shellcheck source=/dev/null
+source scripts/lib/machines.sh
+
+share_album() {
+  central_up
+  join_world alice
+  join_world bob
+  does alice create-album trip
+  does alice add-user bob
+  does bob enter-album trip
+}
+
+# best_ms COMMAND…: the quickest of seven runs in bob's home.
+best_ms() {
+  local begun
+  for _ in 1 2 3 4 5 6 7; do
+    begun="$(millis)"
+    does bob "$@"
+    echo $(($(millis) - begun))
+  done | sort -n | sed -n 1p
+}
+
+small() {
+  local limit=150000000 most
+  mkdir "$WORLD/bob"
+  mount -t tmpfs -o size=200000000,mode=0700 small "$WORLD/bob"
+  share_album
+  does bob storage limit 150MB
+  python3 scripts/lib/small_jpegs.py "$WORLD/photos" 1 5472 3648
+  # Bytes behind a JPEG's end make it another file.
+  for ((n = 1; n < $1; n++)); do
+    { cat "$WORLD/photos/picture-00000.jpg" && echo "$n"; } >"$WORLD/photos/$n.jpg"
+  done
+  while sleep 0.1; do df -B1 --output=used "$WORLD/bob" | tail -n 1; done >"$WORLD/used" &
+  PID[watcher]=$!
+  does alice add-image "$WORLD/photos"
+  does bob sync --timeout 10min
+  held "an album of $(du -s -B1MB "$WORLD/photos" | cut -f 1) MB; bob has $(as bob storage | grep -o '"originals_here":[0-9]*' | cut -d : -f 2) originals"
+  does bob rate-image '*' 4
+  does bob filter 1.jpg resize:1024
+  local begun="$SECONDS"
+  does bob export "$WORLD/export" --filter none
+  diff -r "$WORLD/photos" "$WORLD/export" || fail "the export has other files"
+  held "he rates all, filters one, and exports all in $((SECONDS - begun)) s"
+  most="$(sort -n "$WORLD/used" | tail -n 1)"
+  [ "$most" -le "$limit" ] || fail "his home took $most bytes"
+  held "his home took at most $((most / 1000000)) MB"
+  umount -l "$WORLD/bob"
+}
+
+lists() {
+  share_album
+  python3 - "$(picture seed.bmp 1 2 3)" "$WORLD/photos" "$1" <<'END'
+import pathlib, sys
+seed, folder = pathlib.Path(sys.argv[1]).read_bytes(), pathlib.Path(sys.argv[2])
+folder.mkdir()
+for number in range(int(sys.argv[3])):
+    (folder / f"{number}.bmp").write_bytes(seed[:54] + number.to_bytes(4, "big") + seed[58:])
+END
+  does alice add-image "$WORLD/photos"
+  does bob sync --timeout 20min
+  held "storage: $(best_ms storage) ms"
+  held "holders --limit 40: $(best_ms holders --limit 40) ms"
+}
+
+case "${1:-}" in
+  small) small "${2:-625}" ;;
+  lists) lists "${2:-100000}" ;;
+  *) fail "say small or lists" ;;
+esac
