@@ -24,6 +24,7 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "tests"))]
 
+pub mod backup;
 pub mod blobs;
 pub mod checkpoints;
 pub mod db;
@@ -34,6 +35,7 @@ pub use blobs::{
     BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, FsckProgress, FsckReport, ListError, Part,
     PartError, PartInfo, Progress, Room, chunk_count, chunk_list_of, verify_list,
 };
+pub use blobs::{CheckPlace, CheckedSlice};
 pub use checkpoints::CHECKPOINT_BYTES_MAX;
 pub use db::{
     BATCH_BYTES_MAX, BATCH_WRITES_MAX, BadOp, BadValue, CommitError, Db, Done, KEY_BYTES_MAX, KeyValue,

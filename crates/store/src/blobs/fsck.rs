@@ -48,6 +48,11 @@ impl Blobs {
         Ok(report)
     }
 
+    /// The files in `blobs/` that are not blobs.
+    pub fn strays(&self) -> Result<Vec<PathBuf>, BlobError> {
+        list_folder(&self.paths).map(|contents| contents.strays)
+    }
+
     /// Moves a blob to `bad/` after a read found it damaged, so that it can be fetched again. Reads it once more
     /// first, and returns false if it is good by now.
     pub fn set_aside(&self, hash: &Hash) -> Result<bool, BlobError> {

@@ -5,6 +5,7 @@
 //! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs), `room.rs` (free
 //! space) and `fsck.rs` (the search for damage).
 
+mod check;
 mod error;
 mod export;
 mod fsck;
@@ -29,6 +30,7 @@ use parts::OpenParts;
 use paths::{BlobPaths, read_error};
 use serve::ListCache;
 
+pub use check::{CheckPlace, CheckedSlice};
 pub use error::{BlobError, ListError, PartError};
 pub use list::{chunk_count, chunk_list_of, verify_list};
 pub use part::{Part, Progress};

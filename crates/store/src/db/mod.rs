@@ -24,6 +24,7 @@ mod rebuild;
 mod rows;
 mod salvage;
 mod schema;
+pub(crate) mod snapshot;
 mod sqlite;
 mod writer;
 

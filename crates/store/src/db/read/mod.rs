@@ -15,6 +15,8 @@ use rusqlite::Connection;
 
 use crate::db::{ReadError, connect};
 
+pub(super) use verify::verify_all;
+
 /// Most idle connections that are kept for later reads.
 const IDLE_CONNECTIONS_MAX: usize = 4;
 

@@ -15,24 +15,25 @@ const PROBLEMS_MAX: usize = 100;
 impl Db {
     /// Checks every row and the structure of the file. This reads all of it, which takes minutes for gigabytes.
     pub fn verify(&self) -> Result<VerifyReport, ReadError> {
-        self.reader.with_connection(|db| {
-            let mut report = VerifyReport::default();
-            // If the structure of the file is damaged, a scan ends early. `integrity_check` then says where the
-            // damage is.
-            if let Err(e) = verify_ops(db, &mut report) {
-                report.problems.push(format!("ops: {e}"));
-            }
-            if let Err(e) = verify_values(db, &mut report) {
-                report.problems.push(format!("values: {e}"));
-            }
-            let mut check = db.prepare(&format!("PRAGMA integrity_check({PROBLEMS_MAX})"))?;
-            for line in check.query_map([], |row| row.get::<_, String>(0))? {
-                report.problems.extend(Some(line?).filter(|line| line != "ok"));
-            }
-            report.problems.truncate(PROBLEMS_MAX);
-            Ok(report)
-        })
+        self.reader.with_connection(verify_all)
     }
+}
+
+pub(in crate::db) fn verify_all(db: &Connection) -> rusqlite::Result<VerifyReport> {
+    let mut report = VerifyReport::default();
+    // If the structure of the file is damaged, a scan ends early. `integrity_check` then says where the damage is.
+    if let Err(e) = verify_ops(db, &mut report) {
+        report.problems.push(format!("ops: {e}"));
+    }
+    if let Err(e) = verify_values(db, &mut report) {
+        report.problems.push(format!("values: {e}"));
+    }
+    let mut check = db.prepare(&format!("PRAGMA integrity_check({PROBLEMS_MAX})"))?;
+    for line in check.query_map([], |row| row.get::<_, String>(0))? {
+        report.problems.extend(Some(line?).filter(|line| line != "ok"));
+    }
+    report.problems.truncate(PROBLEMS_MAX);
+    Ok(report)
 }
 
 fn verify_ops(db: &Connection, report: &mut VerifyReport) -> rusqlite::Result<()> {

@@ -1,0 +1,162 @@
+//! A *backup*: a folder from which a home can be made again. It has only plain files with short names in lower case, so it
+//! works on exFAT and on other systems.
+//!
+//! ```text
+//! DIR/
+//!   calotype-backup-DEVICE.txt   says whose backup this is, and is its lock
+//!   blobs/xx/HASH                as in a home; a backup only adds to them
+//!   state-NUMBER-SECONDS/        the database, the caller's small files, and checksums.txt
+//!   tmp/                         unfinished files
+//! ```
+//!
+//! The *state* with the highest number counts. A new one is written in `tmp/`, and gets its name only when it and all its blobs
+//! are durable. So a backup that is cut short leaves the earlier one as it was.
+//!
+//! [`NewBackup`] writes, and [`Backup`] reads.
+
+mod checksums;
+mod copy;
+mod read;
+mod write;
+
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::{Hash, files};
+
+pub use copy::{Copied, Flaw, OnProgress};
+pub use read::{Backup, FileState};
+pub use write::NewBackup;
+
+/// Name of the home's database in a state.
+pub const DATABASE: &str = "calotype.db";
+/// The name of the file that marks a backup begins with this, and goes on with the device.
+const MARK_PREFIX: &str = "calotype-backup-";
+
+/// Why a backup could not be made or restored.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    /// The folder holds other things.
+    #[error("{} holds other files and is no backup of calotype", .path.display())]
+    NotABackup {
+        /// The folder.
+        path: PathBuf,
+    },
+    /// The folder is the backup of another device.
+    #[error("{} is the backup of another home", .path.display())]
+    OtherHome {
+        /// The folder.
+        path: PathBuf,
+    },
+    /// No backup into this folder has come to its end.
+    #[error("{} holds no finished backup", .path.display())]
+    Unfinished {
+        /// The folder.
+        path: PathBuf,
+    },
+    /// Another backup or restore has the folder.
+    #[error("another backup or restore works in {}", .path.display())]
+    Busy {
+        /// The folder.
+        path: PathBuf,
+    },
+    /// A database cannot be copied, or its copy is not good.
+    #[error("cannot copy the database {}: {why}", .path.display())]
+    Database {
+        /// The database.
+        path: PathBuf,
+        /// What is wrong.
+        why: String,
+    },
+    /// The disk that is written to is full.
+    #[error("disk full: {} needs about {needed} more bytes", .path.display())]
+    DiskFull {
+        /// What could not be written.
+        path: PathBuf,
+        /// Bytes that are still to be written, as far as known.
+        needed: u64,
+    },
+    /// Anything else that the system says.
+    #[error("{}: {source}", .path.display())]
+    Io {
+        /// The file or folder.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
+}
+
+/// Turns an error of the system at this path into a [`BackupError`]. `needed`: the bytes that are still to be written.
+fn error_at(path: &Path, needed: u64) -> impl Fn(io::Error) -> BackupError + use<> {
+    let path = path.to_path_buf();
+    move |source| match files::is_full(&source) {
+        true => BackupError::DiskFull { path: path.clone(), needed: needed.max(1) },
+        false => BackupError::Io { path: path.clone(), source },
+    }
+}
+
+/// The path of a blob within a home or a backup.
+fn blob_path(hash: &Hash) -> String {
+    let hex = files::hex(hash);
+    format!("blobs/{}/{hex}", &hex[..2])
+}
+
+/// The size of a blob in a home or a backup, if it is there.
+fn blob_size(root: &Path, hash: &Hash) -> Option<u64> {
+    fs::metadata(root.join(blob_path(hash))).ok().filter(fs::Metadata::is_file).map(|about| about.len())
+}
+
+/// The names in a folder, without hidden ones, which file managers leave everywhere.
+fn names_in(folder: &Path) -> Result<Vec<String>, BackupError> {
+    let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
+    let list = || fs::read_dir(folder)?.map(|entry| entry.map(name)).collect::<io::Result<Vec<_>>>();
+    let mut names = list().map_err(error_at(folder, 0))?;
+    names.retain(|name| !name.starts_with('.'));
+    Ok(names)
+}
+
+/// Creates a folder unless it is there. Its rights are not set again, since exFAT refuses that.
+fn make_folder(path: &Path) -> io::Result<()> {
+    match platform::private::folder().create(path) {
+        Err(e) if e.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        other => other,
+    }
+}
+
+/// Opens the file that marks a backup, and locks it with `try_lock`.
+fn lock(
+    folder: &Path,
+    mark: io::Result<File>,
+    try_lock: fn(&File) -> Result<(), TryLockError>,
+) -> Result<File, BackupError> {
+    let mark = mark.map_err(error_at(folder, 0))?;
+    match try_lock(&mark) {
+        Err(TryLockError::WouldBlock) => Err(BackupError::Busy { path: folder.into() }),
+        // Some network disks have no locks.
+        Ok(()) | Err(TryLockError::Error(_)) => Ok(mark),
+    }
+}
+
+/// The name of a state's folder.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct StateName {
+    number: u64,
+    /// When it was made, in seconds since 1970.
+    seconds: u64,
+}
+
+impl StateName {
+    fn parse(name: &str) -> Option<Self> {
+        let (number, seconds) = name.strip_prefix("state-")?.split_once('-')?;
+        Some(StateName { number: number.parse().ok()?, seconds: seconds.parse().ok()? })
+    }
+
+    fn text(self) -> String {
+        format!("state-{}-{}", self.number, self.seconds)
+    }
+
+    fn newest(names: &[String]) -> Option<Self> {
+        names.iter().filter_map(|name| Self::parse(name)).max()
+    }
+}

@@ -1,0 +1,132 @@
+//! Takes the files of a backup out again, and checks each. Nothing is written to the backup.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+use super::checksums::{self, Checksums};
+use super::copy::{Break, Copied, Flaw, OnProgress, copy_blobs, copy_file};
+use super::{BackupError, DATABASE, MARK_PREFIX, StateName, blob_size, error_at, lock, names_in};
+use crate::files::{remove_if_there, unhex};
+use crate::{Hash, Home, sync_user_dir};
+
+/// Bytes of the home's disk that blobs leave free, so that the database can still be opened and written.
+const RESERVE_BYTES: u64 = 4 * 1024 * 1024;
+
+/// How a file of the state was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileState {
+    /// It never was in the backup.
+    Absent,
+    /// It has its checksum, or the list of checksums is damaged.
+    Good,
+    /// It has another checksum, cannot be read, or has vanished.
+    Damaged,
+}
+
+/// A finished backup, opened for reading.
+pub struct Backup {
+    path: PathBuf,
+    mark: String,
+    state: StateName,
+    /// `None` if their file is damaged.
+    checksums: Option<Checksums>,
+    _lock: File,
+}
+
+impl Backup {
+    /// Opens the backup in a folder. No new state can be written while it is open.
+    pub fn open(path: &Path) -> Result<Self, BackupError> {
+        let mark = names_in(path)?.into_iter().find(|name| name.starts_with(MARK_PREFIX));
+        let mark = mark.ok_or_else(|| BackupError::NotABackup { path: path.into() })?;
+        let lock = lock(path, File::open(path.join(&mark)), File::try_lock_shared)?;
+        let state = StateName::newest(&names_in(path)?);
+        let state = state.ok_or_else(|| BackupError::Unfinished { path: path.into() })?;
+        let text = fs::read_to_string(path.join(state.text()).join(checksums::FILE_NAME));
+        let checksums = text.ok().and_then(|text| Checksums::parse(&text, &state.text()));
+        Ok(Backup { path: path.into(), mark, state, checksums, _lock: lock })
+    }
+
+    /// A text that all backups of one device have in common.
+    pub fn mark(&self) -> &str {
+        &self.mark
+    }
+
+    /// When it was made, in seconds since 1970.
+    pub fn seconds(&self) -> u64 {
+        self.state.seconds
+    }
+
+    /// The folder of the state. What is read there directly is not checked.
+    pub fn state_folder(&self) -> PathBuf {
+        self.path.join(self.state.text())
+    }
+
+    /// The name of the list of checksums, if that is damaged.
+    pub fn damaged_checksums(&self) -> Option<&'static str> {
+        self.checksums.is_none().then_some(checksums::FILE_NAME)
+    }
+
+    /// Copies a file of the state durably to `dest`, unless it is damaged.
+    pub fn restore_file(&self, name: &str, dest: &Path) -> Result<FileState, BackupError> {
+        let from = self.state_folder().join(name);
+        let expected = self.checksums.as_ref().and_then(|checksums| checksums.files.get(name));
+        if expected.is_none() && !from.exists() {
+            return Ok(FileState::Absent);
+        }
+        let failed = error_at(dest, fs::metadata(&from).map_or(0, |about| about.len()));
+        let temp = dest.with_extension("restored");
+        let (state, is_kept) = match copy_file(&from, &temp) {
+            Ok(hash) if expected.is_none_or(|expected| *expected == hash) => (Ok(FileState::Good), true),
+            // Most rows of a damaged database can be saved.
+            Ok(_) | Err(Break::Read(_) | Break::Stopped) => (Ok(FileState::Damaged), name == DATABASE),
+            Err(Break::Write(e)) => (Err(failed(e)), false),
+        };
+        if is_kept {
+            fs::rename(&temp, dest)
+                .and_then(|()| dest.parent().map_or(Ok(()), sync_user_dir))
+                .map_err(failed)?;
+        } else {
+            let _ = fs::remove_file(&temp);
+        }
+        state
+    }
+
+    /// Replaces an SQLite database, which nobody may have open. The home's own is also copied if it is damaged.
+    pub fn restore_database(&self, name: &str, dest: &Path) -> Result<FileState, BackupError> {
+        for file in [dest.with_extension("db-wal"), dest.with_extension("db-shm"), dest.into()] {
+            remove_if_there(&file).map_err(error_at(&file, 0))?;
+        }
+        self.restore_file(name, dest)
+    }
+
+    /// Copies the blobs of the state that the home lacks. Small ones come first, so that previews fit on any disk.
+    pub fn restore_blobs(&self, home: &Home, progress: OnProgress<'_>) -> Result<Copied, BackupError> {
+        let hashes = match &self.checksums {
+            Some(checksums) => checksums.blobs.iter().copied().collect(),
+            None => self.all_blobs()?,
+        };
+        let (mut new, mut gone, mut already) = (Vec::new(), Vec::new(), 0);
+        for hash in hashes {
+            match (blob_size(home.path(), &hash), blob_size(&self.path, &hash)) {
+                (Some(_), _) => already += 1,
+                (None, Some(size)) => new.push((hash, size)),
+                (None, None) => gone.push((hash, Flaw::Gone)),
+            }
+        }
+        new.sort_by_key(|(_, size)| *size);
+        let mut copied = copy_blobs((&self.path, home.path()), &new, RESERVE_BYTES, progress)?;
+        // If the disk was pulled out, its files seem gone, but the restore must be run again.
+        names_in(&self.state_folder())?;
+        copied.flawed.extend(gone);
+        Ok(Copied { already, ..copied })
+    }
+
+    fn all_blobs(&self) -> Result<Vec<Hash>, BackupError> {
+        let blobs = self.path.join("blobs");
+        let mut hashes = Vec::new();
+        for folder in names_in(&blobs)?.iter().map(|name| blobs.join(name)).filter(|path| path.is_dir()) {
+            hashes.extend(names_in(&folder)?.iter().filter_map(|name| unhex(name)));
+        }
+        Ok(hashes)
+    }
+}

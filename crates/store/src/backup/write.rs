@@ -1,0 +1,199 @@
+//! Makes a backup, or brings one up to date. The caller adds the databases first and the blobs last: bytes are stored before the
+//! op that names them, so the blobs then cover the copy of the database.
+
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use super::checksums::{self, Checksums};
+use super::copy::{Break, Copied, OnProgress, copy_blobs, copy_file, read_hashed};
+use super::{
+    BackupError, DATABASE, MARK_PREFIX, StateName, blob_path, blob_size, error_at, lock, make_folder,
+    names_in,
+};
+use crate::db::snapshot;
+use crate::files::disk_space;
+use crate::{Hash, Home, Trouble, sync_user_dir};
+
+/// What the file that marks a backup tells a person. The program reads only its name.
+const MARK_TEXT: &str = "This folder is a backup of calotype. It holds secret keys: keep it private.\n\
+                         To get it back: calotype restore-backup FOLDER\n";
+
+/// A backup that is being written. If this is dropped before [`NewBackup::finish`], the earlier state still counts.
+pub struct NewBackup {
+    home: Home,
+    path: PathBuf,
+    checksums: Checksums,
+    _lock: File,
+}
+
+impl NewBackup {
+    /// Begins a backup of a home in a folder that is new, empty, or a backup of the same device. `device` is a short word.
+    pub fn begin(home: &Home, path: &Path, device: &str) -> Result<Self, BackupError> {
+        let failed = error_at(path, 0);
+        make_folder(path).map_err(&failed)?;
+        let (names, mark) = (names_in(path)?, format!("{MARK_PREFIX}{device}.txt"));
+        if !names.is_empty() && !names.contains(&mark) {
+            return Err(match names.iter().any(|name| name.starts_with(MARK_PREFIX)) {
+                true => BackupError::OtherHome { path: path.into() },
+                false => BackupError::NotABackup { path: path.into() },
+            });
+        }
+        let mark = platform::private::file().create(true).truncate(false).open(path.join(mark));
+        let mut mark = lock(path, mark, File::try_lock)?;
+        // Some file systems have no rights; `is_private` tells.
+        let _ = platform::private::close_to_others(path);
+        let tmp = path.join("tmp");
+        let mut prepare = || {
+            if tmp.exists() {
+                fs::remove_dir_all(&tmp)?;
+            }
+            mark.write_all(MARK_TEXT.as_bytes())?;
+            mark.sync_all()?;
+            [path.join("blobs"), tmp.clone(), tmp.join("state")]
+                .iter()
+                .try_for_each(|folder| make_folder(folder))
+        };
+        prepare().map_err(failed)?;
+        Ok(NewBackup { home: home.clone(), path: path.into(), checksums: Checksums::default(), _lock: mark })
+    }
+
+    /// Whether the system keeps other users out of the backup.
+    pub fn is_private(&self) -> bool {
+        fs::metadata(&self.path).is_ok_and(|about| !platform::private::is_open_to_others(&about))
+    }
+
+    fn new_state(&self) -> PathBuf {
+        self.path.join("tmp/state")
+    }
+
+    /// Adds the home's database. A damaged one is refused, so that it does not replace a good one.
+    pub fn add_home_database(&mut self) -> Result<(), BackupError> {
+        let database = self.home.database();
+        self.add_database(DATABASE, &database)?;
+        let why = match snapshot::verify(&self.new_state().join(DATABASE)) {
+            Ok(report) if report.is_clean() => return Ok(()),
+            Ok(_) => "it is damaged".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        Err(BackupError::Database { path: database, why })
+    }
+
+    /// Adds an SQLite database as it is at one moment, while others may write to it.
+    pub fn add_database(&mut self, name: &str, from: &Path) -> Result<(), BackupError> {
+        let to = self.new_state().join(name);
+        let failed = error_at(&self.path, fs::metadata(from).map_or(0, |about| about.len()));
+        let copy = platform::private::file().create_new(true).open(&to).map_err(&failed)?;
+        if let Err((trouble, error)) = snapshot::write(from, &to) {
+            fs::remove_file(&to).map_err(&failed)?;
+            return Err(match trouble {
+                Trouble::NoRoom => failed(io::ErrorKind::StorageFull.into()),
+                _ => BackupError::Database { path: from.into(), why: error.to_string() },
+            });
+        }
+        copy.sync_all().map_err(failed)?;
+        self.note_file(name, &to, read_hashed(&to, &mut |_| Ok(())))
+    }
+
+    /// Adds a small file. Returns false if there is none.
+    pub fn add_file(&mut self, name: &str, from: &Path) -> Result<bool, BackupError> {
+        if !from.is_file() {
+            return Ok(false);
+        }
+        self.note_file(name, from, copy_file(from, &self.new_state().join(name))).map(|()| true)
+    }
+
+    fn note_file(&mut self, name: &str, from: &Path, hash: Result<Hash, Break>) -> Result<(), BackupError> {
+        match hash {
+            Ok(hash) => drop(self.checksums.files.insert(name.into(), hash)),
+            Err(Break::Read(e)) => return Err(error_at(from, 0)(e)),
+            Err(Break::Write(e)) => return Err(error_at(&self.path, 0)(e)),
+            Err(Break::Stopped) => {}
+        }
+        Ok(())
+    }
+
+    /// Reads those of these blobs that the backup has. Damaged ones get another name, so that they are copied again; returns
+    /// how many. `None` if it was stopped.
+    pub fn verify_blobs(&self, blobs: &[Hash], progress: OnProgress<'_>) -> Result<Option<u64>, BackupError> {
+        let sized = blobs.iter().filter_map(|hash| Some((hash, blob_size(&self.path, hash)?)));
+        let sized: Vec<(&Hash, u64)> = sized.collect();
+        let total = sized.iter().map(|(_, size)| size).sum();
+        let (mut done, mut damaged_count) = (0, 0);
+        for (hash, _) in sized {
+            let path = self.path.join(blob_path(hash));
+            let found = read_hashed(&path, &mut |piece| {
+                done += piece.len() as u64;
+                if progress(done, total) { Ok(()) } else { Err(Break::Stopped) }
+            });
+            match found {
+                Ok(found) if found == *hash => continue,
+                Err(Break::Stopped) => return Ok(None),
+                _ => damaged_count += 1,
+            }
+            fs::rename(&path, path.with_extension("damaged")).map_err(error_at(&path, 0))?;
+        }
+        Ok(Some(damaged_count))
+    }
+
+    /// Copies those of the home's blobs, given with their sizes, that the backup lacks. Refuses at once what does not fit.
+    pub fn add_blobs(
+        &mut self,
+        blobs: &[(Hash, u64)],
+        progress: OnProgress<'_>,
+    ) -> Result<Copied, BackupError> {
+        let is_new = |(hash, size): &(Hash, u64)| blob_size(&self.path, hash) != Some(*size);
+        let new: Vec<(Hash, u64)> = blobs.iter().copied().filter(is_new).collect();
+        let new_bytes: u64 = new.iter().map(|(_, size)| size).sum();
+        if let Some(space) = disk_space(&self.path).filter(|space| space.free_bytes < new_bytes) {
+            return Err(BackupError::DiskFull {
+                path: self.path.clone(),
+                needed: new_bytes - space.free_bytes,
+            });
+        }
+        let copied = copy_blobs((self.home.path(), &self.path), &new, 0, progress)?;
+        for (hash, _) in blobs {
+            self.keep_blob(hash);
+        }
+        Ok(Copied { already: (blobs.len() - new.len()) as u64, ..copied })
+    }
+
+    /// Makes a blob a part of the new state, if the backup has it from any time. Returns whether it has.
+    pub fn keep_blob(&mut self, hash: &Hash) -> bool {
+        let is_there = self.checksums.blobs.contains(hash) || blob_size(&self.path, hash).is_some();
+        self.checksums.blobs.extend(is_there.then_some(*hash));
+        is_there
+    }
+
+    /// Makes the new state the one that counts, and deletes earlier ones. `seconds`: the time, since 1970.
+    pub fn finish(self, seconds: u64) -> Result<(), BackupError> {
+        let names = names_in(&self.path)?;
+        let number = StateName::newest(&names).map_or(1, |newest| newest.number.saturating_add(1));
+        let name = StateName { number, seconds }.text();
+        let (text, state) = (self.checksums.text(&name), self.new_state());
+        let commit = || {
+            let mut file =
+                platform::private::file().create_new(true).open(state.join(checksums::FILE_NAME))?;
+            file.write_all(text.as_bytes())?;
+            file.sync_all()?;
+            // Some network disks do not rename a folder with an open file in it.
+            drop(file);
+            sync_user_dir(&state)?;
+            fs::rename(&state, self.path.join(&name))?;
+            sync_user_dir(&self.path)?;
+            self.path.parent().map_or(Ok(()), sync_user_dir)
+        };
+        commit().map_err(error_at(&self.path, text.len() as u64))?;
+        for earlier in names.iter().filter(|name| StateName::parse(name).is_some()) {
+            // If it stays, the next backup tries again.
+            let _ = fs::remove_dir_all(self.path.join(earlier));
+        }
+        Ok(())
+    }
+}
+
+impl Drop for NewBackup {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(self.path.join("tmp"));
+    }
+}
