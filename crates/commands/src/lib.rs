@@ -21,6 +21,7 @@ pub use terminal::Color;
 mod account;
 mod albums;
 pub mod api;
+pub mod backup;
 mod cli;
 mod command;
 pub mod control;

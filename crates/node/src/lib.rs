@@ -15,6 +15,7 @@
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | keeping less than everything | [`keep`] |
+//! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | importing and listing images | `images`: [`import`], [`view`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
@@ -26,10 +27,12 @@
 
 mod access;
 pub mod account;
+pub mod backup;
 pub mod code;
 mod config;
 pub mod control;
 mod discovery;
+mod file_check;
 mod health;
 mod images;
 pub mod keep;

@@ -68,6 +68,7 @@ fn boxed_start(
 async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> Result<RunningNode, Failure> {
     // 1. Open what is on the disk.
     let home = open_home(config.home.clone(), config.lock_wait).await?;
+    crate::backup::refuse_unfinished_restore(&home)?;
     let (db, recovered) =
         Db::open(&home).map_err(|error| error.failure_of("cannot open the home's database"))?;
     tracing::debug!(wal_bytes = recovered.wal_bytes, "database open");
@@ -123,6 +124,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
+    let file_check = tokio::spawn(crate::file_check::run(handle.clone()));
     let central = tokio::spawn(central::run(handle.clone()));
     let lan = tokio::spawn(lan::run(handle.clone()));
     let more_centrals = tokio::spawn(more_centrals::run(handle.clone()));
@@ -139,7 +141,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts, keep],
+        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep],
         loop_beat,
         _watchdog: watchdog,
     })
@@ -181,7 +183,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 8],
+    input_tasks: [JoinHandle<()>; 9],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,

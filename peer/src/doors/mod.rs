@@ -45,6 +45,7 @@ mod perform;
 mod preview;
 mod repeat;
 mod repl;
+mod restore_backup;
 mod script;
 mod serve;
 mod up;
@@ -141,6 +142,10 @@ fn run(words: Vec<OsString>) -> u8 {
         Some(ShellCommand::Apply(flags)) => apply::run(&invocation, &flags),
         Some(ShellCommand::Gallery(flags)) => gallery::run(&invocation, &flags),
         Some(ShellCommand::Fsck(_)) => fsck::run(&invocation),
+        Some(ShellCommand::Backup(flags)) => {
+            oneshot::run_task(&invocation, flags.into_task(&invocation.context(&invocation.flags)))
+        }
+        Some(ShellCommand::RestoreBackup(flags)) => restore_backup::run(&invocation, &flags),
         Some(ShellCommand::Man(flags)) => man_pages::man(&invocation, &flags),
         Some(ShellCommand::Completions(flags)) => man_pages::completions(&invocation, &flags),
         None if std::io::stdin().is_terminal() => Ok(repl::run(&invocation)),

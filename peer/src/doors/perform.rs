@@ -92,6 +92,7 @@ fn is_waited_for_after_interrupt(task: &DoorTask) -> bool {
         // These end early, and keep what is done.
         DoorTask::Ask(
             Request::AddImage(_)
+            | Request::Backup(_)
             | Request::FilterMany(_)
             | Request::Export(_)
             | Request::ExportZip(_)
@@ -236,7 +237,7 @@ async fn ask<T: ReadReply>(
 }
 
 /// Turns a reply into a failure if it says that something was not done, so that scripts notice.
-fn fail_if_incomplete(reply: Reply) -> Result<Reply> {
+pub(super) fn fail_if_incomplete(reply: Reply) -> Result<Reply> {
     // A reply's `shortfall` says which part of the request was not done.
     match reply.as_show().shortfall() {
         None => Ok(reply),

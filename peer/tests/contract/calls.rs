@@ -138,6 +138,8 @@ pub const CALLS: &[Call] = &[
     call("leave-album", &[], &["trip"]),
     call("config", &["show", "--origin"], &["hide"]),
     at("carol", "fsck", Good::Prints(&[]), &["--deep"]),
+    at("carol", "backup", Good::Prints(&["stick"]), &["exported"]),
+    at("erin", "restore-backup", Good::Prints(&["stick"]), &["stick"]),
     at("carol", "up", Good::Serves(&["--user", "carol", "--password-file", "pw"]), &["--user", "dave"]),
     at(
         "carol",

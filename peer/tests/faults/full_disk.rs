@@ -13,7 +13,7 @@ const OWN_MOUNTS: &str = "CALOTYPE_TEST_OWN_MOUNTS";
 
 /// Runs `test` in a world in which bob's home has a disk of 12 MiB, too small for the database's own reserve. Mounting takes a
 /// namespace, so the calling test is started once more in one.
-fn with_small_disk(test: fn(&World)) {
+pub(super) fn with_small_disk(test: fn(&World)) {
     if std::env::var_os(OWN_MOUNTS).is_none() {
         let unshare = || {
             let mut command = Command::new("unshare");
@@ -41,14 +41,14 @@ fn with_small_disk(test: fn(&World)) {
 }
 
 /// Fills bob's disk except for `left` bytes.
-fn fill(world: &World, left: u64) {
+pub(super) fn fill(world: &World, left: u64) {
     let mut file = std::fs::File::create(world.path("bob/filler")).unwrap();
     while file.write_all(&[1; 4096]).is_ok() {}
     file.set_len(file.metadata().unwrap().len() - left).unwrap();
 }
 
 /// Writes `count` different pictures of 480 kB into the folder `photos`.
-fn photos(world: &World, count: u8) {
+pub(super) fn photos(world: &World, count: u8) {
     std::fs::create_dir(world.path("photos")).unwrap();
     for number in 0..count {
         let mut bytes = bitmap(400, 400);

@@ -1,6 +1,7 @@
 //! The program under faults: real processes that are killed, stopped, moved, copied, flooded, lied to and left alone. The
 //! long forms are the same tests with the numbers of their environment variables (docs/internals/reliability.md).
 
+mod backup;
 mod central;
 mod floods;
 mod full_disk;

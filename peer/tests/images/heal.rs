@@ -102,11 +102,6 @@ fn what_rots_is_noticed_where_it_is_read() {
     let world = World::new();
     let mut peers = album(&world);
     let bob = world.home("bob");
-    let busy = bob.run(&["fsck"], "");
-    assert!(
-        busy.code == 1 && busy.err.contains(&peers[1].pid().to_string()),
-        "a node uses the home: {busy:?}"
-    );
     assert_eq!(peers.pop().unwrap().end(), 0);
     let db = world.path("bob/calotype.db");
     let bytes = std::fs::read(&db).unwrap();
@@ -128,4 +123,96 @@ fn what_rots_is_noticed_where_it_is_read() {
     assert_eq!(std::fs::read(&out).unwrap(), world::bmp(1));
     assert_eq!(up.end(), 0);
     assert_eq!(bob.run(&["fsck"], "").code, 0, "all of it was healed");
+}
+
+fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
+    let hash = blake3::hash(bytes).to_hex().to_string();
+    world.path(home).join("blobs").join(&hash[..2]).join(&hash)
+}
+
+#[test]
+fn fsck_works_beside_a_running_node() {
+    let world = World::new();
+    let mut peers = album(&world);
+    let (bob, wanted) = (world.home("bob"), images(&world.path("bob")));
+    assert_eq!(bob.json(&["fsck"])["images"], wanted.len());
+    let rotten = stored_file(&world, "bob", &world::bmp(1));
+    flip(&rotten, 17, 3);
+    std::fs::remove_file(stored_file(&world, "bob", &world::bmp(2))).unwrap();
+    let run = bob.run(&["fsck", "--json"], "");
+    let told: Value = serde_json::from_str(&run.out).unwrap();
+    assert_eq!(
+        (run.code, &told["bad_images"][0]),
+        (1, &rotten.file_name().unwrap().to_str().into()),
+        "{run:?}"
+    );
+    wait_for("both to come again", || (images(&world.path("bob")) == wanted).then_some(()));
+    bob.ok(&["fsck"]);
+
+    // A damaged database is only named, and does not get into a backup.
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let db = world.path("bob/calotype.db");
+    let at = std::fs::read(&db).unwrap().windows(10).position(|name| name == b"image2.bmp").unwrap();
+    flip(&db, at, 0);
+    std::fs::remove_dir_all(world.path("bob/checkpoints")).unwrap();
+    // Alice would send the op again, which mends it.
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let _bob = world.up("bob", &[]);
+    for command in [&["fsck"][..], &["backup", "stick"]] {
+        let run = bob.run(command, "");
+        assert!(run.code == 1 && run.err.contains("is damaged") && run.err.contains("end "), "{run:?}");
+    }
+}
+
+/// Makes the check in spare time begin at once, and store its place after each step.
+const CHECK_AT_ONCE: [(&str, &str); 1] = [("CALOTYPE_TEST_CHECK_MS", "20")];
+
+#[test]
+fn what_nobody_reads_is_checked_in_spare_time_and_healed() {
+    use std::io::BufRead as _;
+    let world = World::new();
+    let mut peers = album(&world);
+    let (bob, wanted) = (world.home("bob"), images(&world.path("bob")));
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    flip(&stored_file(&world, "bob", &world::bmp(1)), 17, 3);
+    let _bob = bob.up_with(&["--user", "bob", "--password-file", "pw"], &CHECK_AT_ONCE);
+    let set_aside = world.path("bob/bad").join(blake3::hash(&world::bmp(1)).to_hex().as_str());
+    wait_for("the check", || set_aside.exists().then_some(()));
+    wait_for("the bytes", || (images(&world.path("bob")) == wanted).then_some(()));
+
+    // Nobody was watching, so the first one who does is told.
+    // One who comes just before the warning is stored misses it, so there are further ones.
+    let (sender, heard) = std::sync::mpsc::channel();
+    let mut watches = Vec::new();
+    let warning = wait_for("the warning", || {
+        let mut watch = bob.command(&["watch"]).stdout(std::process::Stdio::piped()).spawn().unwrap();
+        let mut lines = std::io::BufReader::new(watch.stdout.take().unwrap()).lines().map_while(Result::ok);
+        watches.push(world::Up::not_ready(watch));
+        let sender = sender.clone();
+        std::thread::spawn(move || lines.find(|line| line.contains("damaged")).map(|line| sender.send(line)));
+        heard.recv_timeout(std::time::Duration::from_secs(5)).ok()
+    });
+    assert!(warning.contains("image1.bmp in trip was damaged on this disk"), "{warning}");
+}
+
+#[test]
+fn the_check_goes_on_where_it_was_before_a_restart() {
+    let world = World::new();
+    let bob = world.home("bob");
+    bob.ok(&["register", "bob", "--password-file", "pw"]);
+    let mut files: Vec<PathBuf> = (0..160).map(|n| stored_file(&world, "bob", &[n])).collect();
+    for (n, file) in (0..).zip(&files) {
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, [n]).unwrap();
+    }
+    files.sort();
+    flip(&files[10], 0, 0);
+    let up = bob.up_with(&[], &CHECK_AT_ONCE);
+    wait_for("the first to be found", || (!files[10].exists()).then_some(()));
+    up.kill();
+    flip(&files[0], 0, 0);
+    flip(&files[159], 0, 0);
+    let _up = bob.up_with(&[], &CHECK_AT_ONCE);
+    wait_for("the last to be found", || (!files[159].exists()).then_some(()));
+    assert!(files[0].exists(), "the round began anew");
 }

@@ -6,7 +6,7 @@ mod bring;
 pub mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
-mod exfat;
+pub mod exfat;
 mod finding;
 mod heal;
 mod history;

@@ -23,7 +23,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-use crate::{Color, CommonCommand, apply, central, completions, demo, fsck, gallery, man, up};
+use crate::{Color, CommonCommand, apply, backup, central, completions, demo, fsck, gallery, man, up};
 
 /// Photo albums shared without a cloud: everyone edits, also offline, and all copies agree.
 ///
@@ -161,6 +161,8 @@ pub enum ShellCommand {
     Apply(apply::Apply),
     Gallery(gallery::Gallery),
     Fsck(fsck::Fsck),
+    Backup(backup::Arguments),
+    RestoreBackup(backup::RestoreBackup),
     Man(man::Man),
     Completions(completions::Completions),
 }

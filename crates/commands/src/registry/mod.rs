@@ -149,7 +149,8 @@ commands! {
     prompt: says Prompt answers Prompt(PromptFacts);
     shutdown: says Shutdown;
     apply: answers Applied(ApplyReport);
-    fsck: answers Checked(HomeReport);
+    fsck: says CheckHome answers Checked(HomeReport);
+    backup: asks Backup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
 }
 
 // A command may fail after it did a part of its work: it added 8 of 10 files. Its failure then carries the reply about that part.

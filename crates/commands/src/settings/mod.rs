@@ -20,6 +20,7 @@ use node::watchdog::Pace;
 use node::{CentralChoice, EMBEDDED, StartChoices};
 use serde::Serialize;
 
+pub(crate) use self::file::fits_any_machine;
 pub use self::origin::{Origin, WithOrigin};
 use super::{Color, Replication};
 

@@ -1,5 +1,5 @@
 //! `fsck`: checks all stored bytes in calotype's data folder (the home). This file has the help and shows the report.
-//! `peer/src/doors/fsck.rs` does the work, as no node may run meanwhile.
+//! `peer/src/doors/fsck.rs` asks the node, or does the work itself if none runs.
 
 use node::fsck::HomeReport;
 
@@ -7,14 +7,21 @@ use crate::prelude::*;
 
 /// Check all stored files, and set aside what is damaged
 ///
-/// calotype must not be running meanwhile. Damaged images are moved to the folder bad/, and a damaged database is made
-/// anew from what is good in it; the next start fetches what is missing from other members. Ends with 0 if nothing was
-/// damaged, else with 1.
+/// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
+/// only if it is not, a damaged database is made anew from what is good in it. Ends with 0 if nothing was damaged, else with 1.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype fsck
   calotype --home ~/attic fsck --json")]
 pub struct Fsck {}
+
+pub struct CheckHome {}
+
+impl Command for CheckHome {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        node::fsck::check_running(node, progress_sender).await.map(Reply::Checked)
+    }
+}
 
 impl Show for HomeReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {

@@ -1,16 +1,19 @@
-//! The command `calotype fsck` checks a *home*, a user's data folder, while no node runs in it: every image file, every setting,
-//! and every *op* (signed change to an album). What is damaged is moved away, so that the node misses it at its next start and
-//! fetches it from other members.
+//! The command `calotype fsck` checks a *home*, a user's data folder: every image file, every setting, and every *op* (signed
+//! change to an album). What is damaged is moved away, so that the node misses it and fetches it from other members. [`check`]
+//! does that while no node runs, and [`check_running`] in a running node, which cannot replace its database.
 
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::Duration;
 
-use store::{Blobs, Db, FsckProgress, Home, Write};
+use crdt::id::BlobHash;
+use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
-use crate::explain_home_error;
+use crate::blobs::{blocking, discard_if_damaged};
+use crate::run::Handle;
+use crate::{ProgressSender, explain_home_error, file_check, incarnation};
 use decoder::explain::ExplainedError as _;
-use messages::{Code, Failure};
+use messages::{Code, Failure, Progress};
 
 /// What was checked in a home, and what was wrong.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -58,9 +61,7 @@ pub fn check(
     }
     let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
     let mut report = check_database(&home)?;
-    let images = Blobs::open(&home).fsck(progress).map_err(|error| {
-        Failure::new(Code::Internal, format!("cannot check the images: {error}"), "check the disk")
-    })?;
+    let images = Blobs::open(&home).fsck(progress).map_err(images_failure)?;
     report.images = images.checked;
     report.image_bytes = images.bytes;
     report.bad_images = images.bad.iter().map(store::hex).collect();
@@ -71,8 +72,77 @@ pub fn check(
     Ok(report)
 }
 
+/// Checks the home of a running node. Damage to the database is only reported.
+pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) -> Result<HomeReport, Failure> {
+    let _ = progress_sender.try_send(Progress::new("checking the database", 0, 0, "nothing"));
+    let (db, blobs) = (handle.with(|node| node.db().clone()).await?, handle.blobs.clone());
+    let mut report = HomeReport::default();
+    match blocking(move || db.verify()).await {
+        Ok(database) => {
+            report.bad_ops = database.bad_ops.len() as u64;
+            report.ops = database.ops - report.bad_ops;
+            report.bad_settings = database.bad_values.iter().map(setting_name).collect();
+            report.settings = database.values - database.bad_values.len() as u64;
+            report.problems = database.problems;
+        }
+        Err(error) => report.problems.push(error.to_string()),
+    }
+    let (listed, strays) =
+        blocking(move || Ok((blobs.list()?, blobs.strays()?))).await.map_err(images_failure)?;
+    report.strays = strays.iter().map(|path| path.display().to_string()).collect();
+    let total_bytes = listed.iter().map(|(_, size)| size).sum();
+    for (hash, size) in listed {
+        let (blobs, progress_sender, mut done) =
+            (handle.blobs.clone(), progress_sender.clone(), report.image_bytes);
+        // `None` if the user has stopped the check.
+        let check_blob = move || {
+            let mut place = CheckPlace::default();
+            while !progress_sender.is_closed() {
+                let slice = blobs.check_slice(&hash, &mut place)?;
+                done += slice.bytes;
+                let _ = progress_sender.try_send(Progress::new("checking", done, total_bytes, "bytes"));
+                if slice.is_good.is_some() {
+                    return Ok(slice.is_good);
+                }
+            }
+            Ok(None)
+        };
+        match blocking(check_blob).await {
+            Ok(Some(true)) => {}
+            Ok(Some(false)) => {
+                // In a task of its own, since the command may be dropped between setting it aside and telling the engine.
+                let handle = handle.clone();
+                let discard = tokio::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await });
+                if discard.await.unwrap_or(false) {
+                    report.bad_images.push(store::hex(&hash));
+                } else {
+                    let why = "it seemed damaged, but could not be set aside".to_owned();
+                    report.unreadable.push(UnreadableFile { hash: store::hex(&hash), why });
+                }
+            }
+            Ok(None) => return Ok(HomeReport { stopped: true, ..report }),
+            // It was deleted since it was listed.
+            Err(BlobError::Missing { .. }) => continue,
+            Err(error) => {
+                report.unreadable.push(UnreadableFile { hash: store::hex(&hash), why: error.to_string() })
+            }
+        }
+        (report.images, report.image_bytes) = (report.images + 1, report.image_bytes + size);
+    }
+    file_check::discard_vanished(handle).await?;
+    Ok(report)
+}
+
+fn images_failure(error: BlobError) -> Failure {
+    Failure::new(Code::Internal, format!("cannot check the images: {error}"), "check the disk")
+}
+
+fn setting_name(value: &store::BadValue) -> String {
+    format!("{}/{}", value.space, String::from_utf8_lossy(&value.key))
+}
+
 /// Checks the database, and makes a new one from what is undamaged if something is wrong.
-fn check_database(home: &Home) -> Result<HomeReport, Failure> {
+pub(crate) fn check_database(home: &Home) -> Result<HomeReport, Failure> {
     let mut report = HomeReport::default();
     let verified = match Db::open(home) {
         Ok((db, _)) => db.verify().map_err(|error| error.to_string()),
@@ -99,15 +169,12 @@ fn check_database(home: &Home) -> Result<HomeReport, Failure> {
         error => rebuild_failure(&error),
     })?;
     let (db, _) = Db::open(home).map_err(|error| rebuild_failure(&error))?;
-    // Ops of this device may be lost, and it must not use their numbers again. Without a stored incarnation (a random id in
-    // each op), the next start draws a new one.
-    let forget_incarnation = Write::Delete { space: "node", key: b"incarnation".to_vec() };
-    db.commit_wait(vec![forget_incarnation]).map_err(|error| rebuild_failure(&error))?;
+    // Ops of this device may be lost, and it must not use their numbers again.
+    incarnation::forget(&db).map_err(|error| rebuild_failure(&error))?;
     report.rebuilt = true;
     (report.ops, report.bad_ops) = (rebuilt.ops, rebuilt.lost_ops);
     report.settings = rebuilt.values;
-    let name = |value: &store::BadValue| format!("{}/{}", value.space, String::from_utf8_lossy(&value.key));
-    report.bad_settings = rebuilt.lost_values.iter().map(name).collect();
+    report.bad_settings = rebuilt.lost_values.iter().map(setting_name).collect();
     Ok(report)
 }
 

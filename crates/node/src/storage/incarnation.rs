@@ -7,7 +7,7 @@
 use crdt::id::Incarnation;
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
-use store::{Db, Write};
+use store::{CommitError, Db, Write};
 
 use crate::{explain_read_error, random_bytes};
 
@@ -29,4 +29,9 @@ pub(crate) fn load_incarnation(db: &Db) -> Result<Incarnation, Failure> {
     ];
     db.commit_wait(writes).map_err(|error| error.failure())?;
     Ok(Incarnation(bytes))
+}
+
+/// Makes the next start draw a new incarnation. For a database that may lack ops of this device.
+pub(crate) fn forget(db: &Db) -> Result<(), CommitError> {
+    db.commit_wait(vec![Write::Delete { space: "node", key: b"incarnation".to_vec() }])
 }

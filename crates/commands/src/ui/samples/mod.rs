@@ -3,6 +3,7 @@
 
 use crate::api::*;
 
+mod backup;
 mod codes;
 mod devices;
 mod history;
@@ -551,6 +552,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     ];
     all.extend(devices::replies());
     all.extend(people::replies());
+    all.extend(backup::replies());
     all.extend(look::replies());
     all.extend(stage::replies());
     all.extend(meet::replies());

@@ -1,0 +1,112 @@
+//! `backup`: copies calotype's data folder (the home) into a folder, while calotype runs. `restore.rs` has the way back, and
+//! `node::backup` does the work.
+
+mod restore;
+
+pub use node::backup::{BackupReport, LackingImage, RestoreReport};
+pub use restore::RestoreBackup;
+
+use std::ffi::OsString;
+
+use crate::prelude::*;
+
+/// Most lacking images that are named for one album and reason; `--json` has all.
+const NAMES_SHOWN: usize = 10;
+
+/// Copy your account, albums and images into a folder
+///
+/// calotype may be running meanwhile. The folder must be new, empty, or an earlier backup of this home; then only new images
+/// are copied, and none is deleted. Images whose originals neither this machine nor the backup has are named (exit code 7).
+/// The backup holds your secret keys: keep it private.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype backup /media/stick/calotype
+  calotype backup /media/stick/calotype --verify")]
+pub struct Arguments {
+    /// Folder of the backup
+    pub dir: OsString,
+    /// Also read the images that the backup has, and replace damaged ones
+    #[arg(long)]
+    pub verify: bool,
+}
+
+impl Arguments {
+    pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let home = &context.settings.home.value;
+        // A mistyped --home must not become a home.
+        if !home.join("lock").exists() {
+            let message = format!("{} is not a home folder of calotype", home.display());
+            return Err(Failure::new(Code::NotFound, message, "name the right one with --home"));
+        }
+        let dir = paths::resolve_path(&self.dir, context)?;
+        Ok(DoorTask::Ask(Backup { dir, settings: context.settings.file.clone(), verify: self.verify }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Backup {
+    pub dir: PathBuf,
+    /// The file with the settings; it need not exist.
+    pub settings: PathBuf,
+    pub verify: bool,
+}
+
+impl Command for Backup {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let report =
+            node::backup::make(node, (self.dir, self.settings), self.verify, progress_sender).await?;
+        Ok(Reply::BackedUp(report))
+    }
+}
+
+impl Show for BackupReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let dir = shorten(&self.dir, REASON_COLUMNS);
+        let copied =
+            format!("{} ({})", human::count(self.copied, "file", "files"), human::bytes(self.copied_bytes));
+        if self.stopped {
+            let notes =
+                "run it again to finish; until then only an earlier backup can be restored from there\n"
+                    .into();
+            return Page { out: format!("stopped after copying {copied} to {dir}\n"), notes, next: None };
+        }
+        let mut out = format!("backed up to {dir}: copied {copied}, {} already there\n", self.already);
+        if self.kept > 0 {
+            let kept = human::count(self.kept, "original", "originals");
+            out += &format!("it still has {kept} that this machine no longer has\n");
+        }
+        let mut notes = String::new();
+        if self.damaged > 0 {
+            let damaged = human::count(self.damaged, "file was", "files were");
+            notes +=
+                &format!("{damaged} damaged in the backup, and copied again if possible: check that disk\n");
+        }
+        let mut lacking: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
+        for image in &self.lacking {
+            lacking.entry((&image.album, &image.why)).or_default().push(image.name.clone());
+        }
+        for ((album, why), names) in lacking {
+            let (album, why) = (shorten(album, IMAGE_NAME_COLUMNS), shorten(why, REASON_COLUMNS));
+            notes += &format!("lacking in {album} ({why}): {}\n", human::list_names(&names, NAMES_SHOWN));
+        }
+        if self.has_central == Some(false) {
+            notes +=
+                "the accounts of the built-in central server could not be read, and are not in the backup\n";
+        }
+        notes += match self.private {
+            true => "the backup holds your secret keys: keep it private\n",
+            false => {
+                "the backup holds your secret keys, and this disk lets anybody read them: keep it private\n"
+            }
+        };
+        Page { out, notes, next: None }
+    }
+
+    fn shortfall(&self) -> Option<Failure> {
+        (!self.lacking.is_empty()).then(|| {
+            let lacking = human::count(self.lacking.len() as u64, "original", "originals");
+            let hint = "all else is in it; back up again once they are here, or on a machine that has them";
+            Failure::new(Code::Partial, format!("the backup lacks {lacking}"), hint)
+        })
+    }
+}

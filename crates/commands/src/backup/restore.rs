@@ -1,0 +1,116 @@
+//! `restore-backup`: fills an empty home from a backup. No node may run in it meanwhile, so `peer/src/doors/restore_backup.rs`
+//! calls this directly.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::Path;
+
+use node::backup::{RestoreReport, SETTINGS_IN_HOME};
+
+use crate::prelude::*;
+use crate::settings::{Settings, fits_any_machine};
+
+/// Fill an empty home from a backup
+///
+/// The home then is the device that made the backup, and gets what has happened since from the other members. So do not use
+/// the old home any more. Every file is checked; damaged ones are left out and named (exit code 7). If it is cut short, run it
+/// again.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype restore-backup /media/stick/calotype
+  calotype --home ~/attic restore-backup /media/stick/attic")]
+pub struct RestoreBackup {
+    /// Folder of the backup
+    pub dir: OsString,
+}
+
+impl RestoreBackup {
+    /// `progress` is told the bytes that are done and those in all, and returns false to stop.
+    pub fn restore(
+        dir: &Path,
+        settings: &Settings,
+        progress: &mut dyn FnMut(u64, u64) -> bool,
+    ) -> Result<RestoreReport> {
+        let home = &settings.home.value;
+        let mut report = node::backup::restore(dir, home, &settings.central_dir.value, progress)?;
+        let restored = home.join(SETTINGS_IN_HOME);
+        if !report.stopped && restored.exists() {
+            if put_in_place(&restored, &settings.file) {
+                let _ = fs::remove_file(&restored);
+                report.settings = Some(settings.file.display().to_string());
+            } else {
+                report.unused_settings = Some(restored.display().to_string());
+            }
+        }
+        Ok(report)
+    }
+}
+
+/// Returns whether `file` has the restored settings now. All homes of this user read it, so an existing one stays.
+fn put_in_place(restored: &Path, file: &Path) -> bool {
+    if file.symlink_metadata().is_ok() {
+        return fs::read(file).is_ok_and(|own| fs::read(restored).is_ok_and(|restored| restored == own));
+    }
+    let temp = file.with_extension("restored");
+    let copy = || {
+        file.parent().map_or(Ok(()), fs::create_dir_all)?;
+        fs::copy(restored, &temp)?;
+        fs::File::open(&temp)?.sync_all()?;
+        fs::rename(&temp, file)
+    };
+    fits_any_machine(restored) && copy().is_ok()
+}
+
+impl Show for RestoreReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let path = |path: &str| shorten(path, REASON_COLUMNS);
+        let (home, files) = (path(&self.home), human::count(self.files, "file", "files"));
+        if self.stopped {
+            let notes = "run it again to finish; calotype does not start there until then\n".into();
+            return Page { out: format!("stopped with {files} in {home}\n"), notes, next: None };
+        }
+        let whose =
+            self.user.as_ref().map_or("the".into(), |user| format!("{}'s", shorten(user, USER_NAME_COLUMNS)));
+        let made = shorten(&terminal::time::date_and_time(&self.made), USER_NAME_COLUMNS);
+        let albums = human::count(self.albums, "album", "albums");
+        let mut out = format!("restored {whose} backup of {made} into {home}: {albums}, {files}\n");
+        for (what, place) in
+            [("the built-in central server", &self.central), ("the settings", &self.settings)]
+        {
+            out.extend(place.as_ref().map(|place| format!("also {what}: {}\n", path(place))));
+        }
+        let mut notes = String::new();
+        if let Some(folder) = &self.other_central {
+            notes += &format!(
+                "the built-in central server was not restored, as {} holds another one that is in use\n",
+                path(folder)
+            );
+        }
+        if let Some(file) = &self.unused_settings {
+            notes += &format!("this machine's settings stay; take what you need from {}\n", path(file));
+        }
+        if !self.damaged.is_empty() {
+            notes += &format!("damaged in the backup: {}\n", human::list_names(&self.damaged, 10));
+        }
+        if self.user.is_some() {
+            notes += "this is the same device as the old home: do not run both\n";
+        }
+        Page { out, notes, next: Some("calotype".into()) }
+    }
+
+    fn shortfall(&self) -> Option<Failure> {
+        (!self.stopped && !self.damaged.is_empty()).then(|| {
+            let damaged =
+                human::count(self.damaged.len() as u64, "file of the backup is", "files of the backup are");
+            let hint = match self.user {
+                Some(_) => {
+                    "all else is restored; start calotype: it fetches what is missing from other members"
+                }
+                None => {
+                    "the albums are restored, but not the keys: `calotype recover NAME` with your 24 words"
+                }
+            };
+            Failure::new(Code::Partial, format!("{damaged} damaged"), hint)
+        })
+    }
+}

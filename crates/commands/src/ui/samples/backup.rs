@@ -1,0 +1,63 @@
+//! Sample replies of `backup` and `restore-backup`.
+
+use super::{HASH, HOSTILE_TEXT};
+use crate::api::{BackupReport, LackingImage, Reply, RestoreReport};
+
+/// Each with the heading that it has in the golden texts of the tests.
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let backed_up = BackupReport {
+        dir: "/media/stick/calotype".into(),
+        copied: 24,
+        copied_bytes: 48_100_000,
+        already: 800,
+        has_settings: true,
+        has_central: Some(true),
+        private: true,
+        ..BackupReport::default()
+    };
+    let lacking = |name: &str, why: &str| LackingImage {
+        album: "trip".into(),
+        name: name.into(),
+        hash: HASH.into(),
+        why: why.into(),
+    };
+    let in_part = BackupReport {
+        kept: 3,
+        lacking: vec![
+            lacking("sunset.jpg", "not on this machine"),
+            lacking(HOSTILE_TEXT, "damaged on this machine"),
+        ],
+        damaged: 1,
+        has_central: Some(false),
+        private: false,
+        ..backed_up.clone()
+    };
+    let restored = RestoreReport {
+        home: "/home/alice/attic".into(),
+        user: Some("alice".into()),
+        made: "2026-11-21T08:30:00Z".into(),
+        albums: 2,
+        files: 824,
+        ..RestoreReport::default()
+    };
+    let whole = RestoreReport {
+        central: Some("/home/alice/central".into()),
+        settings: Some("/home/alice/.config/calotype/config.toml".into()),
+        ..restored.clone()
+    };
+    let damaged = RestoreReport {
+        user: None,
+        damaged: vec!["account.json".into(), HASH.into()],
+        other_central: Some("/home/alice/central".into()),
+        unused_settings: Some("/home/alice/attic/config-from-backup.toml".into()),
+        ..restored.clone()
+    };
+    vec![
+        ("backed up", Reply::BackedUp(backed_up.clone())),
+        ("backed up in part", Reply::BackedUp(in_part)),
+        ("backup stopped", Reply::BackedUp(BackupReport { stopped: true, ..backed_up })),
+        ("backup restored", Reply::RestoredBackup(whole)),
+        ("damaged backup restored", Reply::RestoredBackup(damaged)),
+        ("restore of a backup stopped", Reply::RestoredBackup(RestoreReport { stopped: true, ..restored })),
+    ]
+}

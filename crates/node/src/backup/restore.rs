@@ -1,0 +1,159 @@
+//! Fills an empty home from a backup, while no node runs in it.
+//!
+//! The file `restoring` marks the home from the first write to the last. No node starts in such a home, and the same restore may
+//! be run again. The account comes after the database, so a home that has it never writes under the old incarnation.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use decoder::explain::ExplainedError as _;
+use messages::{Code, Failure};
+use serde::{Deserialize, Serialize};
+use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress};
+use store::{Db, Home, PrivateError};
+
+use super::central_files::{self, Outcome};
+use super::{ACCOUNT, HISTORY, SETTINGS, explain};
+use crate::account::Account;
+use crate::run::rfc3339;
+use crate::{explain_home_error, explain_read_error, fsck, incarnation};
+
+/// The file that marks an unfinished restore. It holds the backup's mark.
+const UNFINISHED: &str = "restoring";
+/// Where a restore leaves the backup's settings. The caller decides whether they are used.
+pub const SETTINGS_IN_HOME: &str = "config-from-backup.toml";
+/// How long to wait for another process that is just leaving the home.
+const LOCK_WAIT: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct RestoreReport {
+    pub home: String,
+    /// The account's name; `null` if its file was damaged.
+    pub user: Option<String>,
+    /// When the backup was made.
+    pub made: String,
+    pub albums: u64,
+    /// How many files of images and previews the home has now.
+    pub files: u64,
+    /// Names of the backup's files that are damaged or gone; for images and previews, their hashes.
+    pub damaged: Vec<String>,
+    /// The folder of the built-in central, if that was restored.
+    pub central: Option<String>,
+    /// That folder, if it was left alone because another central is in use there.
+    pub other_central: Option<String>,
+    /// The file with the settings, if they were restored.
+    pub settings: Option<String>,
+    /// The file that has them instead, if they were not put in place.
+    pub unused_settings: Option<String>,
+    /// Whether the user stopped it. Then it has to be run again.
+    pub stopped: bool,
+}
+
+/// Fills the home from the backup in `dir`. `central_dir` is the folder of this machine's built-in central.
+pub fn restore(
+    dir: &Path,
+    home: &Path,
+    central_dir: &Path,
+    progress: OnProgress<'_>,
+) -> Result<RestoreReport, Failure> {
+    let backup = Backup::open(dir).map_err(|error| match error {
+        BackupError::NotABackup { path } => {
+            let message = format!("{} is no backup of calotype", path.display());
+            Failure::new(Code::NotFound, message, "name the folder that was given to `calotype backup`")
+        }
+        error => explain(error),
+    })?;
+    let home = Home::open(home, LOCK_WAIT).map_err(|error| match error {
+        store::HomeError::NotAHome { path } => not_empty(&path),
+        error => explain_home_error(&error),
+    })?;
+    if home.read_private(UNFINISHED).ok().flatten().as_deref() != Some(backup.mark().as_bytes()) {
+        require_empty(&home)?;
+        home.write_private(UNFINISHED, backup.mark().as_bytes()).map_err(explain_private)?;
+    }
+    let mut report = RestoreReport {
+        home: home.path().display().to_string(),
+        made: rfc3339(backup.seconds().saturating_mul(1000)),
+        damaged: backup.damaged_checksums().into_iter().map(str::to_owned).collect(),
+        ..RestoreReport::default()
+    };
+    restore_state(&backup, &home, &mut report)?;
+    let central_name = Some(central_dir.display().to_string());
+    match central_files::restore(&backup, central_dir, &mut report.damaged).map_err(explain)? {
+        Outcome::NotNeeded => {}
+        Outcome::Restored => report.central = central_name,
+        Outcome::OtherInUse => report.other_central = central_name,
+    }
+    let copied = backup.restore_blobs(&home, progress).map_err(explain)?;
+    (report.files, report.stopped) = (copied.files + copied.already, copied.stopped);
+    report.damaged.extend(copied.flawed.iter().map(|(hash, _)| store::hex(hash)));
+    if !report.stopped {
+        home.remove_private(UNFINISHED).map_err(explain_private)?;
+    }
+    Ok(report)
+}
+
+/// Restores the database and the small files.
+fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Result<(), Failure> {
+    let in_home = |name: &str| -> PathBuf { home.path().join(name) };
+    Account::remove(home)?;
+    let database = backup.restore_database(DATABASE, &in_home(DATABASE)).map_err(explain)?;
+    // This keeps what is good of a damaged one, and refuses one of a newer calotype.
+    let was_rebuilt = fsck::check_database(home)?.rebuilt;
+    if was_rebuilt || database != FileState::Good {
+        report.damaged.push(DATABASE.into());
+    }
+    let (db, _) = Db::open(home).map_err(|error| error.failure())?;
+    // The old home may have written on. The new file may even have its disk and inode, and so not look like a copy.
+    incarnation::forget(&db).map_err(|error| error.failure())?;
+    report.albums = db.albums().map_err(explain_read_error)?.len() as u64;
+    for (name, new_name) in [(SETTINGS, SETTINGS_IN_HOME), (HISTORY, HISTORY), (ACCOUNT, ACCOUNT)] {
+        match backup.restore_file(name, &in_home(new_name)).map_err(explain)? {
+            FileState::Good => {}
+            FileState::Absent if name != ACCOUNT => {}
+            FileState::Absent | FileState::Damaged => report.damaged.push(name.into()),
+        }
+    }
+    match Account::load(home) {
+        Ok(account) => report.user = account.map(|account| account.name),
+        Err(_) => {
+            Account::remove(home)?;
+            report.damaged.push(ACCOUNT.into());
+        }
+    }
+    Ok(())
+}
+
+/// A home in which calotype has run, but which has no account and no album, counts as empty.
+fn require_empty(home: &Home) -> Result<(), Failure> {
+    let has_no_albums = || Db::open(home).is_ok_and(|(db, _)| db.albums().is_ok_and(|ids| ids.is_empty()));
+    let has = |name: &str| home.path().join(name).exists();
+    match !has(ACCOUNT) && !has(UNFINISHED) && (!has(DATABASE) || has_no_albums()) {
+        true => Ok(()),
+        false => Err(not_empty(home.path())),
+    }
+}
+
+fn not_empty(home: &Path) -> Failure {
+    let message = format!("the home {} is not empty, and a restore replaces nothing", home.display());
+    Failure::new(Code::Exists, message, "move that folder away, or name a new one with --home")
+}
+
+fn explain_private(error: PrivateError) -> Failure {
+    let code = if matches!(error, PrivateError::DiskFull { .. }) { Code::DiskFull } else { Code::Internal };
+    Failure::new(code, error.to_string(), "check the disk and run it again")
+}
+
+/// A node in a home that is half restored would hide that photos are missing.
+pub(crate) fn refuse_unfinished_restore(home: &Home) -> Result<(), Failure> {
+    let mark = home.path().join(UNFINISHED);
+    if !mark.exists() {
+        return Ok(());
+    }
+    let message = format!("the restore of a backup into {} is not finished", home.path().display());
+    let hint = format!(
+        "run `calotype restore-backup DIR` again; or delete {} to go on with what is there",
+        mark.display()
+    );
+    Err(Failure::new(Code::Damaged, message, hint))
+}

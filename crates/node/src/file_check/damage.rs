@@ -1,0 +1,87 @@
+//! Acts on a stored file that the check has found damaged or gone, and tells the user. If nobody watches the news, the warning
+//! is stored for the next prompt or `watch`.
+
+use crdt::id::BlobHash;
+use engine::Event;
+use messages::{Failure, News};
+use serde::{Deserialize, Serialize};
+use store::BlobError;
+
+use super::{SPACE, stored};
+use crate::blobs::{blocking, discard_if_damaged};
+use crate::news;
+use crate::run::{Handle, Node};
+
+const UNTOLD_KEY: &[u8] = b"untold";
+
+/// The warnings that nobody has seen.
+#[derive(Default, Serialize, Deserialize)]
+struct Untold {
+    count: u64,
+    last: String,
+}
+
+/// Sets a file aside, if a second reading finds it damaged too.
+pub(super) async fn discard(handle: &Handle, blob: BlobHash) {
+    if discard_if_damaged(handle, blob).await {
+        handle.enqueue(move |node| warn(node, blob, "was damaged on this disk", FETCHED_AGAIN));
+    }
+}
+
+const FETCHED_AGAIN: &str = "it is fetched again from a member who has it";
+
+pub(super) fn report_unreadable(handle: &Handle, blob: BlobHash, error: BlobError) {
+    handle.enqueue(move |node| warn(node, blob, &format!("cannot be read ({error})"), "check the disk"));
+}
+
+/// Gives up the files of albums that count as here, although something has deleted them.
+pub(crate) async fn discard_vanished(handle: &Handle) -> Result<(), Failure> {
+    let list_here = |node: &mut Node| {
+        let named = node.engine.albums().flat_map(|album| album.blobs()).map(|(blob, _)| blob);
+        named.filter(|blob| node.engine.is_here(blob)).collect::<Vec<_>>()
+    };
+    let (here, blobs) = (handle.with(list_here).await?, handle.blobs.clone());
+    let vanished = blocking(move || here.into_iter().filter(|blob| !blobs.has(&blob.0)).collect::<Vec<_>>());
+    for blob in vanished.await {
+        let give_up = move |node: &mut Node| {
+            // It may have been freed, or have come again, meanwhile.
+            if node.engine.is_here(&blob) && !node.handle.blobs.has(&blob.0) {
+                node.feed(Event::BlobGone { blob });
+                warn(node, blob, "has vanished from this disk", FETCHED_AGAIN);
+            }
+        };
+        handle.with(give_up).await?;
+    }
+    Ok(())
+}
+
+fn warn(node: &Node, blob: BlobHash, what: &str, next: &str) {
+    let text = format!("{} {what}; {next}", describe(node, blob));
+    if !node.handle.has_watchers() {
+        let count = stored::<Untold>(node, UNTOLD_KEY).count + 1;
+        node.put_json(SPACE, UNTOLD_KEY, &Untold { count, last: text.clone() });
+    }
+    news::warn(node, text);
+}
+
+fn describe(node: &Node, blob: BlobHash) -> String {
+    let Some(album) = node.engine.albums().find(|album| album.names_blob(&blob)) else {
+        return format!("the stored file {}", terminal::human::short_id(&blob.hex()));
+    };
+    match album.images_of_blob(&blob).first() {
+        Some(image) => format!("{} in {}", image.name, album.name()),
+        None => format!("a preview in {}", album.name()),
+    }
+}
+
+/// Called when somebody begins to watch the news.
+pub(crate) fn tell_untold(node: &Node) {
+    let Untold { count, last } = stored(node, UNTOLD_KEY);
+    let text = match count {
+        0 => return,
+        1 => format!("while you were away: {last}"),
+        _ => format!("while you were away: {last}. Other files were affected too, so check the disk"),
+    };
+    node.delete(SPACE, UNTOLD_KEY);
+    news::report(node, None, News::Warning { text });
+}
