@@ -10,7 +10,7 @@ use filters::{FilterError, RecipeError};
 use store::{BlobError, CommitError, OpenError};
 
 use crate::DecodeError;
-pub use crate::read_file::read_file;
+pub use crate::read_file::{read_failure, read_file, read_head, read_picture_file};
 use messages::{Code, Failure};
 
 /// An error with a code and a remedy.

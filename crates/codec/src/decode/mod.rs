@@ -17,7 +17,7 @@ mod types;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use filters::Raster;
+use filters::{Raster, Samples};
 
 use crate::media::Media;
 use crate::{CodecError, jpeg, orient};
@@ -68,6 +68,29 @@ pub fn decode(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
 pub fn decode_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
     let media = sniff(bytes, limits)?;
     catch_panics(media, || Opened::new(Purpose::Preview, media, bytes, limits)?.decode())
+}
+
+/// As [`decode_for_preview`], but a large ordinary JPEG without any fault comes out at a quarter of its width and height. The size
+/// and the pixels may change with any release of this program.
+pub fn check_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
+    /// The quarter must be larger than a preview by a half, so that scaling it down smooths its edges.
+    const SIDE_MIN: u32 = 6 * crate::PREVIEW_SIDE_MAX;
+    let media = sniff(bytes, limits)?;
+    catch_panics(media, || {
+        let opened = Opened::new(Purpose::Preview, media, bytes, limits)?;
+        if let Reader::Jpeg(jpeg, jpeg::Headers { size, channels, .. }) = opened.reader
+            && size.0.max(size.1) >= SIDE_MIN
+            && !opened.probe.only_small
+            && let Some(samples) = jpeg::baseline_decoder::decode_quarter(jpeg, size)
+        {
+            let (width, height) = (size.0.div_ceil(4), size.1.div_ceil(4));
+            let stored = Raster { width, height, channels, samples: Samples::U8(samples) };
+            let Opened { probe, metadata, notes, .. } = opened;
+            let raster = orient::turn_upright(stored, probe.orientation);
+            return Ok(Decoded { raster, probe, damaged: None, notes, metadata });
+        }
+        opened.decode()
+    })
 }
 
 /// Decodes a file just well enough for [`preview()`](crate::preview()): a large JPEG at a half, a quarter or an eighth of its

@@ -14,7 +14,7 @@ use crate::heif::Heif;
 /// The id of a `uuid` box with XMP (XMP part 3, §1.2.7).
 const XMP_UUID: [u8; 16] = *b"\xbe\x7a\xcf\xcb\x97\xa9\x42\xe8\x9c\x71\x99\x94\x91\xe3\xaf\xac";
 /// Boxes that hold further boxes, which may tell the location.
-const HOLDERS: [&[u8; 4]; 6] = [b"moov", b"trak", b"mdia", b"udta", b"moof", b"traf"];
+pub(crate) const HOLDERS: [&[u8; 4]; 6] = [b"moov", b"trak", b"mdia", b"udta", b"moof", b"traf"];
 /// Boxes that players need, and those with pictures and sound. They are never changed, even if some bytes look like a location.
 const NEEDED_BOXES: [&[u8; 4]; 22] = [
     b"ftyp", b"mdat", b"free", b"skip", b"wide", b"mvhd", b"tkhd", b"mdhd", b"minf", b"edts", b"tref",

@@ -42,6 +42,7 @@ use crate::exif::Exif;
 use crate::media::Media;
 use crate::undecoded::UndecodedMedia;
 
+pub(crate) use boxed::HOLDERS;
 pub(crate) use photoshop::{resource, without_data_sets};
 
 /// How deep pictures within the metadata of pictures are searched.
@@ -204,7 +205,7 @@ fn find(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
 }
 
 /// The readable beginning of a name that a file gives, 20 characters at most.
-fn readable(name: &[u8]) -> String {
+pub(crate) fn readable(name: &[u8]) -> String {
     let letters = name.iter().take_while(|byte| matches!(byte, b' '..=b'~')).take(20);
     letters.map(|byte| char::from(*byte)).collect::<String>().trim().to_owned()
 }

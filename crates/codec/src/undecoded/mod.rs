@@ -6,6 +6,7 @@
 
 mod film;
 mod jpeg_xl;
+mod outline;
 
 use crate::boxes::boxes;
 use crate::error::CodecError;
@@ -15,6 +16,7 @@ use crate::moment::Moment;
 use crate::xmp;
 use film::probe_film;
 use jpeg_xl::probe_jpeg_xl;
+pub use outline::{FilmChanges, FilmOutline};
 
 /// The types of files that are stored without being decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -72,6 +74,11 @@ impl UndecodedMedia {
     /// The name people use: `video (MP4)`.
     pub const fn name(self) -> &'static str {
         self.names()[2]
+    }
+
+    /// Whether it is a type of video.
+    pub const fn is_film(self) -> bool {
+        matches!(self, UndecodedMedia::Mp4 | UndecodedMedia::Mov)
     }
 
     /// The type of file for a media type, if it is one of these.

@@ -5,6 +5,7 @@
 mod common;
 mod corpus;
 mod files;
+mod imports;
 mod kinds;
 mod mutations;
 mod phones;

@@ -65,7 +65,7 @@ pub(super) fn send_picture(
     {
         return Ok(());
     }
-    let decode = if must_be_whole { codec::decode } else { codec::decode_for_preview };
+    let decode = if must_be_whole { codec::decode } else { codec::check_for_preview };
     let decoded = match decode(&file, &limits.codec) {
         Ok(decoded) => decoded,
         Err(error) => return stdout.write_all(&error_frame(error)),

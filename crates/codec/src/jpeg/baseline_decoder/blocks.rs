@@ -76,6 +76,11 @@ impl ComponentRow {
         (&mut self.groups[group], x % LANES, &mut self.ends[group])
     }
 
+    /// The groups of each row of blocks.
+    pub fn rows_of_groups(&mut self) -> impl Iterator<Item = &mut [Blocks]> {
+        self.groups.chunks_mut(self.groups_across)
+    }
+
     /// Writes the samples of all blocks row by row, and sets their coefficients to 0.
     pub fn write_samples(&mut self, component: &Component, samples: &mut [u8]) {
         write_samples(self, component, samples);

@@ -90,7 +90,7 @@ pub(super) fn interpolate(nearest: u8, next: u8) -> u8 {
 /// Red, green and blue in the lowest three bytes, by the formula of JFIF 1.02 with 14 bits after the point. The constants are
 /// those of zune-jpeg (`color_convert/scalar.rs`).
 #[inline(always)]
-fn to_rgb(luma: u8, blue: u8, red: u8) -> u32 {
+pub(super) fn to_rgb(luma: u8, blue: u8, red: u8) -> u32 {
     const ROUNDING: i32 = (1 << 13) - 1;
     let (blue, red) = (i32::from(blue) - 128, i32::from(red) - 128);
     let color = |chroma: i32| (i32::from(luma) + ((chroma + ROUNDING) >> 14)).clamp(0, 255) as u32;

@@ -12,6 +12,7 @@
 //! | `row_queue` | hands a row of coefficients from one thread to the other |
 //! | `blocks`, `transform` | hold the coefficients of a row, and make samples of them |
 //! | `pixels`, `colors` | make pixels of the samples |
+//! | `quarter` | in place of the last two steps: makes a smaller picture for a preview |
 //!
 //! Codes have different lengths, so only one thread can read them. It is about as busy with that as another one is with all the
 //! rest.
@@ -22,6 +23,7 @@ mod colors;
 mod headers;
 mod huffman;
 mod pixels;
+mod quarter;
 mod row_queue;
 mod scan;
 mod transform;
@@ -32,6 +34,7 @@ use std::thread;
 use blocks::BlockRow;
 use headers::Picture;
 use pixels::PixelWriter;
+pub(crate) use quarter::decode_quarter;
 use row_queue::{CloseOnDrop, RowQueue};
 use scan::ScanReader;
 
