@@ -45,14 +45,16 @@ pub(crate) async fn read(
     max: usize,
     progress: Duration,
 ) -> Result<ReadItem, FrameError> {
-    read_while(io, max, progress, || false).await
+    read_while(io, max, progress, Vec::new(), || false).await
 }
 
-/// As [`read`], but each time that no piece has come for `progress`, `may_wait` says whether to wait that long again.
+/// As [`read`], but each time that no piece has come for `progress`, `may_wait` says whether to wait that long again. A
+/// frame that is no longer than `spare` is read into that.
 pub(crate) async fn read_while(
     io: &mut (impl AsyncRead + Unpin),
     max: usize,
     progress: Duration,
+    mut spare: Vec<u8>,
     mut may_wait: impl FnMut() -> bool,
 ) -> Result<ReadItem, FrameError> {
     let mut length_bytes = [0; 4];
@@ -68,6 +70,14 @@ pub(crate) async fn read_while(
     let length = usize::try_from(claimed_length).unwrap_or(usize::MAX);
     if length > max {
         return Err(FrameError::Oversized(claimed_length));
+    }
+    if length <= spare.len() {
+        spare.truncate(length);
+        let mut filled = 0;
+        while filled < length {
+            filled += next_piece(io.read(&mut spare[filled..]), progress, &mut may_wait).await?;
+        }
+        return Ok(ReadItem::Frame(spare));
     }
     let mut frame = Vec::new();
     while frame.len() < length {

@@ -114,9 +114,16 @@ pub struct Replies {
     throttle: Arc<Throttle>,
     /// When the last long frame is paid for. The next one is not read before.
     paid_at: Option<Instant>,
+    /// A frame that was given back.
+    spare: Vec<u8>,
 }
 
 impl Replies {
+    /// Gives a frame back, so that the next one needs no new memory.
+    pub fn reuse(&mut self, frame: Vec<u8>) {
+        self.spare = frame;
+    }
+
     /// The next reply frame; `None` after the peer's end mark. After an error there is nothing more. If you stop reading, 256 KiB
     /// wait in our memory, and then the peer waits too, for at most 30 s. If the peer sends nothing for 30 s, the answer ends
     /// with [`RequestError::Stalled`], unless other bytes of the link arrive meanwhile: on a narrow line it waits behind those.
@@ -135,8 +142,15 @@ impl Replies {
             let is_busy = count - std::mem::replace(&mut last_count, count) >= limits::BUSY_LINK_BYTES;
             is_busy && count - first_count <= limits::AHEAD_BYTES_MAX
         };
-        match frame::read_while(stream, limits::REQUEST_FRAME_BYTES_MAX, self.progress, is_behind_others)
-            .await
+        let spare = std::mem::take(&mut self.spare);
+        match frame::read_while(
+            stream,
+            limits::REQUEST_FRAME_BYTES_MAX,
+            self.progress,
+            spare,
+            is_behind_others,
+        )
+        .await
         {
             Ok(frame::ReadItem::Frame(frame)) => {
                 let paid_at = self.throttle.count(frame.len());
@@ -189,5 +203,6 @@ pub(crate) async fn send_request(
         meter: link.meter().clone(),
         throttle,
         paid_at: None,
+        spare: Vec::new(),
     })
 }

@@ -36,7 +36,7 @@ impl Victim for Node {
 }
 
 /// A TLS connection to a net, without yamux.
-pub(super) async fn tls(n: u8, to: &impl Victim) -> TlsStream<TcpStream> {
+pub(super) async fn tls(n: u8, to: &impl Victim) -> TlsStream<tokio::io::BufReader<TcpStream>> {
     let tcp = TcpStream::connect(to.address()).await.unwrap();
     let secure = TlsEndpoint::new(&device(n)).unwrap();
     secure.dial_tls(tcp, to.key()).await.unwrap()

@@ -26,8 +26,11 @@ use crate::limits;
 type Carrier<T> = Compat<BufWriter<Metered<T>>>;
 
 /// Size of the buffer for writing. yamux writes the head and the body of a frame one after the other; the buffer joins them, so
-/// that they become one TLS record.
-const WRITE_BUFFER_BYTES: usize = 16 * 1024;
+/// that they take one call of the system.
+const WRITE_BUFFER_BYTES: usize = 64 * 1024;
+/// Longest body of a frame. With its head of 12 bytes it fits into the buffer. On a narrow line the pacer hands
+/// over shorter pieces.
+const FRAME_BODY_BYTES_MAX: usize = WRITE_BUFFER_BYTES - 16;
 /// Most requests for new streams that wait for the link's task.
 const OPEN_QUEUE_MAX: usize = 16;
 /// How long a closing link may take to flush.
@@ -154,6 +157,7 @@ impl Link {
         let mut config = yamux::Config::default();
         // yamux gives each stream a fixed first window, which `WINDOW_BYTES` must equal, and lets windows grow into what the
         // total has beyond these. A total of exactly streams × window leaves nothing to grow into, so `WindowBudget` holds.
+        config.set_split_send_size(FRAME_BODY_BYTES_MAX);
         config.set_max_num_streams(limits::STREAMS_MAX);
         config.set_max_connection_receive_window(Some(limits::STREAMS_MAX * limits::WINDOW_BYTES));
         let mode = match role {

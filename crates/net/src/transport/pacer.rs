@@ -17,7 +17,8 @@ const WINDOW_MIN: f64 = 1.5 * REPORT_BYTES as f64;
 const WINDOW_MAX: f64 = 64.0 * 1024.0 * 1024.0;
 /// Bytes by which each window grows in a round trip besides, so that the links of one line come to equal shares.
 const SHARE_BYTES: f64 = 1024.0;
-const PIECE_BYTES_MAX: u64 = 64 * 1024;
+/// A piece fits into one of yamux's frames.
+const PIECE_BYTES_MAX: u64 = 56 * 1024;
 /// The shortest time is forgotten after once or twice this many milliseconds, since clocks drift and routes change.
 const BASE_MS: u64 = 120_000;
 

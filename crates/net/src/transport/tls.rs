@@ -13,6 +13,7 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{AlwaysResolvesServerRawPublicKeys, NoServerSessionStorage};
 use rustls::sign::CertifiedKey;
 use rustls::{CertificateError, ClientConfig, DistinguishedName, Error, ServerConfig, SignatureScheme};
+use tokio::io::BufReader;
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
@@ -61,7 +62,7 @@ impl TlsEndpoint {
         tcp: TcpStream,
         window_budget: &WindowBudget,
     ) -> Result<Link, TransportError> {
-        let tls = TlsAcceptor::from(self.server_config.clone()).accept(tcp).await?;
+        let tls = TlsAcceptor::from(self.server_config.clone()).accept(buffered(tcp)).await?;
         let state = tls.get_ref().1;
         let remote = remote_key(state.peer_certificates()).ok_or(TransportError::Key)?;
         if state.alpn_protocol() != Some(ALPN) {
@@ -85,7 +86,7 @@ impl TlsEndpoint {
         &self,
         tcp: TcpStream,
         peer: PublicKey,
-    ) -> Result<TlsStream<TcpStream>, TransportError> {
+    ) -> Result<TlsStream<BufReader<TcpStream>>, TransportError> {
         let verifier = Arc::new(Verifier { provider: self.provider.clone(), expected_key: Some(peer) });
         let mut client_config = ClientConfig::builder_with_provider(self.provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
@@ -98,13 +99,18 @@ impl TlsEndpoint {
         client_config.enable_sni = false;
         // The library demands a server name, but raw keys have none. Without SNI it is never sent.
         let name = ServerName::try_from("calotype").map_err(std::io::Error::other)?;
-        let tls = TlsConnector::from(Arc::new(client_config)).connect(name, tcp).await?;
+        let tls = TlsConnector::from(Arc::new(client_config)).connect(name, buffered(tcp)).await?;
         let state = tls.get_ref().1;
         if remote_key(state.peer_certificates()) != Some(peer) {
             return Err(TransportError::Key);
         }
         if state.alpn_protocol() == Some(ALPN) { Ok(tls) } else { Err(TransportError::Protocol) }
     }
+}
+
+/// rustls reads 4 KiB at a time, which would take 64 calls of the system for a chunk.
+fn buffered(tcp: TcpStream) -> BufReader<TcpStream> {
+    BufReader::with_capacity(64 * 1024, tcp)
 }
 
 fn remote_key(certificates: Option<&[CertificateDer<'_>]>) -> Option<PublicKey> {
