@@ -79,11 +79,15 @@ pub const FETCH_RETRY_MS: u64 = 10_000;
 
 /// Bytes of a chunk of a blob.
 pub const CHUNK_BYTES: u64 = 256 * 1024;
-/// Most chunks of a blob that is fetched from several peers.
-pub const CHUNKS_MAX: u32 = 1_024;
+/// Most chunks of a blob: 64 GiB.
+pub const CHUNKS_MAX: u32 = 262_144;
+/// Most pieces of a blob. A piece is as many chunks as this needs, a power of two.
+pub const PIECES_MAX: u32 = 1_024;
+/// Longest blob that older programs take, in bytes. They take a longer one for wrong bytes, and blame its sender.
+pub const OLDER_BLOB_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// Most chunks that one fetch asks for. Each may be a run of its own.
 pub const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
-/// The rarest chunks are chosen among about this many, those of the next blobs in the queue.
+/// The rarest pieces are chosen among about this many, those of the next blobs in the queue.
 pub(crate) const CHOICE_CHUNKS: usize = 128;
 /// Of chunks that only one peer has, so many for each other linked device are enough to choose from.
 pub(crate) const CHOICE_CHUNKS_PER_RIVAL: usize = 6;

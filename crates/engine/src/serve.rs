@@ -78,9 +78,12 @@ impl Engine {
                 self.answer(call, peer, kind, frames);
             }
             Call::Have { blobs, .. } => {
-                let are_here: Vec<bool> = blobs.iter().map(|blob| self.serves(album, blob)).collect();
                 let is_declined = |blob| album.names_blob(blob) && self.is_left_out(blob);
                 let declined: Vec<bool> = blobs.iter().map(is_declined).collect();
+                let are_here: Vec<bool> = blobs
+                    .iter()
+                    .map(|blob| self.serves(album, blob) && self.takes_blob(&peer, album, blob))
+                    .collect();
                 let more = blobs
                     .into_iter()
                     .filter(|it| album.names_blob(it) && self.transfer.has_chunks_to_tell(it));
@@ -106,12 +109,14 @@ impl Engine {
                 self.outbox.push_fenced(Action::ServeBlobs { call, peer, blobs: served_blobs });
             }
             // A large blob takes two requests: `Chunks` for the list of its chunks, then `Blob` for some of them.
-            Call::Chunks { blob, .. } | Call::Blob { blob, .. } if !self.serves_chunks(album, &blob) => {
+            Call::Chunks { blob, .. } | Call::Blob { blob, .. }
+                if !self.serves_chunks(album, &blob) || !self.takes_blob(&peer, album, &blob) =>
+            {
                 self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
             }
             Call::Chunks { blob, .. } => self.outbox.push_fenced(Action::ServeList { call, peer, blob }),
             Call::Blob { blob, chunks, .. } => {
-                self.transfer.note_given(id, blob, &chunks);
+                self.transfer.note_given(album, blob, &chunks);
                 self.outbox.push_fenced(Action::ServeChunks { call, peer, blob, chunks });
             }
         }

@@ -2,18 +2,22 @@
 //!
 //! The rarest chunks are fetched first. A device with the only copy of a blob tells which chunks it has given out, and these count
 //! as less rare at once. So it sends each chunk about once, and the members pass them on (as BitTorrent's super-seeding, BEP 16).
+//!
+//! Peers tell and choose by `pieces`, and a fetch takes some chunks of the chosen ones.
 
 use std::collections::BTreeMap;
 
+use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use rand::Rng;
 
 use super::holder::{Holder, State};
 use super::named::Class;
+use super::pieces::Pieces;
 use super::window::{Share, Window};
 use super::{Transfer, WantedBlob};
 use crate::event::{FetchId, Held, Outcome};
-use crate::limits::{CHUNK_BYTES, CHUNKS_MAX, FETCH_RETRY_MS, PARTS_MAX, SLOW_FRAME_MS, SMALL_BYTES};
+use crate::limits::{FETCH_RETRY_MS, OLDER_BLOB_BYTES_MAX, PARTS_MAX, SLOW_FRAME_MS};
 use crate::wire::{Bits, Holding};
 use crate::{Action, Engine};
 
@@ -41,24 +45,51 @@ impl ChunkFetch {
     }
 }
 
-/// Number of chunks of a blob of this size; `None` if it is not fetched by chunks.
-pub(super) fn chunk_count(size: u64) -> Option<u32> {
-    u32::try_from(size.div_ceil(CHUNK_BYTES)).ok().filter(|count| size > SMALL_BYTES && *count <= CHUNKS_MAX)
-}
-
-/// Bytes of these chunks of a blob of this size.
-fn bytes_of(chunks: impl Iterator<Item = u32>, size: u64) -> u64 {
-    chunks.map(|chunk| size.saturating_sub(u64::from(chunk) * CHUNK_BYTES).min(CHUNK_BYTES)).sum()
+/// The least size that an album's images state for a blob, so that a false entry cannot keep a photo from older programs. 0 for a
+/// preview.
+fn stated_size(album: &Album, blob: &BlobHash) -> u64 {
+    let images = album.entries_from(blob).map(|(_, image, _)| image).take_while(|image| image.hash == *blob);
+    images.map(|image| image.size).min().unwrap_or(0)
 }
 
 impl WantedBlob {
+    pub(super) fn pieces(&self) -> Pieces {
+        Pieces::of(self.size)
+    }
+
     /// The chunks that are not here; none if the blob is not fetched by chunks.
-    pub(super) fn missing_chunks(&self) -> impl Iterator<Item = u32> {
-        (0..chunk_count(self.size).unwrap_or(0)).filter(|chunk| !self.chunks.contains(*chunk))
+    fn missing_chunks(&self) -> impl Iterator<Item = u32> {
+        self.chunks.absent(0..self.pieces().chunk_count())
+    }
+
+    pub(super) fn missing_pieces(&self) -> impl Iterator<Item = u32> {
+        let pieces = self.pieces();
+        pieces.all().filter(move |piece| self.chunks.absent(pieces.chunks(*piece)).next().is_some())
     }
 
     pub(super) fn missing_bytes(&self) -> u64 {
-        self.size - bytes_of(self.chunks.iter(), self.size)
+        self.size.saturating_sub(self.pieces().bytes_of_chunks(&self.chunks))
+    }
+}
+
+/// Which chunks of one blob a peer can be asked for.
+struct OpenChunks<'a> {
+    peer: PublicKey,
+    want: &'a WantedBlob,
+    /// The running fetches of the blob.
+    fetches: Vec<&'a ChunkFetch>,
+    held_back: Option<u32>,
+}
+
+impl OpenChunks<'_> {
+    /// The chunks of a piece that are missing and not on their way in good time, each with whether it is overdue.
+    fn of_piece(&self, piece: u32) -> impl Iterator<Item = (u32, bool)> {
+        let missing = self.want.chunks.absent(self.want.pieces().chunks(piece));
+        missing.filter(|chunk| Some(*chunk) != self.held_back).filter_map(|chunk| {
+            let coming = || self.fetches.iter().filter(|fetch| fetch.chunks.contains(chunk));
+            let is_taken = coming().any(|fetch| !fetch.is_overdue || fetch.peer == self.peer);
+            (!is_taken).then(|| (chunk, coming().next().is_some()))
+        })
     }
 }
 
@@ -67,8 +98,18 @@ impl Engine {
     pub fn is_fetch_needed(&self, fetch: FetchId) -> bool {
         self.transfer.chunk_fetches.get(&fetch).is_some_and(|fetch| {
             let want = self.transfer.wants.get(&fetch.blob);
-            want.is_some_and(|want| want.missing_chunks().any(|chunk| fetch.chunks.contains(chunk)))
+            want.is_some_and(|want| fetch.chunks.iter().any(|chunk| !want.chunks.contains(chunk)))
         })
+    }
+
+    /// Whether a linked peer takes a blob of this size. Older programs take no film of more than 256 MiB.
+    pub fn takes_size(&self, peer: &PublicKey, size: u64) -> bool {
+        size <= OLDER_BLOB_BYTES_MAX || self.links.is_swarming(peer)
+    }
+
+    /// As [`Engine::takes_size`], by what an album states.
+    pub(crate) fn takes_blob(&self, peer: &PublicKey, album: &Album, blob: &BlobHash) -> bool {
+        self.links.is_swarming(peer) || self.takes_size(peer, stated_size(album, blob))
     }
 
     pub(crate) fn on_chunks_fetched(&mut self, now: u64, id: FetchId, outcome: Outcome, here: Held) {
@@ -81,40 +122,44 @@ impl Engine {
 }
 
 impl Transfer {
-    /// The rarest chunks of a blob that a peer can be asked for now, how many other peers hold each, and the number of all chunks
+    fn open_chunks(&self, peer: &PublicKey, blob: &BlobHash) -> Option<OpenChunks<'_>> {
+        let (holder, want) = (self.holders.get(peer)?, self.wants.get(blob)?);
+        let fetches =
+            self.chunk_fetches.values().filter(|fetch| fetch.blob == *blob && fetch.share.is_some());
+        // An older program takes it that whoever was sent the last chunk has the blob.
+        let waits_for_others = !holder.is_swarming && want.missing_chunks().nth(1).is_some();
+        let held_back = waits_for_others.then(|| want.pieces().chunk_count() - 1);
+        Some(OpenChunks { peer: *peer, want, fetches: fetches.collect(), held_back })
+    }
+
+    /// The rarest pieces of a blob that a peer can be asked for now, how many other peers hold each, and the number of all pieces
     /// that it can be asked for.
-    pub(super) fn rarest_chunks(
+    pub(super) fn rarest_pieces(
         &self,
         peer: &PublicKey,
         blob: &BlobHash,
     ) -> Option<(Vec<u32>, usize, usize)> {
-        let (holder, want) = (self.holders.get(peer)?, self.wants.get(blob)?);
-        let offered = holder.offer(blob)?;
+        let holder = self.holders.get(peer)?;
+        let (offered, open) = (holder.offer(blob)?, self.open_chunks(peer, blob)?);
         let given = holder.parts.get(blob).filter(|holding| holding.whole).map(|holding| &holding.chunks);
         let others = self.holders.iter().filter(|(other, _)| *other != peer);
         let others: Vec<Offer<'_>> = others.filter_map(|(_, other)| other.offer(blob)).collect();
-        let fetches =
-            self.chunk_fetches.values().filter(|fetch| fetch.blob == *blob && fetch.share.is_some());
-        let fetches: Vec<&ChunkFetch> = fetches.collect();
-        let mut by_rarity: BTreeMap<usize, Vec<u32>> = BTreeMap::new();
-        // An older program takes it that whoever was sent the last chunk has the blob.
-        let waits_for_others = !holder.is_swarming && want.missing_chunks().nth(1).is_some();
-        let held_back = chunk_count(want.size).filter(|_| waits_for_others).map(|count| count - 1);
-        for chunk in want.missing_chunks().filter(|chunk| offered.has(*chunk) && Some(*chunk) != held_back) {
-            let coming = || fetches.iter().filter(|fetch| fetch.chunks.contains(chunk));
-            if coming().any(|fetch| !fetch.is_overdue || fetch.peer == *peer) {
-                continue;
-            }
-            let is_given = given.is_some_and(|given| given.contains(chunk));
-            let holders = others.iter().filter(|other| other.has(chunk)).take(COMMON).count();
-            let rarity = if coming().next().is_some() { OVERDUE } else { holders.max(is_given.into()) };
-            by_rarity.entry(rarity).or_default().push(chunk);
+        let pieces = open.want.pieces();
+        let mut by_rarity: BTreeMap<(usize, bool), Vec<u32>> = BTreeMap::new();
+        for piece in pieces.all().filter(|piece| offered.has(*piece)) {
+            let Some((chunk, is_overdue)) = open.of_piece(piece).next() else { continue };
+            // Others can be told only of whole pieces, so those that are begun come first. They were given to this device.
+            let is_new = chunk == pieces.chunks(piece).start;
+            let is_given = is_new && given.is_some_and(|given| given.contains(piece));
+            let holders = others.iter().filter(|other| other.has(piece)).take(COMMON).count();
+            let rarity = if is_overdue { OVERDUE } else { holders.max(is_given.into()) };
+            by_rarity.entry((rarity, is_new)).or_default().push(piece);
         }
         let count = by_rarity.values().map(Vec::len).sum();
-        let (rarity, chunks) = by_rarity.pop_first()?;
+        let ((rarity, _), rarest) = by_rarity.pop_first()?;
         // A peer that had the only copy is spared what is out already, unless waiting for the others would take longer.
         let is_spared = given.is_some() && rarity > 0 && self.is_outdone(peer);
-        (!is_spared).then_some((chunks, rarity, count))
+        (!is_spared).then_some((rarest, rarity, count))
     }
 
     /// Whether the other peers that are sending chunks are together at least as quick as this one.
@@ -136,7 +181,7 @@ impl Transfer {
         running.filter(move |fetch| fetch.peer == *peer).map(|fetch| &fetch.blob)
     }
 
-    /// Where among `count` chunks of a peer to begin. The other linked devices choose among the same ones at the same moment, so
+    /// Where among `count` pieces of a peer to begin. The other linked devices choose among the same ones at the same moment, so
     /// each takes a stretch of its own, in the order of their keys.
     pub(super) fn own_place(
         &self,
@@ -149,22 +194,24 @@ impl Transfer {
         (before_me * count + rng.gen_range(0..count)) / self.holders.len()
     }
 
-    /// Books a fetch of the chunk at `first` and some more of its blob, and returns the action that starts it.
+    /// Books a fetch of chunks of the piece at `first` and of the next ones of its blob, and returns the action that starts it.
     pub(super) fn start_chunk_fetch(
         &mut self,
         now: u64,
         peer: PublicKey,
-        mut chunks: Vec<(BlobHash, u32)>,
+        mut pieces: Vec<(BlobHash, u32)>,
         first: usize,
     ) -> Option<Action> {
-        let (blob, _) = *chunks.get(first)?;
+        let (blob, _) = *pieces.get(first)?;
+        let count = self.holders.get(&peer)?.window.as_ref()?.chunks_per_fetch();
+        pieces.rotate_left(first);
+        let open = self.open_chunks(&peer, &blob)?;
+        let of_blob = pieces.into_iter().filter(|(of, _)| *of == blob);
+        let chunks = of_blob.flat_map(|(_, piece)| open.of_piece(piece)).map(|(chunk, _)| chunk);
+        let chunks: Bits = chunks.take(count).collect();
         let (holder, want) = (self.holders.get_mut(&peer)?, self.wants.get(&blob)?);
         let (album, size) = (holder.common_album(want)?, want.size);
-        let window = holder.window.as_mut()?;
-        chunks.rotate_left(first);
-        let of_blob = chunks.into_iter().filter(|(of, _)| *of == blob).map(|(_, chunk)| chunk);
-        let chunks: Bits = of_blob.take(window.chunks_per_fetch()).collect();
-        let share = Some(window.take(bytes_of(chunks.iter(), size)));
+        let share = Some(holder.window.as_mut()?.take(want.pieces().bytes_of_chunks(&chunks)));
         holder.fetches.large += 1;
         self.fetch_counts.large += 1;
         self.last_fetch += 1;
@@ -179,7 +226,11 @@ impl Transfer {
     fn end_chunk_fetch(&mut self, now: u64, id: FetchId, outcome: Outcome) -> Option<BlobHash> {
         let ChunkFetch { peer, blob, started_at, share, .. } = self.chunk_fetches.remove(&id)?;
         self.fetch_counts.large -= 1;
-        self.note_outcome(now, outcome);
+        // A disk without room for a film may have enough for all else.
+        let is_film = self.wants.get(&blob).is_some_and(|want| want.size > OLDER_BLOB_BYTES_MAX);
+        if !(is_film && outcome == Outcome::NoRoom) {
+            self.note_outcome(now, outcome);
+        }
         let Some((holder, share)) = self.holders.get_mut(&peer).zip(share) else { return Some(blob) };
         holder.fetches.large -= 1;
         holder.give_back(share, (outcome == Outcome::Done).then(|| now.saturating_sub(started_at)));
@@ -206,16 +257,17 @@ impl Transfer {
     }
 
     /// Notes which chunks of a wanted blob are on the disk.
-    pub(crate) fn note_chunks(&mut self, blob: BlobHash, chunks: Bits) {
+    pub(crate) fn note_chunks(&mut self, blob: BlobHash, mut chunks: Bits) {
         let is_fetched = self.chunk_fetches.values().any(|fetch| fetch.blob == blob);
         let Some(want) = self.wants.get_mut(&blob) else { return };
-        let count = chunk_count(want.size).unwrap_or(0);
-        let before = std::mem::replace(&mut want.chunks, chunks.iter().filter(|it| *it < count).collect());
+        let pieces = want.pieces();
+        chunks.truncate(pieces.chunk_count());
+        let before = pieces.complete_in(&std::mem::replace(&mut want.chunks, chunks));
         if want.missing_chunks().next().is_none() && !is_fetched {
             // All chunks are here and were not stored as a blob. The next fetch finds them, and tries that again.
             want.chunks = Bits::default();
         }
-        if want.chunks != before {
+        if pieces.complete_in(&want.chunks) != before {
             self.news.extend(want.albums.iter().map(|album| (*album, blob)));
             for holder in self.holders.values_mut().filter(|holder| holder.has_at_most_part(&blob)) {
                 holder.note_part(blob, want);
@@ -224,25 +276,29 @@ impl Transfer {
     }
 
     /// Notes that a peer is about to get chunks of a blob from here.
-    pub(crate) fn note_given(&mut self, album: AlbumId, blob: BlobHash, runs: &[(u32, u32)]) {
+    pub(crate) fn note_given(&mut self, album: &Album, blob: BlobHash, runs: &[(u32, u32)]) {
         if !self.is_here(&blob) || self.held_elsewhere(&blob) {
             return;
         }
         if self.given.len() >= PARTS_MAX && !self.given.contains_key(&blob) {
             self.given.pop_first();
         }
-        let chunks =
-            runs.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(CHUNKS_MAX));
-        self.given.entry(blob).or_default().extend(chunks);
-        self.news.push((album, blob));
+        let pieces = Pieces::of(stated_size(album, &blob).max(OLDER_BLOB_BYTES_MAX));
+        let given = self.given.entry(blob).or_default();
+        for (first, count) in runs {
+            given.insert_range(pieces.around(*first..first.saturating_add(*count)));
+        }
+        self.news.push((album.id(), blob));
     }
 
     /// How much of a blob is here.
     pub(crate) fn holding(&self, blob: BlobHash) -> Holding {
         let whole = self.is_here(&blob);
-        let chunks =
-            if whole { self.given.get(&blob) } else { self.wants.get(&blob).map(|want| &want.chunks) };
-        Holding { blob, whole, chunks: chunks.cloned().unwrap_or_default() }
+        let pieces = match whole {
+            true => self.given.get(&blob).cloned(),
+            false => self.wants.get(&blob).map(|want| want.pieces().complete_in(&want.chunks)),
+        };
+        Holding { blob, whole, chunks: pieces.unwrap_or_default() }
     }
 
     /// Whether some chunks of a blob are here, but not the blob.
@@ -281,22 +337,22 @@ impl Transfer {
         let members = self.holders.values().filter(|holder| holder.albums.contains(album));
         let parts = members.filter_map(|holder| holder.parts.get(blob));
         let parts: Vec<&Holding> = parts.filter(|part| !part.whole).collect();
-        match chunk_count(size).filter(|_| !parts.is_empty()) {
-            Some(count) => {
-                bytes_of((0..count).filter(|chunk| !parts.iter().any(|it| it.chunks.contains(*chunk))), size)
-            }
+        let pieces = Pieces::of(size);
+        if parts.is_empty() || pieces.chunk_count() == 0 {
             // Also an empty file has to get out.
-            None => size.max(1),
+            return size.max(1);
         }
+        let in_no_part = pieces.all().filter(|piece| !parts.iter().any(|it| it.chunks.contains(*piece)));
+        in_no_part.map(|piece| pieces.bytes(piece)).sum()
     }
 }
 
-/// What a peer has of a wanted blob: some chunks, or with `None` all.
+/// What a peer has of a wanted blob: some pieces, or with `None` all.
 struct Offer<'a>(Option<&'a Bits>);
 
 impl Offer<'_> {
-    fn has(&self, chunk: u32) -> bool {
-        self.0.is_none_or(|chunks| chunks.contains(chunk))
+    fn has(&self, piece: u32) -> bool {
+        self.0.is_none_or(|pieces| pieces.contains(piece))
     }
 }
 

@@ -9,7 +9,7 @@ use std::num::NonZeroU64;
 
 use crdt::id::{BlobHash, PublicKey};
 
-use super::chunks::{ChunkFetch, chunk_count};
+use super::chunks::ChunkFetch;
 use super::holder::{Holder, State};
 use super::named::Class;
 use super::window::Window;
@@ -23,7 +23,7 @@ use crate::{Action, Engine};
 
 enum Choice {
     Whole(BlobHash),
-    /// Some of these, which are equally rare; never empty.
+    /// Chunks of some of these pieces, which are equally rare; never empty.
     Chunks(Vec<(BlobHash, u32)>),
 }
 
@@ -123,7 +123,7 @@ impl Transfer {
             if must_wait || least.is_some_and(|(class, _)| class != rank.class) {
                 break;
             }
-            let is_by_chunks = holder.window.is_some() && chunk_count(want.size).is_some();
+            let is_by_chunks = holder.window.is_some() && want.pieces().chunk_count() > 0;
             if holder.offers(&blob) && (!is_by_chunks || holder.is_by_itself(&blob)) {
                 if least.is_none() {
                     return Some(Choice::Whole(blob));
@@ -131,7 +131,7 @@ impl Transfer {
                 chunks_seen += 1;
             } else if !has_room {
                 return None;
-            } else if let Some((chunks, rarity, count)) = self.rarest_chunks(peer, &blob) {
+            } else if let Some((chunks, rarity, count)) = self.rarest_pieces(peer, &blob) {
                 chunks_seen += count;
                 if least.is_none_or(|(_, least)| rarity < least) {
                     (least, rarest) = (Some((rank.class, rarity)), Vec::new());

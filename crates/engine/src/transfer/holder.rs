@@ -116,7 +116,7 @@ impl Holder {
     /// Notes that the peer does not hold the whole blob, and tells what it gets. It may hold chunks that are missing here.
     pub(super) fn note_part(&mut self, blob: BlobHash, want: &WantedBlob) {
         let part = self.parts.get(&blob).filter(|part| !part.whole);
-        let is_of_use = part.is_some_and(|part| want.missing_chunks().any(|it| part.chunks.contains(it)));
+        let is_of_use = part.is_some_and(|part| want.missing_pieces().any(|it| part.chunks.contains(it)));
         self.set_state(blob, want, if is_of_use { State::HoldsPart } else { State::Lacks });
     }
 

@@ -13,6 +13,7 @@ mod fetch;
 mod holder;
 mod invariants;
 mod named;
+mod pieces;
 mod questions;
 mod selection;
 mod sent;
@@ -56,7 +57,7 @@ pub(crate) struct Transfer {
     successes: u64,
     /// Shuffles the blobs of one day.
     salt: u16,
-    /// For blobs of which no other copy is known: the chunks that peers have asked for.
+    /// For blobs of which no other copy is known: the pieces that peers have asked for.
     given: BTreeMap<BlobHash, Bits>,
     /// The chunks that had come of blobs that are no longer wanted. They stay on the disk, and the blobs may be wanted again.
     left_chunks: BTreeMap<BlobHash, Bits>,

@@ -1,6 +1,8 @@
 //! A set of small numbers, such as the chunks of a blob that a device holds. On the wire it is a bitmap in base64url, with the
 //! number 0 in the lowest bit of the first byte.
 
+use std::ops::Range;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
@@ -22,7 +24,55 @@ impl Bits {
 
     /// The numbers, the lowest first.
     pub fn iter(&self) -> impl Iterator<Item = u32> {
-        (0..self.room()).filter(|number| self.contains(*number))
+        self.find(0..self.room(), true)
+    }
+
+    /// The numbers of a range that are not in the set, the lowest first.
+    pub(crate) fn absent(&self, range: Range<u32>) -> impl Iterator<Item = u32> {
+        self.find(range, false)
+    }
+
+    /// Passes over whole bytes without such a number, since the set may have the chunks of a film.
+    fn find(&self, mut range: Range<u32>, is_in_set: bool) -> impl Iterator<Item = u32> {
+        std::iter::from_fn(move || {
+            range.start = self.next_from(range.clone(), is_in_set);
+            range.next()
+        })
+    }
+
+    fn next_from(&self, Range { mut start, end }: Range<u32>, is_in_set: bool) -> u32 {
+        while start < end {
+            let byte = self.0.get(start as usize / 8).copied().unwrap_or(0);
+            match (if is_in_set { byte } else { !byte }) >> (start % 8) {
+                0 => start = (start | 7).saturating_add(1),
+                found => return start + found.trailing_zeros(),
+            }
+        }
+        end
+    }
+
+    /// How many numbers the set has.
+    pub(crate) fn count(&self) -> u32 {
+        self.0.iter().map(|byte| byte.count_ones()).sum()
+    }
+
+    /// Adds the numbers of a range.
+    pub fn insert_range(&mut self, range: Range<u32>) {
+        let (first_byte, end_byte) = (range.start.div_ceil(8), range.end / 8);
+        if first_byte >= end_byte {
+            return self.extend(range);
+        }
+        self.0.resize(self.0.len().max(end_byte as usize), 0);
+        self.0[first_byte as usize..end_byte as usize].fill(u8::MAX);
+        self.extend((range.start..8 * first_byte).chain(8 * end_byte..range.end));
+    }
+
+    /// Removes the numbers from `end` on.
+    pub(crate) fn truncate(&mut self, end: u32) {
+        self.0.truncate(end.div_ceil(8) as usize);
+        if let Some(byte) = self.0.get_mut(end as usize / 8) {
+            *byte &= (1 << (end % 8)) - 1;
+        }
     }
 
     /// No number in the set is as high as this.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::answer::{RefusalCode, Refused};
 use super::{Holding, MarkNews, checked_text};
 use crate::limits::{
-    BLOBS_MAX, BUCKETS_MAX, CHUNK_RUNS_MAX, CHUNKS_MAX, HAVE_MAX, LEAVES_MAX, REQUEST_BYTES_MAX,
+    BLOBS_MAX, BUCKETS_MAX, CHUNK_RUNS_MAX, HAVE_MAX, LEAVES_MAX, PIECES_MAX, REQUEST_BYTES_MAX,
     TELL_BLOBS_MAX, TELL_MARKS_MAX, WANTS_MAX,
 };
 
@@ -147,7 +147,7 @@ impl Call {
             Call::Tell { blobs, marks, .. } => {
                 blobs.len() <= TELL_BLOBS_MAX
                     && marks.len() <= TELL_MARKS_MAX
-                    && blobs.iter().all(|holding| holding.chunks.room() <= CHUNKS_MAX)
+                    && blobs.iter().all(|holding| holding.chunks.room() <= PIECES_MAX)
             }
         }
     }

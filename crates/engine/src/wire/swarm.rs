@@ -16,7 +16,8 @@ pub struct Holding {
     /// Whether all of it is stored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub whole: bool,
-    /// The chunks that are there. If the blob is whole: those that were given out since it was the only copy.
+    /// The pieces that are there, each one chunk unless the blob has more than 256 MiB.
+    /// If the blob is whole: those that were given out since it was the only copy.
     #[serde(default, skip_serializing_if = "is_absent")]
     pub chunks: Bits,
 }

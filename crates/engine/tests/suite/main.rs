@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_methods, clippy::unwrap_used)]
 
 mod counting;
+mod films;
 mod golden;
 mod guards;
 mod liar;

@@ -1,0 +1,72 @@
+//! Films of more than 256 MiB: fetched by pieces, told of in few bytes, and kept from older programs.
+
+use crdt::fact::{Fact, Image};
+use crdt::id::BlobHash;
+use engine::limits::{CHUNK_BYTES, CHUNKS_MAX, OLDER_BLOB_BYTES_MAX, TELL_MS};
+use engine::wire::{Bits, BucketStock, Call, decode_call, encode_answer, encode_call};
+use engine::{Action, CallId, Event, Held, LinkTraits, Outcome};
+use proptests::world::people;
+use proptests::world::single_engine::{SingleEngine, asks, bob};
+
+/// Alice, whose album has a film of this size, and the actions that follow her link with Bob.
+fn with_film(size: u64, is_swarming: bool) -> (SingleEngine, BlobHash, Vec<Action>) {
+    let mut alice = SingleEngine::new();
+    alice.feed(Event::LinkDown { peer: bob() });
+    let Fact::Image(image) = people::image("film.mp4") else { unreachable!() };
+    let (blob, film) = (image.hash, Fact::Image(Image { size, preview: None, ..image }));
+    alice.engine.edit(alice.now, alice.album, vec![film], vec![]).unwrap();
+    alice.drain();
+    let traits = LinkTraits { is_dialled: true, is_swarming };
+    let actions = alice.feed(Event::Linked { peer: bob(), certificate: people::certificate(b'b'), traits });
+    (alice, blob, actions)
+}
+
+#[test]
+fn an_older_program_is_neither_offered_nor_served_a_film() {
+    let limit = OLDER_BLOB_BYTES_MAX;
+    for (size, is_swarming, is_served) in
+        [(limit, false, true), (limit + 1, false, false), (limit + 1, true, true)]
+    {
+        let (mut alice, blob, _) = with_film(size, is_swarming);
+        let album = alice.album;
+        alice.feed(Event::BlobsHere { blobs: vec![blob] });
+        assert_eq!(alice.call(&Call::Have { album, blobs: vec![blob] }), [encode_answer::have(&[is_served])]);
+        for call in [Call::Chunks { album, blob }, Call::Blob { album, blob, chunks: vec![(0, u32::MAX)] }] {
+            let actions =
+                alice.feed(Event::Called { call: CallId(99), peer: bob(), body: encode_call(&call) });
+            let serves = |it: &Action| matches!(it, Action::ServeList { .. } | Action::ServeChunks { .. });
+            assert_eq!(actions.iter().any(serves), is_served, "{size} {call:?}");
+        }
+    }
+}
+
+#[test]
+fn the_longest_film_is_fetched_once_and_told_of_in_few_bytes() {
+    let size = u64::from(CHUNKS_MAX) * CHUNK_BYTES - 1;
+    let (mut alice, blob, linked) = with_film(size, true);
+    let stock = asks(&linked).into_iter().find(|(_, call)| matches!(call, Call::Stock { .. })).unwrap().0;
+    let mut actions = alice.answer(stock, vec![encode_answer::stock(&[Some(BucketStock::Each(true))])], true);
+    alice.call(&Call::Stock { album: alice.album, buckets: vec![0] });
+    let (mut here, mut count, mut told_max) = (Bits::default(), 0, 0);
+    while !actions.is_empty() {
+        let action = actions.remove(0);
+        if let Action::FetchChunks { fetch, chunks, .. } = action {
+            assert!(chunks.iter().all(|chunk| chunk < CHUNKS_MAX && !here.contains(chunk)));
+            here.extend(chunks.iter());
+            count += chunks.iter().count() as u64;
+            let is_whole = count == u64::from(CHUNKS_MAX);
+            let held = if is_whole { Held::Whole } else { Held::Chunks(here.clone()) };
+            actions.extend(alice.feed(Event::ChunksFetched { fetch, outcome: Outcome::Done, here: held }));
+            actions.extend(alice.wait(TELL_MS / 50));
+            assert!(alice.engine.missing_bytes(&blob).abs_diff(size + 1 - count * CHUNK_BYTES) <= 1);
+        } else if let [(ask, call @ Call::Tell { blobs, .. })] = &asks(&[action])[..] {
+            let body = encode_call(call);
+            assert!(body.len() < 500 && decode_call(&body).is_ok());
+            let pieces: Vec<u32> = blobs.iter().flat_map(|holding| holding.chunks.iter()).collect();
+            assert!(pieces.iter().flat_map(|it| 256 * it..256 * (it + 1)).all(|chunk| here.contains(chunk)));
+            told_max = told_max.max(pieces.len());
+            actions.extend(alice.answer(*ask, vec![encode_answer::end(false)], true));
+        }
+    }
+    assert!(alice.engine.is_here(&blob) && told_max > 1_000, "{count} chunks, {told_max} pieces told");
+}
