@@ -32,8 +32,9 @@ mod files;
 pub mod home;
 
 pub use blobs::{
-    BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, FsckProgress, FsckReport, ListError, Part,
-    PartError, PartInfo, Progress, Room, chunk_count, chunk_list_of, verify_list,
+    BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, ChunkList, FILM_BYTES_MAX, FsckProgress, FsckReport,
+    ListError, NewList, Part, PartError, PartInfo, Progress, Room, StagedBlob, chunk_count, chunk_list_of,
+    verify_list,
 };
 pub use blobs::{CheckPlace, CheckedSlice};
 pub use checkpoints::CHECKPOINT_BYTES_MAX;

@@ -69,7 +69,8 @@ impl Clips {
             false => None,
         };
         let (path, bytes_max) = (shown.image.path, self.decoder.limits().codec.file_bytes_max);
-        let file = run_blocking(move || explain::read_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;
+        let file =
+            run_blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;
         let (gif_sender, gif_parts) = mpsc::channel(FRAMES_QUEUED_MAX);
         let response_end = gif_sender.clone();
         // When the browser goes away, `open` stops reading the clip.

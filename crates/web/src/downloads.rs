@@ -5,7 +5,7 @@
 //! files, and remembers them under a number. Then the browser gets `download/NUMBER` from [`fetch`], like any file.
 
 use std::collections::VecDeque;
-use std::io::Read as _;
+use std::io::{Read as _, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::body::Body;
@@ -92,10 +92,8 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
         && let Some(path) = find_original(&gallery, file, None).await
         && has_fitting_ending(&path, &file.name)
     {
-        let name = file.name.clone();
-        let copy_file =
-            move |out: &mut PieceWriter| std::io::copy(&mut std::fs::File::open(path)?, out).map(drop);
-        return attachment(&name, stream_body(copy_file));
+        let hash = file.hash.clone();
+        return attachment(&file.name, stream_body(move |out| copy_verified(&path, &hash, out)));
     }
     let name = format!("{}.zip", originals.album);
     let runtime = Handle::current();
@@ -109,12 +107,28 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
                 return Err(std::io::ErrorKind::NotFound.into());
             };
             zip.start_file(file.name.as_str(), archive_options(file))?;
-            std::io::copy(&mut std::fs::File::open(path)?, &mut zip)?;
+            copy_verified(&path, &file.hash, &mut zip)?;
         }
         zip.finish()?;
         Ok(())
     };
     attachment(&name, stream_body(write_archive))
+}
+
+/// Copies a file, and fails at its end if it does not have this hash. The node does not check a film before it names its path.
+fn copy_verified(path: &str, hash: &str, out: &mut dyn Write) -> std::io::Result<()> {
+    let (mut file, mut hasher, mut piece) =
+        (std::fs::File::open(path)?, blake3::Hasher::new(), vec![0; 256 << 10]);
+    loop {
+        match file.read(&mut piece)? {
+            0 if hasher.finalize().to_hex().as_str() == hash => return Ok(()),
+            0 => return Err(std::io::Error::other("the stored file is damaged; run calotype fsck")),
+            len => {
+                hasher.update(&piece[..len]);
+                out.write_all(&piece[..len])?;
+            }
+        }
+    }
 }
 
 /// The path of an original file, which is fetched if it is not here. `None` if it does not come, or the node does not answer.
@@ -133,6 +147,7 @@ fn archive_options(file: &OriginalFile) -> SimpleFileOptions {
     // Image files are compressed already.
     SimpleFileOptions::default()
         .compression_method(CompressionMethod::Stored)
+        .large_file(file.size >= zip::ZIP64_BYTES_THR)
         .last_modified_time(archive_time(&file.time))
         .unix_permissions(0o644)
 }

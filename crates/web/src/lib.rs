@@ -21,7 +21,6 @@ use clips::Clips;
 use commands::api::{self, Code, Failure, GetMetadata, Metadata, PhonePage, Reply, Result, SelectFlags};
 use commands::settings::Settings;
 use commands::ui::Ui;
-use decoder::Decoder;
 use downloads::Downloads;
 use guard::Guard;
 use node_connection::NodeConnection;
@@ -112,7 +111,7 @@ pub async fn run_server(
         clips: Clips::new(),
         news_permits: Arc::new(Semaphore::new(limits::NEWS_STREAMS_MAX)),
         change_permits: Arc::new(Semaphore::new(limits::CHANGES_MAX)),
-        uploads: Uploads::new(&settings.home.value, Decoder::own().limits().codec.file_bytes_max),
+        uploads: Uploads::new(&settings.home.value, limits::UPLOADS_BYTES_MAX),
         downloads: Downloads::default(),
         strip_gps: settings.strip_gps.value,
     });

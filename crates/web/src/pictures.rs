@@ -99,7 +99,7 @@ impl Pictures {
 
     async fn decode(&self, path: String) -> Result<decoder::Picture> {
         let bytes_max = self.decoder.limits().codec.file_bytes_max;
-        let bytes = run_blocking(move || explain::read_file(Path::new(&path), bytes_max)).await??;
+        let bytes = run_blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await??;
         self.decoder.decode(&bytes).await.map_err(|error| error.failure())
     }
 

@@ -176,7 +176,11 @@ impl Uploads {
 
     fn too_large_failure(&self) -> Failure {
         let why = format!("it has more than {}", terminal::human::bytes(self.file_bytes_max));
-        Failure::new(Code::TooLarge, why, "make it smaller first")
+        Failure::new(
+            Code::TooLarge,
+            why,
+            "add it with calotype add-image, which takes videos of up to 64 GiB",
+        )
     }
 
     fn received(&self) -> std::sync::MutexGuard<'_, ReceivedFiles> {

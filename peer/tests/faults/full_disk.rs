@@ -160,3 +160,25 @@ fn an_import_leaves_room_for_edits() {
         bob.ok(&["remove-image", &names[0]]);
     });
 }
+
+#[test]
+fn a_film_that_does_not_fit_hinders_nothing_else() {
+    with_small_disk(|world| {
+        let peers = world.trip(&["alice", "bob"]);
+        let (alice, bob) = (world.home("alice"), world.home("bob"));
+        crate::images::films::write_film(&world.path("long.mov"), store::BLOB_BYTES_MAX + 1);
+        let import = bob.run(&["add-image", "long.mov"], "");
+        assert!(import.code != 0 && import.err.contains("disk full"), "{import:?}");
+        assert_eq!(std::fs::read_dir(world.path("bob/tmp")).unwrap().count(), 0);
+
+        alice.ok(&["add-image", "long.mov"]);
+        wait_until_full(&bob, "images");
+        let save = alice.run(&["save", "long.mov", "bob/copy.mov"], "");
+        assert!(save.code != 0 && save.err.contains("disk full"), "{save:?}");
+        photos(world, 3);
+        alice.ok(&["add-image", "photos"]);
+        one_digest(&[&peers[0].control(), &peers[1].control()]);
+        wait_for("the photos", || (peers[1].control().status().pending_images == 1).then_some(()));
+        bob.ok(&["say", "still here"]);
+    });
+}

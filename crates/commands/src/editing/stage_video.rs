@@ -29,7 +29,7 @@ pub async fn add_clip(
 ) -> Result<(BlobHash, String)> {
     require_right_to_add(node, Some(id.hex())).await?;
     let _ = progress_sender.try_send(Progress::new("making a clip of the video", 0, 1, "nothing"));
-    let video_path = lend_copy(node, &video.name, video.hash).await?;
+    let video_path = lend_copy(node, &video.name, video.hash, Some(progress_sender)).await?;
     // The folder is deleted when this function returns.
     let folder = tempfile::tempdir().map_err(|error| {
         let message = format!("cannot make a folder for the clip: {error}");

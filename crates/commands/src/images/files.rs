@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::Read as _;
 
-use node::blobs::discard_if_damaged;
+use node::blobs::{discard_if_damaged, reporting_bytes};
 use store::BlobError;
 
 use crate::prelude::*;
@@ -42,8 +42,16 @@ pub async fn find_local_image(
 
 /// Makes a read-only copy of an image's bytes, and returns its path.
 /// Errors: `not_found` if the bytes are not here or are damaged; `not_an_image`; `disk_full`.
-pub async fn lend_copy(node: &Handle, name: &str, hash: BlobHash) -> Result<PathBuf> {
-    let (blobs, image_name) = (node.blobs.clone(), name.to_owned());
+pub async fn lend_copy(
+    node: &Handle,
+    name: &str,
+    hash: BlobHash,
+    progress_sender: Option<&ProgressSender>,
+) -> Result<PathBuf> {
+    let reporting =
+        |sender: &ProgressSender| reporting_bytes(&node.blobs, sender.clone(), format!("preparing {name}"));
+    let (blobs, image_name) =
+        (progress_sender.map_or_else(|| node.blobs.clone(), reporting), name.to_owned());
     let copy_path = blocking(move || {
         let path = blobs.path(&hash.0).ok_or(BlobError::Missing { hash: hash.0 })?;
         let mut first_bytes = Vec::new();
@@ -94,6 +102,9 @@ pub fn with_fitting_ending(name: &str, fitting: &[&str]) -> String {
 /// The failure for a file that could not be written.
 pub fn write_failure(error: &BlobError) -> Failure {
     let (code, hint) = match error {
+        _ if error.is_stop() => {
+            return Failure::new(Code::Partial, "stopped; the file is not written", "start it again");
+        }
         BlobError::DiskFull { .. } => (Code::DiskFull, "free some space and try again"),
         BlobError::Exists { .. } => (Code::Exists, "choose another name, or --force"),
         BlobError::Corrupt { .. } => (Code::Damaged, "other members will send it again"),

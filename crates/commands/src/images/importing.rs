@@ -56,7 +56,7 @@ pub async fn import_all(
     progress_sender: &ProgressSender,
     node: &Handle,
 ) -> Outcomes {
-    let (import, files): (_, Arc<[PathBuf]>) = (Arc::new(import), files.into());
+    let (import, files): (_, Arc<[PathBuf]>) = (Arc::new(import.reporting_to(progress_sender)), files.into());
     let total = files.len();
     // Starts to read the group that begins with the file `first`; `None` after the last file.
     let start_reading = |first: usize| {
@@ -112,7 +112,7 @@ struct GroupStore<'a> {
     /// The group that is being stored.
     storing: Option<tokio::task::JoinHandle<Outcomes>>,
     next_group: Outcomes,
-    next_group_bytes: usize,
+    next_group_bytes: u64,
 }
 
 impl<'a> GroupStore<'a> {
@@ -126,7 +126,7 @@ impl<'a> GroupStore<'a> {
             self.next_group_bytes += file.unstored_bytes();
         }
         self.next_group.push(outcome);
-        if self.next_group.len() >= GROUP_FILES || self.next_group_bytes > GROUP_BYTES {
+        if self.next_group.len() >= GROUP_FILES || self.next_group_bytes > GROUP_BYTES as u64 {
             self.start_next_group().await;
         }
     }

@@ -30,7 +30,7 @@ impl Locate {
 impl Command for Locate {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let image = find_local_image(node, self.album, self.name, progress_sender).await?;
-        let path = lend_copy(node, &image.file_name, image.hash).await?;
+        let path = lend_copy(node, &image.file_name, image.hash, Some(progress_sender)).await?;
         Ok(Reply::Saved(SavedFile {
             name: image.name,
             path: path.display().to_string(),

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use node::blobs::discard_if_damaged;
+use node::blobs::{discard_if_damaged, reporting_bytes};
 use store::BlobError;
 
 use crate::export::ExportReport;
@@ -113,7 +113,8 @@ impl Command for Save {
             create_folder(&path)?;
             path.push(file_name_of_one(&name, &file_name));
         }
-        let (blobs, target_path) = (node.blobs.clone(), path.clone());
+        let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {name}"));
+        let target_path = path.clone();
         let written_bytes = blocking(move || blobs.export(&hash.0, &target_path, self.force)).await;
         if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
             // Sets the damaged bytes aside, and has members send them again.

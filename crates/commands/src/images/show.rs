@@ -149,9 +149,6 @@ fn find_source(album: &Album, view: &ImageView, is_for_compare: bool) -> Result<
     })
 }
 
-/// Largest original that is fetched to be looked at.
-pub(crate) const GLANCE_BYTES_MAX: u64 = 128 << 20;
-
 /// Which file of an image is wanted.
 #[derive(Clone, Copy)]
 pub struct FileChoice {
@@ -168,14 +165,14 @@ pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -
     if choice.whole {
         files.reverse();
     }
-    // A film must not be fetched because somebody looks at its picture.
-    if files[0].1 || view.image.size <= GLANCE_BYTES_MAX {
+    // A film would take the whole line for hours, and only its preview can be shown.
+    if files[0].1 || view.image.size <= store::BLOB_BYTES_MAX {
         transfers::hurry(node, files[0].0);
     }
     for (hash, is_preview) in files {
         if let Some(mut path) = intact_path(node, hash).await {
             if choice.copy {
-                path = lend_copy(node, &view.image.name, hash).await?;
+                path = lend_copy(node, &view.image.name, hash, None).await?;
             }
             return Ok(PictureFile {
                 name: view.name.clone(),
@@ -197,8 +194,10 @@ fn not_downloaded(name: &str) -> Failure {
 
 /// The path of a stored file that is here and undamaged. A damaged one is moved away first.
 async fn intact_path(node: &Handle, hash: BlobHash) -> Option<PathBuf> {
-    node.blobs.path(&hash.0)?;
-    discard_if_damaged(node, hash).await;
+    // A film is checked by whoever copies it, since reading it takes minutes.
+    if node.blobs.size(&hash.0)? <= store::BLOB_BYTES_MAX {
+        discard_if_damaged(node, hash).await;
+    }
     node.blobs.path(&hash.0)
 }
 

@@ -72,6 +72,9 @@ pub struct SyncReport {
     /// While members lack files: what has to go until a whole copy of this user's images is out among them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to_send: Option<Amount>,
+    /// Names of the members who are online and lack films, because their program is too old for them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated: Vec<String>,
 }
 
 /// A member's device that has `images` out of the `of` images here.
@@ -182,6 +185,7 @@ impl SyncReport {
         let member =
             |Arrived { user, images, of, missing_bytes }| MemberBehind { user, images, of, missing_bytes };
         self.behind = delivery.behind().into_iter().map(member).collect();
+        self.outdated = delivery.outdated().into_iter().collect();
     }
 }
 
@@ -244,6 +248,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         pending_images,
         behind: Vec::new(),
         to_send: None,
+        outdated: Vec::new(),
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -275,7 +280,14 @@ impl Show for SyncReport {
         };
         let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
         let to_send = self.to_send.map(|it| format!("{}\n", to_send_text(&it))).unwrap_or_default();
-        format!("{out}{images}\n{behind}{to_send}").into()
+        let outdated = match &self.outdated[..] {
+            [] => String::new(),
+            names => format!(
+                "videos over 256 MiB reach {} only after an update of calotype there\n",
+                list_names(names)
+            ),
+        };
+        format!("{out}{images}\n{behind}{to_send}{outdated}").into()
     }
 
     fn shortfall(&self) -> Option<Failure> {

@@ -30,6 +30,8 @@ pub fn progress_eraser() -> &'static str {
 /// The progress line of one piece of work. It is wiped away when this is dropped.
 pub struct Meter {
     started_at: Instant,
+    /// When the work began that the last progress counts, such as one film among many files.
+    counted_from: Instant,
     /// When the line was drawn last; `None` if it is not on the screen.
     drawn_at: Option<Instant>,
     last_progress: Option<Progress>,
@@ -42,10 +44,15 @@ impl Meter {
     pub fn new(ui: &super::Ui) -> Self {
         let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
         let is_visible = ui.has_person && !ui.json && !is_dumb && std::io::stderr().is_terminal();
-        Meter { started_at: Instant::now(), drawn_at: None, last_progress: None, is_visible }
+        let now = Instant::now();
+        Meter { started_at: now, counted_from: now, drawn_at: None, last_progress: None, is_visible }
     }
 
     pub fn update(&mut self, progress: &Progress) {
+        let is_next_file = |last: &Progress| last.unit != progress.unit || last.done > progress.done;
+        if progress.unit == "bytes" && self.last_progress.as_ref().is_some_and(is_next_file) {
+            self.counted_from = Instant::now();
+        }
         self.last_progress = Some(progress.clone());
         self.tick();
     }
@@ -63,7 +70,8 @@ impl Meter {
         IS_SHOWN.store(true, Ordering::Relaxed);
         // A line as wide as the terminal could wrap, and then could not be wiped away.
         let columns = terminal::fold::terminal_width(std::io::stderr()).unwrap_or(80).saturating_sub(1);
-        write_now(&progress_lines(progress, now - self.started_at, columns));
+        let began_at = if progress.unit == "bytes" { self.counted_from } else { self.started_at };
+        write_now(&progress_lines(progress, now - began_at, columns));
     }
 
     /// Wipes the line away.

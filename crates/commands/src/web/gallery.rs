@@ -173,7 +173,7 @@ impl Command for PictureOf {
         };
         let (album, view) = node.with(find_image).await??;
         let blob = view.image.hash;
-        let is_wanted = self.whole && view.image.size <= crate::show::GLANCE_BYTES_MAX;
+        let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
         if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {
             crate::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
         }

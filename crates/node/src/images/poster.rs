@@ -18,8 +18,8 @@ const FFMPEG_TIMEOUT: Duration = Duration::from_secs(15);
 /// Largest picture that is taken from ffmpeg, in bytes: twice a PNG of 1024×1024 that cannot be compressed.
 const PICTURE_BYTES_MAX: u64 = 8 << 20;
 /// The filter for ffmpeg. Of the first 25 frames it takes the one that is most like the others, as many films begin in
-/// black. It makes the frame at most 1,024 pixels wide.
-const FRAME_FILTER: &str = "thumbnail=25,scale='min(1024,iw)':-2";
+/// black. It keeps all 25 in memory, so they are made no wider than a preview before.
+const FRAME_FILTER: &str = "scale='min(512,iw)':-2,thumbnail=25";
 /// Longest time that ffmpeg may take for a clip.
 const CLIP_TIMEOUT: Duration = Duration::from_secs(120);
 /// Longest clip, in seconds. The rest of the film is left out.
@@ -40,7 +40,8 @@ async fn take_frame(path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
     // its name for the format of MP4, MOV and AVIF.
     let form = if kind == UndecodedMedia::JpegXl { "jpegxl_pipe" } else { "mov" };
     let mut child = Command::new("ffmpeg")
-        .args(["-nostdin", "-v", "quiet", "-f", form, "-i"])
+        // Threads that share a frame, since each that has its own takes the memory for it.
+        .args(["-nostdin", "-v", "quiet", "-thread_type", "slice", "-f", form, "-i"])
         .arg(file_argument(path))
         .args(["-an", "-frames:v", "1", "-vf", FRAME_FILTER, "-f", "image2pipe", "-c:v", "png", "-"])
         .stdin(Stdio::null())

@@ -70,10 +70,14 @@ impl Node {
     /// Sends a part of a blob (an image's bytes) to a peer that asked for it.
     pub(super) fn serve_blob(&mut self, call: CallId, peer: PublicKey, blob: BlobHash, part: BlobPart) {
         let Some(reply) = self.pending_calls.remove(&call) else { return };
-        let handle = self.handle.clone();
+        let (handle, takes_films) = (self.handle.clone(), self.engine.takes_size(&peer, u64::MAX));
         tokio::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
             let blobs = handle.blobs.clone();
+            // The engine goes by the size that the album states, which may be false.
+            if !takes_films && blobs.size(&blob.0).is_some_and(|size| size > store::BLOB_BYTES_MAX) {
+                return;
+            }
             if !blobs.has(&blob.0)
                 && let Some(download) = handle.parts.find(&blobs, blob).await
             {

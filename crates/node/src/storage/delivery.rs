@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crdt::ImageView;
 use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
-use engine::limits::HAVE_MAX;
+use engine::limits::{HAVE_MAX, OLDER_BLOB_BYTES_MAX};
 use engine::wire::{Answer, Call, decode_answer, decode_declined, encode_call};
 use messages::Failure;
 use net::Net;
@@ -48,7 +48,8 @@ struct Answers {
     asked_about: Arc<[Image]>,
     /// Positions in `asked_about`, in order.
     lacking: Vec<usize>,
-    /// How many of these the device means to fetch, and their bytes. It may keep only previews.
+    /// How many of these the device means to fetch, and their bytes. It may keep only previews, and an older program takes no
+    /// film of more than 256 MiB.
     awaited_count: u64,
     lacking_bytes: u64,
 }
@@ -149,6 +150,13 @@ impl Delivery {
         self.devices.values().filter(is_awaited).map(|device| device.user.clone()).collect()
     }
 
+    /// The members with a linked device that lacks nothing but films which its program does not take.
+    pub fn outdated(&self) -> BTreeSet<String> {
+        let lacks_films = |answers: &Answers| !answers.is_behind && !answers.lacking.is_empty();
+        let is_outdated = |device: &&Device| device.answers.borrow().as_ref().is_some_and(lacks_films);
+        self.devices.values().filter(is_outdated).map(|device| device.user.clone()).collect()
+    }
+
     /// The linked devices that have said that they lack images.
     pub fn behind(&self) -> Vec<Arrived> {
         let arrived = |device: &Device| {
@@ -218,10 +226,11 @@ impl Asker {
             let sort = move |node: &mut Node| {
                 let is_told = |blob: &BlobHash| node.engine.has_confirmed(&peer, &album, blob);
                 let is_answered = !node.engine.awaits_stock(&peer, &album);
-                is_answered.then(|| open.into_iter().partition::<Vec<_>, _>(is_told))
+                let takes_films = node.engine.takes_size(&peer, u64::MAX);
+                is_answered.then(|| (open.into_iter().partition::<Vec<_>, _>(is_told), takes_films))
             };
             let Ok(sorted) = self.node.with(sort).await else { return };
-            let Some((told, open)) = sorted else {
+            let Some(((told, open), takes_films)) = sorted else {
                 tokio::time::sleep(PAUSE_MIN).await;
                 continue;
             };
@@ -240,7 +249,7 @@ impl Asker {
                 let blobs_before = lacking_blobs;
                 for (blob, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
                     lacking.push(position);
-                    if !declined.contains(blob) {
+if !declined.contains(blob) && (takes_films || *size <= OLDER_BLOB_BYTES_MAX) {
                         lacking_bytes = lacking_bytes.saturating_add(*size);
                         lacking_blobs += 1;
                     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use crdt::Album;
 use crdt::id::AlbumId;
 use serde::{Deserialize, Serialize};
-use store::{BLOB_BYTES_MAX, CommitError, Room};
+use store::{CommitError, FILM_BYTES_MAX, Room};
 
 use crate::blobs::blocking;
 use crate::news;
@@ -160,7 +160,7 @@ fn on_room(node: &mut Node, room: Room) {
         let (_, pending_bytes) = engine.pending();
         match room {
             Room::Nothing | Room::Edits => engine.pause_fetches_until(now + DOWNLOAD_PAUSE_MS),
-            Room::Images(bytes) if bytes < pending_bytes.min(BLOB_BYTES_MAX) => {}
+            Room::Images(bytes) if bytes < pending_bytes.min(FILM_BYTES_MAX) => {}
             Room::Images(_) => {
                 state.downloads.is_present = false;
                 engine.pause_fetches_until(now);

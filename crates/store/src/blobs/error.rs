@@ -7,7 +7,7 @@ use std::io;
 use std::path::PathBuf;
 
 use crate::Hash;
-use crate::blobs::BLOB_BYTES_MAX;
+use crate::blobs::{BLOB_BYTES_MAX, FILM_BYTES_MAX};
 
 /// Why a blob could not be stored, read or exported.
 #[derive(Debug, thiserror::Error)]
@@ -24,8 +24,8 @@ pub enum BlobError {
         /// Its id.
         hash: Hash,
     },
-    /// Longer than [`BLOB_BYTES_MAX`].
-    #[error("{} has {bytes} bytes, more than {BLOB_BYTES_MAX}", .path.display())]
+    /// Longer than [`BLOB_BYTES_MAX`], or for work in pieces than [`FILM_BYTES_MAX`].
+    #[error("{} has {bytes} bytes, more than {}", .path.display(), limit_below(*.bytes))]
     TooLarge {
         /// The file, or where the blob would have been stored if it came from memory.
         path: PathBuf,
@@ -72,6 +72,17 @@ pub enum BlobError {
     },
 }
 
+fn limit_below(bytes: u64) -> u64 {
+    if bytes > FILM_BYTES_MAX { FILM_BYTES_MAX } else { BLOB_BYTES_MAX }
+}
+
+impl BlobError {
+    /// Whether the work was stopped by whoever [`crate::Blobs::reporting`] reports to.
+    pub fn is_stop(&self) -> bool {
+        matches!(self, BlobError::Io { source, .. } if source.kind() == io::ErrorKind::Interrupted)
+    }
+}
+
 /// Why a *chunk list* is refused. It has a hash of each chunk of a blob (BLAKE3's chaining values), and these must
 /// merge to the blob's own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -90,8 +101,8 @@ pub enum PartError {
         /// The blob.
         hash: Hash,
     },
-    /// Longer than [`BLOB_BYTES_MAX`].
-    #[error("a blob of {size} bytes is more than {BLOB_BYTES_MAX}")]
+    /// Longer than [`FILM_BYTES_MAX`].
+    #[error("a blob of {size} bytes is more than {FILM_BYTES_MAX}")]
     TooLarge {
         /// Its size in bytes.
         size: u64,

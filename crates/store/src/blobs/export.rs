@@ -8,9 +8,9 @@ use std::path::Path;
 
 use tempfile::NamedTempFile;
 
+use crate::blobs::early_sync::EarlySync;
 use crate::blobs::paths::write_error;
-use crate::blobs::verify::read_pieces;
-use crate::blobs::{BlobError, Blobs};
+use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
 use crate::{Hash, rename_without_replacing, sync_user_dir};
 
 /// Threads that write copies: while one waits for the disk, the others read and hash.
@@ -66,8 +66,18 @@ impl Blobs {
             return Err(BlobError::Exists { path: dest.into() });
         }
         let write_failed = write_error(dest, size);
+        // A film that cannot fit is refused before it fills the disk.
+        let is_too_small = |space: platform::disk::Space| space.free_bytes < size;
+        if size > BLOB_BYTES_MAX && platform::disk::space(folder_of(dest)).is_some_and(is_too_small) {
+            return Err(BlobError::DiskFull { path: dest.into(), needed: size });
+        }
         let mut temp = platform::private::ordinary_temp_file(folder_of(dest)).map_err(&write_failed)?;
-        read_pieces(&self.paths.blob(hash), hash, &mut |piece| temp.write_all(piece).map_err(&write_failed))?;
+        let mut early_sync = EarlySync::default();
+        self.read_in_pieces(hash, &mut |piece| {
+            let written = temp.write_all(piece);
+            written.and_then(|()| early_sync.note_written(temp.as_file(), piece.len())).map_err(&write_failed)
+        })?;
+        early_sync.wait().map_err(&write_failed)?;
         Ok(UnnamedCopy { size, dest, temp })
     }
 }

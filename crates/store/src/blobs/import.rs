@@ -9,21 +9,18 @@
 //! An image that fails in one step is left out of the later ones, and does not hinder the others.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write as _};
+use std::io;
 use std::path::Path;
 
-use tempfile::NamedTempFile;
-
 use crate::Hash;
-use crate::blobs::list::ListBuilder;
 use crate::blobs::paths::{BlobPaths, sync_all, write_error};
 use crate::blobs::verify::verify;
-use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, CHUNK_BYTES};
+use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, Blobs, StagedBlob};
 
 /// One blob of the group.
 enum ImportState {
     /// It is in `tmp/`, whole and not synced.
-    Written(Blob, NamedTempFile),
+    Written(StagedBlob),
     /// It is stored under its name. Its folder is still to be synced.
     Named(Blob),
     Failed(BlobError),
@@ -31,13 +28,18 @@ enum ImportState {
 
 /// A group that is being imported. Files that are not renamed yet when this is dropped are removed.
 pub(super) struct ImportGroup<'a> {
+    blobs: &'a Blobs,
     paths: &'a BlobPaths,
     states: Vec<ImportState>,
 }
 
 impl<'a> ImportGroup<'a> {
-    pub fn new(paths: &'a BlobPaths, len: usize) -> ImportGroup<'a> {
-        ImportGroup { paths, states: Vec::with_capacity(len) }
+    pub fn new(blobs: &'a Blobs, len: usize) -> ImportGroup<'a> {
+        ImportGroup { blobs, paths: &blobs.paths, states: Vec::with_capacity(len) }
+    }
+
+    pub fn add(&mut self, staged: StagedBlob) {
+        self.states.push(ImportState::Written(staged));
     }
 
     /// Adds an image that is in memory to the group.
@@ -73,7 +75,7 @@ impl<'a> ImportGroup<'a> {
         }
         self.require_room(&path, size)?;
         let temp = self.paths.temp_with(bytes).map_err(write_error(&path, size))?;
-        Ok(ImportState::Written(Blob { hash, size, was_here: false }, temp))
+        Ok(ImportState::Written(StagedBlob { blob: Blob { hash, size, was_here: false }, temp, list: None }))
     }
 
     /// Copies a file into a temporary one, and hashes it on the way.
@@ -88,31 +90,10 @@ impl<'a> ImportGroup<'a> {
         if meta.len() > BLOB_BYTES_MAX {
             return Err(BlobError::TooLarge { path: path.into(), bytes: meta.len() });
         }
-        self.require_room(&self.paths.tmp(), meta.len())?;
-        let write_failed = write_error(&self.paths.tmp(), meta.len());
-        let mut temp = self.paths.temp().map_err(&write_failed)?;
-        let mut hasher = ListBuilder::new();
-        let mut piece = vec![0; CHUNK_BYTES];
-        loop {
-            let len = match source.read(&mut piece) {
-                Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
-                other => other.map_err(read_failed)?,
-            };
-            if len == 0 {
-                break;
-            }
-            hasher.update(&piece[..len]);
-            // The file may grow while it is read.
-            if hasher.size() > BLOB_BYTES_MAX {
-                return Err(BlobError::TooLarge { path: path.into(), bytes: hasher.size() });
-            }
-            temp.write_all(&piece[..len]).map_err(&write_failed)?;
-        }
-        let size = hasher.size();
-        let (hash, _chunk_list) = hasher.finish();
-        Ok(match self.is_here(&hash, size) {
-            true => ImportState::Named(Blob { hash, size, was_here: true }),
-            false => ImportState::Written(Blob { hash, size, was_here: false }, temp),
+        let staged = self.blobs.stage(&mut source, path, meta.len())?;
+        Ok(match self.is_here(&staged.blob.hash, staged.blob.size) {
+            true => ImportState::Named(Blob { was_here: true, ..staged.blob }),
+            false => ImportState::Written(staged),
         })
     }
 
@@ -131,7 +112,7 @@ impl<'a> ImportGroup<'a> {
             let blob = match state {
                 ImportState::Failed(e) => return Err(e),
                 // After `rename_files` none is `Written` any more.
-                ImportState::Named(blob) | ImportState::Written(blob, _) => blob,
+                ImportState::Named(blob) | ImportState::Written(StagedBlob { blob, .. }) => blob,
             };
             let Err(e) = &synced else { return Ok(blob) };
             // Each blob gets the error, which cannot be cloned.
@@ -144,13 +125,13 @@ impl<'a> ImportGroup<'a> {
     /// Syncs the files that are written. A blob whose sync fails has failed.
     fn sync_files(&mut self) {
         let files = self.states.iter().filter_map(|state| match state {
-            ImportState::Written(_, temp) => Some(temp.as_file()),
+            ImportState::Written(staged) => Some(staged.temp.as_file()),
             ImportState::Named(_) | ImportState::Failed(_) => None,
         });
         let results = sync_all(&files.collect::<Vec<&File>>());
         let written = self.states.iter_mut().filter(|state| matches!(state, ImportState::Written(..)));
         for (state, result) in written.zip(results) {
-            if let (ImportState::Written(blob, _), Err(e)) = (&*state, result) {
+            if let (ImportState::Written(StagedBlob { blob, .. }), Err(e)) = (&*state, result) {
                 *state = ImportState::Failed(write_error(&self.paths.blob(&blob.hash), blob.size)(e));
             }
         }
@@ -160,9 +141,14 @@ impl<'a> ImportGroup<'a> {
     fn rename_files(&mut self) {
         for state in &mut self.states {
             // A failure drops the temporary file, which removes it.
-            if let ImportState::Written(blob, temp) = state {
+            if let ImportState::Written(StagedBlob { blob, temp, list }) = state {
                 *state = match self.paths.move_to_blob_path(temp.path(), &blob.hash) {
-                    Ok(()) => ImportState::Named(*blob),
+                    Ok(()) => {
+                        // A list that is not stored is made when a peer asks for it.
+                        let _ =
+                            list.as_ref().map(|list| self.paths.move_to_list_path(list.path(), &blob.hash));
+                        ImportState::Named(*blob)
+                    }
                     Err(e) => ImportState::Failed(write_error(&self.paths.blob(&blob.hash), blob.size)(e)),
                 };
             }

@@ -17,8 +17,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
-use crate::blobs::verify::verify;
-use crate::blobs::{BlobError, Blobs};
+use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
 use crate::files::{hex, private_dir};
 
 /// How long an unchanged copy is kept after it was last handed out.
@@ -41,9 +40,9 @@ impl Blobs {
             return Err(BlobError::Io { path: name.into(), source: io::ErrorKind::InvalidFilename.into() });
         }
         remove_unused_copies(paths, COPY_LIFETIME);
-        match find_or_make_copy(paths, hash, name) {
+        match find_or_make_copy(self, hash, name) {
             Err(BlobError::DiskFull { .. }) if remove_unused_copies(paths, OPENING_TIME) > 0 => {
-                find_or_make_copy(paths, hash, name)
+                find_or_make_copy(self, hash, name)
             }
             copied => copied,
         }
@@ -83,7 +82,8 @@ fn unchanged_copy(folder: &Path) -> Option<PathBuf> {
 }
 
 /// Finds an unchanged copy or makes one.
-fn find_or_make_copy(paths: &BlobPaths, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
+fn find_or_make_copy(blobs: &Blobs, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
+    let paths = &blobs.paths;
     let mut hasher = blake3::Hasher::new();
     let key = hex(hasher.update(hash).update(name.as_bytes()).finalize().as_bytes());
     let mut number = 1;
@@ -95,12 +95,15 @@ fn find_or_make_copy(paths: &BlobPaths, hash: &Hash, name: &str) -> Result<PathB
         let file = folder.join(name);
         let write_failed = write_error(&file, paths.size(hash).unwrap_or(0));
         if folder.symlink_metadata().is_err() {
-            make_copy(paths, hash, &folder, name)?;
+            make_copy(blobs, hash, &folder, name)?;
         } else if unchanged_copy(&folder).as_ref() != Some(&file) {
             // Somebody has changed this copy. The next folder is tried.
             number += 1;
             continue;
-        } else if verify(&file, hash).is_err() {
+        } else if let Err(error) = blobs.read_copy_in_pieces(&file, hash, &mut |_| Ok(())) {
+            if error.is_stop() {
+                return Err(error);
+            }
             // The bytes rotted, or a power cut came before they were on the disk. The next round makes the copy again.
             fs::remove_dir_all(&folder).map_err(write_failed)?;
             continue;
@@ -111,17 +114,21 @@ fn find_or_make_copy(paths: &BlobPaths, hash: &Hash, name: &str) -> Result<PathB
 }
 
 /// Makes a folder with a verified copy, whole or not at all.
-fn make_copy(paths: &BlobPaths, hash: &Hash, folder: &Path, name: &str) -> Result<(), BlobError> {
+fn make_copy(blobs: &Blobs, hash: &Hash, folder: &Path, name: &str) -> Result<(), BlobError> {
+    let (paths, size) = (&blobs.paths, blobs.size(hash).unwrap_or(0));
     let blob = paths.blob(hash);
-    let mut from = File::open(&blob).map_err(read_error(&blob, hash))?;
-    let write_failed = write_error(&folder.join(name), paths.size(hash).unwrap_or(0));
+    let from = File::open(&blob).map_err(read_error(&blob, hash))?;
+    let write_failed = write_error(&folder.join(name), size);
+    // A film must not take the database's room, even for a moment.
+    if size > BLOB_BYTES_MAX {
+        paths.require_room(size).map_err(&write_failed)?;
+    }
     private_dir(&paths.opened()).map_err(&write_failed)?;
     let temp_folder = platform::private::temp_folder(&paths.tmp()).map_err(&write_failed)?;
     let file = temp_folder.path().join(name);
     let mut to = platform::private::create_read_only(&file).map_err(&write_failed)?;
-    // The system makes the copy. Some file systems let both files share their bytes until one is changed.
-    io::copy(&mut from, &mut to).map_err(&write_failed)?;
-    verify(&file, hash)?;
+    blobs.copy_file(&from, &mut to, &folder.join(name), size)?;
+    blobs.read_copy_in_pieces(&file, hash, &mut |_| Ok(()))?;
     fs::rename(temp_folder.path(), folder).map_err(&write_failed)
 }
 

@@ -19,7 +19,7 @@ use blake3::Hasher;
 use blake3::hazmat::{HasherExt, Mode, merge_subtrees_non_root, merge_subtrees_root};
 
 use crate::Hash;
-use crate::blobs::{BLOB_BYTES_MAX, CHUNK_BYTES};
+use crate::blobs::{CHUNK_BYTES, FILM_BYTES_MAX};
 
 /// Chunks of a blob of `size` bytes: 0 for 0 bytes.
 ///
@@ -58,9 +58,9 @@ pub fn chunk_list_of(bytes: &[u8]) -> Vec<Hash> {
 }
 
 /// Whether `list` is the chunk list of blob `hash` of `size` bytes. This takes one compression for each chunk, less
-/// than 0.2 ms for the longest blob. For a blob of one chunk the empty list is right, whatever the hash.
+/// than 0.2 ms for 256 MiB. For a blob of one chunk the empty list is right, whatever the hash.
 pub fn verify_list(hash: &Hash, size: u64, list: &[Hash]) -> bool {
-    if size > BLOB_BYTES_MAX {
+    if size > FILM_BYTES_MAX {
         return false;
     }
     match chunk_count(size) {
@@ -77,7 +77,7 @@ pub(crate) fn merge(list: &[Hash]) -> Hash {
 }
 
 /// The chaining value of a subtree, from those of its chunks.
-fn subtree(list: &[Hash]) -> Hash {
+pub(crate) fn subtree(list: &[Hash]) -> Hash {
     match list {
         [one] => *one,
         _ => {
@@ -191,7 +191,7 @@ mod tests {
             assert!(!verify_list(&id, size, wrong));
         }
         assert!(!verify_list(&id, size + CHUNK_BYTES as u64, &list), "a size of other chunks");
-        assert!(!verify_list(&id, BLOB_BYTES_MAX + 1, &list));
+        assert!(!verify_list(&id, FILM_BYTES_MAX + 1, &list));
         assert!(!verify_list(&id, u64::MAX, &list));
         assert!(!verify_list(&id, 1, &[id]), "one chunk is verified by the id, not by a list");
         // Two nodes of the true tree must not pass for the whole of a smaller blob.
@@ -201,11 +201,11 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_blob_has_1024_chunks() {
-        assert_eq!(chunk_count(BLOB_BYTES_MAX), 1024);
-        assert_eq!(chunk_count(BLOB_BYTES_MAX + 1), 1025);
+    fn the_longest_blob_has_262144_chunks() {
+        assert_eq!(chunk_count(FILM_BYTES_MAX), 262_144);
+        assert_eq!(chunk_count(FILM_BYTES_MAX + 1), 262_145);
         assert_eq!(chunk_count(u64::MAX), u32::MAX);
-        assert_eq!(chunk_len(BLOB_BYTES_MAX, 1024), 0);
+        assert_eq!(chunk_len(FILM_BYTES_MAX, 262_144), 0);
     }
 
     proptest! {

@@ -2,10 +2,12 @@
 //! *home*). They are stored durably, sent to peers and fetched from them in *chunks*, and verified whenever they are read.
 //!
 //! This file has [`Blobs`] with its methods for importing, reading and removing. Its other methods are in `parts.rs`
-//! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs), `room.rs` (free
-//! space) and `fsck.rs` (the search for damage).
+//! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs), `stream.rs`
+//! (films), `room.rs` (free space) and `fsck.rs` (the search for damage).
 
 mod check;
+mod chunk_list;
+mod early_sync;
 mod error;
 mod export;
 mod fsck;
@@ -18,6 +20,7 @@ mod paths;
 mod proof;
 mod room;
 mod serve;
+mod stream;
 mod verify;
 
 use std::fs;
@@ -31,17 +34,21 @@ use paths::{BlobPaths, read_error};
 use serve::ListCache;
 
 pub use check::{CheckPlace, CheckedSlice};
+pub use chunk_list::ChunkList;
 pub use error::{BlobError, ListError, PartError};
 pub use list::{chunk_count, chunk_list_of, verify_list};
-pub use part::{Part, Progress};
+pub use part::{NewList, Part, Progress};
 pub use parts::PartInfo;
 pub use room::Room;
+pub use stream::StagedBlob;
 
 /// Bytes of one chunk. The last one of a blob may be shorter. This is a power of two of BLAKE3's own 1 KiB chunks, so
 /// every chunk is one subtree of the hash.
 pub const CHUNK_BYTES: usize = 256 * 1024;
-/// Longest blob, in bytes (256 MiB).
+/// Longest blob that is read or written as a whole, in bytes (256 MiB). Older programs take no longer one.
 pub const BLOB_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// Longest blob that is read and written in pieces, in bytes (64 GiB).
+pub const FILM_BYTES_MAX: u64 = 64 * 1024 * 1024 * 1024;
 
 /// A stored blob.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,6 +99,8 @@ pub struct Blobs {
     open_parts: Arc<OpenParts>,
     /// Held while a copy is made for another program, so that there is one at a time.
     lending: Arc<Mutex<()>>,
+    /// Who is told how far long work is.
+    report: Option<Arc<stream::Report>>,
 }
 
 impl Blobs {
@@ -100,20 +109,26 @@ impl Blobs {
         let paths = BlobPaths::new(home);
         OpenParts::remove_orphaned_lists(&paths);
         lent::remove_expired_copies(&paths);
-        Blobs { paths, lists: Arc::default(), open_parts: Arc::default(), lending: Arc::default() }
+        Blobs {
+            paths,
+            lists: Arc::default(),
+            open_parts: Arc::default(),
+            lending: Arc::default(),
+            report: None,
+        }
     }
 
     /// Stores many blobs durably with few syncs: all are written, then synced, then renamed, then the folders are
     /// synced. Returns one result for each, in order. One that fails does not hinder the others.
     pub fn import_many(&self, blobs: Vec<Vec<u8>>) -> Vec<Result<Blob, BlobError>> {
-        let mut group = import::ImportGroup::new(&self.paths, blobs.len());
+        let mut group = import::ImportGroup::new(self, blobs.len());
         blobs.into_iter().for_each(|bytes| group.write(&bytes));
         group.finish()
     }
 
     /// Stores one blob durably. After an error nothing of it is left.
     pub fn import(&self, bytes: &[u8]) -> Result<Blob, BlobError> {
-        let mut group = import::ImportGroup::new(&self.paths, 1);
+        let mut group = import::ImportGroup::new(self, 1);
         group.write(bytes);
         group.finish().swap_remove(0)
     }
@@ -125,7 +140,7 @@ impl Blobs {
 
     /// [`Blobs::import_file`] for many files, with few syncs.
     pub fn import_files(&self, paths: &[&Path]) -> Vec<Result<Blob, BlobError>> {
-        let mut group = import::ImportGroup::new(&self.paths, paths.len());
+        let mut group = import::ImportGroup::new(self, paths.len());
         paths.iter().for_each(|path| group.copy(path));
         group.finish()
     }
@@ -146,9 +161,12 @@ impl Blobs {
         self.has(hash).then(|| self.paths.blob(hash))
     }
 
-    /// The bytes, verified.
+    /// The bytes, verified. A blob of more than [`BLOB_BYTES_MAX`] is refused: see [`Blobs::read_in_pieces`].
     pub fn read(&self, hash: &Hash) -> Result<Vec<u8>, BlobError> {
         let path = self.paths.blob(hash);
+        if let Some(bytes) = self.size(hash).filter(|size| *size > BLOB_BYTES_MAX) {
+            return Err(BlobError::TooLarge { path, bytes });
+        }
         let bytes = fs::read(&path).map_err(read_error(&path, hash))?;
         match blake3::hash(&bytes).as_bytes() == hash {
             true => Ok(bytes),
@@ -158,16 +176,21 @@ impl Blobs {
 
     /// The chunk list of a blob, for peers that fetch it: a hash of each of its chunks. It is empty for a blob
     /// of one chunk or none, which its id alone verifies. The first call reads the whole blob, later ones answer from
-    /// memory.
+    /// memory. The list of a film is stored.
     pub fn chunk_list(&self, hash: &Hash) -> Result<Vec<Hash>, BlobError> {
-        self.lists.get_or_read(&self.paths, hash).map(|list| list.to_vec())
+        let list = self.paged_chunk_list(hash)?;
+        let pages: Result<Vec<_>, _> = (0..list.page_count()).map(|page| list.page(page)).collect();
+        let pages = pages.map_err(|source| BlobError::Io { path: self.paths.list(hash), source })?;
+        Ok(pages.iter().flat_map(|page| page.as_chunks::<32>().0).copied().collect())
     }
 
     /// Removes a blob. Returns false if it was not here. The caller must know that nothing names it any more.
     pub fn remove(&self, hash: &Hash) -> Result<bool, BlobError> {
         self.lists.forget(hash);
-        let path = self.paths.blob(hash);
-        files::remove_if_there(&path).map_err(|source| BlobError::Io { path, source })
+        let remove =
+            |path: PathBuf| files::remove_if_there(&path).map_err(|source| BlobError::Io { path, source });
+        remove(self.paths.list(hash))?;
+        remove(self.paths.blob(hash))
     }
 
     /// All blobs with their sizes in bytes, in order of hashes.

@@ -14,7 +14,7 @@ use crate::Hash;
 use crate::blobs::list::verify_list;
 use crate::blobs::part::{Inner, Part, finish};
 use crate::blobs::paths::BlobPaths;
-use crate::blobs::{BLOB_BYTES_MAX, Blob, BlobError, Blobs, ListError, PartError};
+use crate::blobs::{Blob, BlobError, Blobs, FILM_BYTES_MAX, ListError, PartError};
 use crate::files::{self, unhex};
 
 /// A download, as [`crate::Blobs::parts`] lists it.
@@ -57,13 +57,20 @@ impl OpenParts {
 impl Blobs {
     /// Begins or resumes a download. Several callers for one blob share one [`Part`].
     pub fn part_begin(&self, hash: &Hash, size: u64) -> Result<Part, PartError> {
-        if size > BLOB_BYTES_MAX {
+        if size > FILM_BYTES_MAX {
             return Err(PartError::TooLarge { size });
         }
         // An empty blob has no chunk by which its hash could be verified later. So that is done now.
         if size == 0 && !verify_list(hash, size, &[]) {
             return Err(ListError { hash: *hash }.into());
         }
+        let part = self.open_part(hash, size)?;
+        // This takes minutes for a film, so other downloads must not wait for it.
+        part.inner.find_chunks_once()?;
+        Ok(part)
+    }
+
+    fn open_part(&self, hash: &Hash, size: u64) -> Result<Part, PartError> {
         // This lock is held to the end, since two callers must not open the same files.
         let mut open_parts = self.open_parts.lock();
         if self.paths.size(hash).is_some() {

@@ -57,6 +57,17 @@ impl BlobPaths {
         self.folder(hash).join(hex(hash))
     }
 
+    /// The stored chunk list of a film.
+    pub fn list(&self, hash: &Hash) -> PathBuf {
+        self.home.path().join("lists").join(hex(hash))
+    }
+
+    /// Makes a file the stored chunk list of a film. It is not synced, since a lost list is made again from the film.
+    pub fn move_to_list_path(&self, from: &Path, hash: &Hash) -> io::Result<()> {
+        private_dir(&self.home.path().join("lists"))?;
+        fs::rename(from, self.list(hash))
+    }
+
     /// Where a damaged blob is moved to.
     pub fn bad(&self, hash: &Hash) -> PathBuf {
         self.home.path().join("bad").join(hex(hash))

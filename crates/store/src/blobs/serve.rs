@@ -2,7 +2,7 @@
 //!
 //! Each chunk is verified before a peer gets it. That needs the blob's *chunk list*, which has a hash of each chunk
 //! (BLAKE3's *chaining value*). To make the list the whole blob must be read, so the newest lists are kept in memory
-//! ([`ListCache`]).
+//! ([`ListCache`]). The list of a film of more than 256 MiB is stored in `lists/`, and made again if it is lost or damaged.
 
 use std::collections::{HashMap, VecDeque};
 use std::fs::File;
@@ -10,9 +10,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Hash;
 use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
-use crate::blobs::paths::{BlobPaths, read_error};
+use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::verify::verify;
-use crate::blobs::{BlobError, Blobs};
+use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs, ChunkList};
 
 /// Most hashes in the chunk lists that are kept in memory, at 32 bytes each. That is 1 MiB, for about 8 GiB of blobs.
 const LIST_HASHES_MAX: usize = 32 * 1024;
@@ -24,6 +24,18 @@ impl Blobs {
     /// One chunk of at most [`crate::CHUNK_BYTES`], verified. A blob of 0 bytes has no chunks. After [`BlobError::Corrupt`]
     /// the caller should call [`Blobs::set_aside`].
     pub fn read_chunk(&self, hash: &Hash, index: u32) -> Result<Vec<u8>, BlobError> {
+        self.read_chunk_behind(hash, index, Vec::new(), 0)
+    }
+
+    /// As [`Blobs::read_chunk`], but the chunk replaces what follows the first `head_len` bytes of `frame`. So a sender needs no
+    /// new memory for each chunk.
+    pub fn read_chunk_behind(
+        &self,
+        hash: &Hash,
+        index: u32,
+        mut frame: Vec<u8>,
+        head_len: usize,
+    ) -> Result<Vec<u8>, BlobError> {
         let path = self.paths.blob(hash);
         let read_failed = read_error(&path, hash);
         let file = File::open(&path).map_err(&read_failed)?;
@@ -32,20 +44,51 @@ impl Blobs {
         if index >= chunks {
             return Err(BlobError::NoSuchChunk { hash: *hash, index, chunks });
         }
-        let mut bytes = vec![0; chunk_len(size, index)];
-        platform::disk::read_exact_at(&file, &mut bytes, chunk_begin(index)).map_err(&read_failed)?;
+        frame.resize(head_len + chunk_len(size, index), 0);
+        let bytes = &mut frame[head_len..];
+        platform::disk::read_exact_at(&file, bytes, chunk_begin(index)).map_err(&read_failed)?;
         let is_right = match chunks {
             // A blob of one chunk has no list: its own hash verifies that chunk.
-            1 => blake3::hash(&bytes).as_bytes() == hash,
+            1 => blake3::hash(bytes).as_bytes() == hash,
             _ => {
-                self.lists.get_or_read(&self.paths, hash)?.get(index as usize)
-                    == Some(&chaining_value(index, &bytes))
+                let value = Some(chaining_value(index, bytes));
+                // A stored list need not be verified where it agrees with the chunk: they do not rot alike.
+                let stored_value = || {
+                    let file = File::open(self.paths.list(hash)).ok()?;
+                    ChunkList::unchecked(file, size).get(index).ok()?
+                };
+                (size > BLOB_BYTES_MAX && stored_value() == value)
+                    || self.paged_chunk_list(hash)?.get(index).map_err(&read_failed)? == value
             }
         };
         match is_right {
-            true => Ok(bytes),
+            true => Ok(frame),
             false => Err(BlobError::Corrupt { hash: *hash }),
         }
+    }
+
+    /// As [`Blobs::chunk_list`], but the list of a film stays on the disk.
+    pub fn paged_chunk_list(&self, hash: &Hash) -> Result<ChunkList, BlobError> {
+        let Some(size) = self.size(hash).filter(|size| *size > BLOB_BYTES_MAX) else {
+            return self.lists.get_or_read(&self.paths, hash).map(ChunkList::in_memory);
+        };
+        let path = self.paths.list(hash);
+        let load = || ChunkList::load(&path, hash, size).ok().flatten();
+        if let Some(list) = load() {
+            return Ok(list);
+        }
+        // Peers ask again while a film is read for minutes. They all wait for that one reading.
+        let _making = self.lists.making.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(list) = load() {
+            return Ok(list);
+        }
+        let list = verify(&self.paths.blob(hash), hash)?;
+        let store = || {
+            let temp = self.paths.temp_with(list.as_flattened())?;
+            self.paths.move_to_list_path(temp.path(), hash)?;
+            Ok(ChunkList::unchecked(temp.into_file(), size))
+        };
+        store().map_err(write_error(&path, list.as_flattened().len() as u64))
     }
 }
 
@@ -53,6 +96,8 @@ impl Blobs {
 #[derive(Default)]
 pub(super) struct ListCache {
     cached: Mutex<CachedLists>,
+    /// Held while the list of a film is made.
+    making: Mutex<()>,
 }
 
 #[derive(Default)]

@@ -105,7 +105,7 @@ fn the_longest_blob_is_imported_and_one_byte_more_is_not() {
         blobs.import(&vec![0; BLOB_BYTES_MAX as usize + 1]),
         Err(BlobError::TooLarge { bytes, .. }) if bytes == BLOB_BYTES_MAX + 1
     ));
-    let (begin, limit) = (|size| blobs.part_begin(&crate::common::test_hash(1), size), BLOB_BYTES_MAX);
+    let (begin, limit) = (|size| blobs.part_begin(&crate::common::test_hash(1), size), store::FILM_BYTES_MAX);
     assert!(begin(limit).is_ok());
     assert!(matches!(begin(limit + 1), Err(PartError::TooLarge { .. })));
     assert!(matches!(begin(u64::MAX), Err(PartError::TooLarge { .. })));

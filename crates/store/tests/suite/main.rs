@@ -7,6 +7,7 @@ mod blobs;
 mod calls;
 mod common;
 mod db;
+mod films;
 mod full;
 mod home;
 mod kill;

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 const UPLOADS_MAX: u64 = 256;
 const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The largest file that an import takes.
-const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 
 const JSON: &str = "Content-Type: application/json";
 const BYTES: &str = "Content-Type: application/octet-stream";

@@ -7,7 +7,8 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use store::{
-    BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, Hash, Home, Part, PartError, chunk_count, chunk_list_of, verify_list,
+    BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, FILM_BYTES_MAX, Hash, Home, Part, PartError, chunk_count,
+    chunk_list_of, verify_list,
 };
 
 use crate::{Seed, seed};
@@ -51,7 +52,7 @@ fn claimed_size(size: u64, claim_number: u8) -> u64 {
         3 => size * 2,
         4 => size + CHUNK_BYTES as u64,
         5 => BLOB_BYTES_MAX,
-        6 => BLOB_BYTES_MAX + 1,
+        6 => FILM_BYTES_MAX + 1,
         7 => u64::MAX,
         8 => 0,
         9 => 1,
@@ -65,7 +66,7 @@ fn receive_blob(blobs: &Blobs, bytes: &[u8], size: u64, steps: &[u8]) {
     assert!(verify_list(&hash, bytes.len() as u64, &list));
     let begin_part = || match blobs.part_begin(&hash, size) {
         Ok(part) => {
-            assert!(size <= BLOB_BYTES_MAX, "a part of {size} bytes");
+            assert!(size <= FILM_BYTES_MAX, "a part of {size} bytes");
             Some(part)
         }
         Err(PartError::Here { .. }) => {

@@ -64,6 +64,11 @@ pub async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> 
     let blobs = node.blobs.clone();
     match blocking(move || blobs.read(&hash.0)).await {
         Ok(bytes) => Ok(bytes),
+        Err(store::BlobError::TooLarge { bytes, .. }) => Err(Failure::new(
+            Code::TooLarge,
+            format!("it has {}, and filters take files of up to 256 MiB", human::bytes(bytes)),
+            "/stage open NAME makes a short clip of a video",
+        )),
         Err(error) => {
             discard_if_damaged(node, hash).await;
             Err(Failure::new(

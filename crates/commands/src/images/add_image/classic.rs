@@ -60,7 +60,7 @@ impl AddClassic {
             let hint = "it has 64 hex digits: /addImage NAME HASH SIZE";
             return Err(Failure::new(Code::Usage, message, hint));
         };
-        let (size, size_max) = (self.size, store::BLOB_BYTES_MAX);
+        let (size, size_max) = (self.size, store::FILM_BYTES_MAX);
         if size > size_max {
             let message = format!("{size} bytes are more than the limit of {size_max}");
             return Err(Failure::new(Code::TooLarge, message, "add a smaller file"));

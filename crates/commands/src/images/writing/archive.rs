@@ -13,6 +13,9 @@ use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::files::write_failure;
 use crate::prelude::*;
 
+/// Longest file that is read whole before it is written, in bytes.
+const CHECKED_BYTES_MAX: u64 = 32 << 20;
+
 pub struct ArchiveWriter {
     path: PathBuf,
     zip: ZipWriter<BufWriter<NamedTempFile>>,
@@ -37,21 +40,46 @@ impl ArchiveWriter {
         if self.names.contains(name) {
             return Ok(WriteOutcome::AlreadyThere);
         }
-        let bytes = match blobs.read(&image.hash.0) {
-            Ok(bytes) => bytes,
-            Err(BlobError::Corrupt { .. }) => return Ok(WriteOutcome::Damaged),
-            Err(BlobError::Missing { .. }) => return Ok(WriteOutcome::NotDownloaded),
-            Err(error) => return Err(write_failure(&error)),
-        };
+        let Some(size) = blobs.size(&image.hash.0) else { return Ok(WriteOutcome::NotDownloaded) };
         // Photos are compressed already, so compressing them again would only take time.
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Stored)
+            .large_file(size >= zip::ZIP64_BYTES_THR)
             .last_modified_time(archive_time(&image.time));
-        let started = self.zip.start_file(name, options).map_err(std::io::Error::from);
-        let written = started.and_then(|()| self.zip.write_all(&bytes));
-        written.map_err(|error| archive_failure(&self.path, &error))?;
-        self.names.insert(name.clone());
-        Ok(WriteOutcome::Written)
+        let ArchiveWriter { path, zip, names } = self;
+        let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
+        // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
+        let checked = match size <= CHECKED_BYTES_MAX {
+            true => blobs.read(&image.hash.0).map(Some),
+            false => Ok(None),
+        };
+        let write_failed = |source| BlobError::Io { path: path.clone(), source };
+        let is_started = checked.is_ok();
+        if is_started {
+            zip.start_file(name, options).map_err(zip_failure)?;
+        }
+        let mut write = |piece: &[u8]| zip.write_all(piece).map_err(write_failed);
+        let written = checked.and_then(|bytes| match bytes {
+            Some(bytes) => write(&bytes),
+            None => blobs.read_in_pieces(&image.hash.0, &mut write),
+        });
+        let outcome = match written {
+            Ok(()) => {
+                names.insert(name.clone());
+                return Ok(WriteOutcome::Written);
+            }
+            Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
+            Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
+            Err(error) if error.is_stop() => WriteOutcome::Stopped,
+            Err(BlobError::Io { path: failed, source }) if failed == *path => {
+                return Err(archive_failure(path, &source));
+            }
+            Err(error) => return Err(write_failure(&error)),
+        };
+        if is_started {
+            zip.abort_file().map_err(zip_failure)?;
+        }
+        Ok(outcome)
     }
 }
 

@@ -4,7 +4,6 @@
 //! For each group of images it first sorts out those that need no copy: they are not downloaded, or the folder has them
 //! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
 
-use std::fs::File;
 use std::path::Path;
 
 use store::{BlobError, Blobs, sync_user_dir};
@@ -52,7 +51,7 @@ impl ImageWriter for FolderWriter {
         let (mut positions, mut copies) = (Vec::new(), Vec::new());
         for (image, path) in images.iter().zip(&paths) {
             let size = blobs.size(&image.hash.0);
-            let has_content = |path: &Path| has_bytes(path, size.unwrap_or(image.size), &image.hash);
+            let has_content = |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.hash);
             outcomes.push(if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
                 WriteOutcome::AlreadyThere
             } else if size.is_none() {
@@ -72,11 +71,12 @@ impl ImageWriter for FolderWriter {
                 // Two images of one group may have the same bytes, and so one file.
                 Err(BlobError::Exists { .. }) => {
                     let (path, hash) = (&paths[position], &images[position].hash);
-                    match blobs.size(&hash.0).is_some_and(|size| has_bytes(path, size, hash)) {
+                    match blobs.size(&hash.0).is_some_and(|size| has_bytes(blobs, path, size, hash)) {
                         true => WriteOutcome::AlreadyThere,
                         false => WriteOutcome::NameTaken,
                     }
                 }
+                Err(error) if error.is_stop() => WriteOutcome::Stopped,
                 Err(error) => return Err(write_failure(&error)),
             };
         }
@@ -90,12 +90,7 @@ impl ImageWriter for FolderWriter {
 }
 
 /// Whether a file has this size and content.
-fn has_bytes(path: &Path, size: u64, hash: &BlobHash) -> bool {
+fn has_bytes(blobs: &Blobs, path: &Path, size: u64, hash: &BlobHash) -> bool {
     let has_size = std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() == size);
-    let hash_file = || {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update_reader(File::open(path)?)?;
-        Ok::<_, std::io::Error>(hasher.finalize())
-    };
-    has_size && hash_file().is_ok_and(|file_hash| *file_hash.as_bytes() == hash.0)
+    has_size && blobs.read_copy_in_pieces(path, &hash.0, &mut |_| Ok(())).is_ok()
 }

@@ -10,7 +10,7 @@ mod folder;
 
 use std::collections::VecDeque;
 
-use node::blobs::discard_if_damaged;
+use node::blobs::{discard_if_damaged, reporting_bytes};
 use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
@@ -63,6 +63,8 @@ pub enum WriteOutcome {
     NameTaken,
     NotDownloaded,
     Damaged,
+    /// The user stopped the command while it was being written.
+    Stopped,
 }
 
 /// Writes images to one destination.
@@ -151,13 +153,17 @@ fn write_in_groups(
             break;
         }
         let group = take_group(&mut queue, GROUP_BYTES_MAX);
-        let outcomes = writer.write_group(blobs, &group)?;
+        // A film ends its group.
+        let last_name = group.last().map_or("", |image| &image.shown_name);
+        let reporting = reporting_bytes(blobs, progress_sender.clone(), format!("exporting {last_name}"));
+        let outcomes = writer.write_group(&reporting, &group)?;
         for (image, outcome) in group.into_iter().zip(outcomes) {
             match outcome {
                 WriteOutcome::Written => report.written += 1,
                 WriteOutcome::AlreadyThere => report.already += 1,
                 WriteOutcome::NameTaken => report.clashes.push(image.file.name),
                 WriteOutcome::NotDownloaded | WriteOutcome::Damaged => unwritten.push(image),
+                WriteOutcome::Stopped => {}
             }
         }
     }

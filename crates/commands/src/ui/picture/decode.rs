@@ -33,7 +33,7 @@ fn drawing_failure(picture: &PictureFile, code: Code, why: &dyn Display) -> Fail
 
 async fn read_file(picture: &PictureFile, decoder: &Decoder) -> Result<Vec<u8>> {
     let (path, bytes_max) = (PathBuf::from(&picture.path), decoder.limits().codec.file_bytes_max);
-    let bytes = tokio::task::spawn_blocking(move || explain::read_file(&path, bytes_max)).await;
+    let bytes = tokio::task::spawn_blocking(move || explain::read_picture_file(&path, bytes_max)).await;
     let bytes = bytes.map_err(|_| drawing_failure(picture, Code::Internal, &"reading it failed"))?;
     bytes.map_err(|error| drawing_failure(picture, error.code, &error))
 }

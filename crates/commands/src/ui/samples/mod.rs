@@ -213,6 +213,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             behind: awaited.iter().map(behind).collect(),
             to_send: (!awaited.is_empty())
                 .then_some(crate::transfers::Amount { images: 2, bytes: 4_100_000 }),
+            outdated: Vec::new(),
         })
     };
     let list = |images, offset, total, in_album| {

@@ -8,16 +8,21 @@ use codec::{CodecError, Moment, Probe, UndecodedFile, UndecodedMedia};
 use crdt::fact::{Image, Preview, Shape};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
+use store::StagedBlob;
 
 use super::file_state::still_copied;
-use super::reading::UncheckedFile;
-use super::{FailedFile, Import, ImportedFile, file_failure, hash_of};
+use super::reading::{Content, UncheckedFile};
+use super::{FailedFile, Import, ImportedFile, KnownFile, file_failure, hash_of};
 use crate::{poster, sidecar_files};
 
 impl Import {
     /// Decodes a file, to check it and to make its preview.
     pub async fn check_file(&self, file: UncheckedFile) -> Result<ImportedFile, FailedFile> {
-        let UncheckedFile { path, name, hash, bytes, state_before, stripped, unread } = file;
+        let UncheckedFile { path, name, bytes, content, state_before, stripped, unread } = file;
+        let _turn = match content {
+            Content::Film(_) => Some(self.films.wait_for_turn().await),
+            Content::Whole(_) => None,
+        };
         let decoder = &self.handle.decoder;
         let decoded = self.decode(&bytes, &path).await;
         // An empty or damaged file may be one that another program is still copying here.
@@ -35,6 +40,26 @@ impl Import {
             return Err(still_copied(&path));
         }
         let decoded = decoded.map_err(|error| file_failure(&path, error.failure()))?;
+        let (hash, size, whole, film) = match content {
+            Content::Whole(hash) => (hash, bytes.len() as u64, Some(bytes), None),
+            Content::Film(film) => {
+                let (size, copied) =
+                    (film.size, self.films.copy(&self.handle.blobs, film, &path, &name).await);
+                if state_before.has_changed(&path) {
+                    return Err(still_copied(&path));
+                }
+                let (hash, copy) = copied.map_err(|failure| file_failure(&path, failure))?;
+                match self.names_in_album(vec![hash]).await.remove(&hash) {
+                    Some(name) if copy.is_none() => {
+                        self.handle
+                            .enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs: vec![hash] }));
+                        return Ok(ImportedFile::Known(KnownFile { path, hash, name }));
+                    }
+                    None if self.is_unwanted(&hash, &path) => return Ok(ImportedFile::Unwanted(path, hash)),
+                    _ => (hash, size, None, copy),
+                }
+            }
+        };
         let taken = match decoded.taken {
             Some(taken) => Some(taken),
             None => sidecar_files::find_time_taken(decoder, &path).await,
@@ -43,7 +68,7 @@ impl Import {
         let image = Image {
             name,
             hash,
-            size: bytes.len() as u64,
+            size,
             at: self.added_ms,
             shape: Some(decoded.shape),
             taken: taken.as_ref().map(|taken| taken.second.clone()),
@@ -52,8 +77,8 @@ impl Import {
             version: None,
         };
         let micros = taken.map_or(0, |taken| taken.micros);
-        let bytes = std::iter::once(bytes).chain(decoded.preview).collect();
-        Ok(ImportedFile::New(Box::new(CheckedFile { path, image, bytes, micros, stripped, unread })))
+        let bytes = whole.into_iter().chain(decoded.preview).collect();
+        Ok(ImportedFile::New(Box::new(CheckedFile { path, image, bytes, film, micros, stripped, unread })))
     }
 
     async fn decode(&self, bytes: &[u8], path: &Path) -> Result<DecodedFile, DecodeError> {
@@ -92,6 +117,8 @@ pub struct CheckedFile {
     pub image: Image,
     /// The file and its preview, until they are stored.
     pub(super) bytes: Vec<Vec<u8>>,
+    /// The copy of a film, which is not among `bytes`, until it is stored.
+    pub(super) film: Option<StagedBlob>,
     /// When it was taken, in microseconds after the second that `image` states. The photos of a burst are ordered by it.
     pub micros: u32,
     /// Whether the location where it was taken was removed, so that the stored bytes differ from the file.
@@ -102,7 +129,8 @@ pub struct CheckedFile {
 
 impl CheckedFile {
     /// The size of the file and its preview, until they are stored.
-    pub fn unstored_bytes(&self) -> usize {
-        self.bytes.iter().map(Vec::len).sum()
+    pub fn unstored_bytes(&self) -> u64 {
+        let film_bytes = self.film.as_ref().map_or(0, |film| film.blob().size);
+        self.bytes.iter().map(|bytes| bytes.len() as u64).sum::<u64>() + film_bytes
     }
 }

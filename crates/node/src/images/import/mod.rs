@@ -8,10 +8,11 @@
 //! | store the group's bytes | [`store_files`] | |
 //!
 //! A file that fails in a step becomes a [`FailedFile`], and the others go on. The first three steps have a module each; this file
-//! has the last one, and what the steps share.
+//! has the last one, and what the steps share. A long video is never in memory: see `film`.
 
 mod checking;
 mod file_state;
+mod film;
 mod finding;
 mod reading;
 
@@ -44,6 +45,7 @@ pub struct Import {
     /// Decodes the pictures of this import, in child processes.
     decoders: Series,
     unwanted: UnwantedFiles,
+    films: film::FilmCopier,
 }
 
 /// Files that an import leaves out, because they were removed from the album.
@@ -58,7 +60,14 @@ impl Import {
     pub fn new(handle: &Handle, album: AlbumId, name: Option<String>, strip_gps: bool) -> Import {
         let decoders = handle.decoder.series();
         let unwanted = UnwantedFiles::default();
-        Import { handle: handle.clone(), album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted }
+        let (handle, films) = (handle.clone(), film::FilmCopier::default());
+        Import { handle, album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted, films }
+    }
+
+    /// The same import, which reports how far it is within a film, and stops there when the receiver is closed.
+    pub fn reporting_to(mut self, progress_sender: &crate::ProgressSender) -> Import {
+        self.films.progress_sender = Some(progress_sender.clone());
+        self
     }
 
     /// The same import, without these files.
@@ -88,16 +97,20 @@ pub struct KnownFile {
 pub async fn store_files(handle: &Handle, results: &mut [Result<ImportedFile, FailedFile>]) {
     // For each blob to store, the position of the file in `results` to which it belongs.
     let mut positions = Vec::new();
-    let mut new_blobs = Vec::new();
+    let (mut new_blobs, mut films) = (Vec::new(), Vec::new());
     for (position, result) in results.iter_mut().enumerate() {
         if let Ok(ImportedFile::New(file)) = result {
             positions.extend(file.bytes.iter().map(|_| position));
             new_blobs.append(&mut file.bytes);
+            films.extend(file.film.take().map(|film| (position, film)));
         }
     }
     let blobs = handle.blobs.clone();
-    let stored = blocking(move || blobs.import_many(new_blobs)).await;
-    for (position, stored) in positions.into_iter().zip(stored) {
+    let store_all = move || {
+        let films = films.into_iter().map(|(position, film)| (position, blobs.store_staged(film)));
+        positions.into_iter().zip(blobs.import_many(new_blobs)).chain(films).collect::<Vec<_>>()
+    };
+    for (position, stored) in blocking(store_all).await {
         if let (Err(error), Ok(ImportedFile::New(file))) = (stored, &results[position]) {
             results[position] = Err(file_failure(&file.path, error.failure()));
         }

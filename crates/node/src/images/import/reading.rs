@@ -12,6 +12,7 @@ use decoder::explain::ExplainedError as _;
 use messages::Code;
 
 use super::file_state::{FileState, still_copied};
+use super::film::{Film, read_outline};
 use super::{FailedFile, Import, KnownFile, failed_file, file_failure, hash_of};
 use crate::blobs::blocking;
 use crate::run::Node;
@@ -34,13 +35,29 @@ pub enum ReadFile {
 pub struct UncheckedFile {
     pub(super) path: PathBuf,
     pub(super) name: String,
-    pub(super) hash: BlobHash,
+    /// The whole file, or the outline of a film.
     pub(super) bytes: Vec<u8>,
+    pub(super) content: Content,
     /// The file's state before it was read.
     pub(super) state_before: FileState,
     /// This and `unread` go into the `CheckedFile` as they are.
     pub(super) stripped: bool,
     pub(super) unread: Vec<String>,
+}
+
+pub(super) enum Content {
+    Whole(BlobHash),
+    /// Its hash is known only once it is copied.
+    Film(Film),
+}
+
+impl UncheckedFile {
+    fn hash(&self) -> Option<BlobHash> {
+        match self.content {
+            Content::Whole(hash) => Some(hash),
+            Content::Film(_) => None,
+        }
+    }
 }
 
 impl Import {
@@ -81,7 +98,11 @@ impl Import {
         let name = self.name.clone().map_or_else(|| name_of(path), Ok)?;
         let limits = self.handle.decoder.limits().codec;
         let failed = |failure| file_failure(path, failure);
-        let mut bytes = explain::read_file(path, limits.file_bytes_max).map_err(failed)?;
+        let mut film = read_outline(path).map_err(failed)?;
+        let mut bytes = match &film {
+            Some((_, outline)) => outline.bytes().to_vec(),
+            None => explain::read_file(path, limits.file_bytes_max).map_err(failed)?,
+        };
         let (mut stripped, mut unread) = (false, Vec::new());
         if self.strip_gps {
             let without_location = codec::strip_location(&bytes, &limits).map_err(|error| ReadError {
@@ -91,9 +112,13 @@ impl Import {
             stripped = without_location.bytes.is_some();
             bytes = without_location.bytes.unwrap_or(bytes);
             unread = [without_location.unread, without_location.texts].concat();
+            if let Some((film, outline)) = &mut film {
+                film.changes = outline.changes(&bytes);
+                unread.extend(outline.unread());
+            }
         }
-        let hash = hash_of(&bytes);
-        Ok(UncheckedFile { path: path.into(), name, hash, bytes, state_before, stripped, unread })
+        let content = film.map_or_else(|| Content::Whole(hash_of(&bytes)), |(film, _)| Content::Film(film));
+        Ok(UncheckedFile { path: path.into(), name, bytes, content, state_before, stripped, unread })
     }
 
     /// Finds out which files the album has already, with their bytes stored here. Damaged bytes do not count, so that adding
@@ -102,22 +127,13 @@ impl Import {
         &self,
         files: Vec<Result<UncheckedFile, FailedFile>>,
     ) -> Vec<Result<ReadFile, FailedFile>> {
-        let new_file = |file: UncheckedFile| {
-            let is_unwanted =
-                self.unwanted.hashes.contains(&file.hash) && !self.unwanted.except.contains(&file.path);
-            if is_unwanted { ReadFile::Unwanted(file.path, file.hash) } else { ReadFile::New(Box::new(file)) }
-        };
-        let hashes: Vec<BlobHash> = files.iter().flatten().map(|file| file.hash).collect();
-        let album = self.album;
-        let find_names = move |node: &mut Node| {
-            let album = node.engine.album(&album)?;
-            let name = |hash: BlobHash| Some((hash, album.images_of_blob(&hash).into_iter().next()?.name));
-            Some(hashes.into_iter().filter_map(name).collect::<BTreeMap<_, _>>())
-        };
-        let names = match self.name {
-            None => self.handle.with(find_names).await.ok().flatten().unwrap_or_default(),
-            Some(_) => BTreeMap::new(),
-        };
+        let new_file =
+            |file: UncheckedFile| match file.hash().filter(|hash| self.is_unwanted(hash, &file.path)) {
+                Some(hash) => ReadFile::Unwanted(file.path, hash),
+                None => ReadFile::New(Box::new(file)),
+            };
+        let names =
+            self.names_in_album(files.iter().flatten().filter_map(UncheckedFile::hash).collect()).await;
         if names.is_empty() {
             return files.into_iter().map(|file| file.map(new_file)).collect();
         }
@@ -127,11 +143,32 @@ impl Import {
         let known_names: BTreeMap<BlobHash, String> = blocking(keep_undamaged).await;
         let blobs = known_names.keys().copied().collect();
         self.handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
-        let sort_file = |file: UncheckedFile| match known_names.get(&file.hash) {
-            Some(name) => ReadFile::Known(KnownFile { path: file.path, hash: file.hash, name: name.clone() }),
+        let sort_file = |file: UncheckedFile| match file.hash().and_then(|it| known_names.get_key_value(&it))
+        {
+            Some((hash, name)) => {
+                ReadFile::Known(KnownFile { path: file.path, hash: *hash, name: name.clone() })
+            }
             None => new_file(file),
         };
         files.into_iter().map(|file| file.map(sort_file)).collect()
+    }
+
+    pub(super) fn is_unwanted(&self, hash: &BlobHash, path: &Path) -> bool {
+        self.unwanted.hashes.contains(hash) && !self.unwanted.except.contains(path)
+    }
+
+    /// The names under which the album has these bytes already. None if the file is to be added under a name of its own.
+    pub(super) async fn names_in_album(&self, hashes: Vec<BlobHash>) -> BTreeMap<BlobHash, String> {
+        let album = self.album;
+        let find_names = move |node: &mut Node| {
+            let album = node.engine.album(&album)?;
+            let name = |hash: BlobHash| Some((hash, album.images_of_blob(&hash).into_iter().next()?.name));
+            Some(hashes.into_iter().filter_map(name).collect::<BTreeMap<_, _>>())
+        };
+        match self.name {
+            None => self.handle.with(find_names).await.ok().flatten().unwrap_or_default(),
+            Some(_) => BTreeMap::new(),
+        }
     }
 }
 

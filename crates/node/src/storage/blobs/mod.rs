@@ -10,6 +10,7 @@
 
 mod blocking_pool;
 mod parts;
+mod reporting;
 mod serving;
 
 use std::time::{Duration, Instant};
@@ -18,12 +19,13 @@ use crdt::id::{AlbumId, BlobHash, PublicKey};
 use engine::wire::{Answer, Call, decode_answer, encode_call};
 use engine::{Event, FetchId, Outcome};
 use net::{Net, Replies};
-use store::{Blobs, CHUNK_BYTES, Part, PartError};
+use store::{BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, Part, PartError};
 
 use crate::run::{Handle, Input, Node};
 
 pub use blocking_pool::blocking;
 pub(crate) use parts::{ChunkOrder, OpenParts, fetch_chunks, find_parts};
+pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_part};
 pub use serving::{discard_if_damaged, serve_chunk_list, serve_chunks};
 
@@ -120,6 +122,10 @@ impl BlobSource<'_> {
             return fetched;
         }
         match self.ask_size(album, blob).await {
+            // Nobody has agreed to keep a film where the album states a photo.
+            Ok(peers_size) if peers_size != size && peers_size > BLOB_BYTES_MAX.max(size) => {
+                Err(Outcome::NotThere)
+            }
             Ok(peers_size) if peers_size != size => self.fetch_sized(blobs, album, blob, peers_size).await,
             _ => Err(Outcome::Wrong),
         }
@@ -183,9 +189,13 @@ impl BlobSource<'_> {
         if self.next_size(&mut replies).await? != part.size() {
             return Err(false_size);
         }
-        let hashes = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
         let part = part.clone();
-        blocking(move || part.set_list(hashes.as_chunks::<32>().0)).await.map_err(disk_outcome)
+        let mut list = blocking(move || part.new_list()).await.map_err(disk_outcome)?;
+        while !list.is_complete() {
+            let page = self.next_frame(&mut replies).await?.ok_or(Outcome::Broken)?;
+            list = blocking(move || list.add_page(&page).map(|()| list)).await.map_err(disk_outcome)?;
+        }
+        Ok(())
     }
 
     /// Asks for the first of the `missing` chunks, and writes those that come into `part`. Returns how many came.
@@ -210,8 +220,10 @@ impl BlobSource<'_> {
             if bytes.len() > CHUNK_BYTES || is_refusal {
                 return Err(Outcome::NotThere);
             }
-            let (part, bytes) = (part.clone(), bytes.to_vec());
-            match blocking(move || part.write_chunk(index, &bytes)).await {
+            let part = part.clone();
+            let (written, frame) = blocking(move || (part.write_chunk(index, &frame[4..]), frame)).await;
+            replies.reuse(frame);
+            match written {
                 Err(PartError::FalseSize { .. }) => return Err(false_size),
                 written => written.map_err(disk_outcome)?,
             };

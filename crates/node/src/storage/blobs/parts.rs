@@ -100,7 +100,7 @@ pub(crate) fn fetch_chunks(node: &Node, order: ChunkOrder) {
 
 async fn fill(source: &BlobSource<'_>, part: &Part, order: &ChunkOrder) -> Result<(), Outcome> {
     let missing = || {
-        let chunks = part.missing().into_iter().flatten().filter(|chunk| order.chunks.contains(*chunk));
+        let chunks = order.chunks.iter().filter(|chunk| !part.has_chunk(*chunk));
         chunks.map(|chunk| chunk..chunk + 1).collect::<Vec<_>>()
     };
     source.fetch_list(part, order.album, order.blob, Outcome::NotThere).await?;
@@ -112,8 +112,13 @@ async fn fill(source: &BlobSource<'_>, part: &Part, order: &ChunkOrder) -> Resul
 }
 
 fn chunks_here(part: &Part) -> Bits {
-    let missing: Bits = part.missing().into_iter().flatten().collect();
-    (0..store::chunk_count(part.size())).filter(|chunk| !missing.contains(*chunk)).collect()
+    let (mut here, mut start) = (Bits::default(), 0);
+    for gap in part.missing() {
+        here.insert_range(start..gap.start);
+        start = gap.end;
+    }
+    here.insert_range(start..store::chunk_count(part.size()));
+    here
 }
 
 /// Tells the engine which chunks an earlier run has left. Together with those of other members they may be the only copy.

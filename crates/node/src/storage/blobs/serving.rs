@@ -8,7 +8,7 @@ use crdt::id::BlobHash;
 use engine::Event;
 use engine::wire::{RefusalCode, encode_answer};
 use net::{ReplyError, Responder};
-use store::{BlobError, Blobs, Part};
+use store::{BLOB_BYTES_MAX, BlobError, Blobs, ChunkList, Part};
 
 use super::blocking_pool::blocking;
 use crate::run::{Handle, Input};
@@ -32,10 +32,7 @@ pub(crate) async fn serve_part(
     match (wanted, download.list()) {
         (_, None) => reply.send(&refusal()).await?,
         (BlobPart::ChunkList, Some(list)) => {
-            for frame in [encode_answer::size(download.size()), list.concat()] {
-                reply.send(&frame).await?;
-                count_bytes(frame.len());
-            }
+            return send_list(download.size(), list, reply, count_bytes).await;
         }
         (BlobPart::Chunks(runs), _) => {
             for index in runs.into_iter().flat_map(|(first, count)| first..first.saturating_add(count)) {
@@ -57,21 +54,36 @@ pub(crate) async fn serve_part(
 pub async fn serve_chunk_list(
     blobs: Blobs,
     blob: BlobHash,
-    mut reply: Responder,
+    reply: Responder,
     count_bytes: impl Fn(usize),
 ) -> Result<(), BlobError> {
     // The list may come from memory, although the file is lost.
     let Some(size) = blobs.size(&blob.0) else { return refuse_lost(blob, reply).await };
-    let hashes = blocking(move || blobs.chunk_list(&blob.0)).await?;
-    let send_frames = async {
-        for frame in [encode_answer::size(size), hashes.concat()] {
-            reply.send(&frame).await?;
-            count_bytes(frame.len());
-        }
-        reply.finish().await
-    };
-    send_frames.await.unwrap_or_else(|error| tracing::debug!("chunk list: {error}"));
+    let list = blocking(move || blobs.paged_chunk_list(&blob.0)).await?;
+    send_list(size, list, reply, count_bytes)
+        .await
+        .unwrap_or_else(|error| tracing::debug!("chunk list: {error}"));
     Ok(())
+}
+
+/// Sends the size, and then a frame for each page of the list.
+async fn send_list(
+    size: u64,
+    list: ChunkList,
+    mut reply: Responder,
+    count_bytes: impl Fn(usize),
+) -> Result<(), ReplyError> {
+    let frame = encode_answer::size(size);
+    reply.send(&frame).await?;
+    count_bytes(frame.len());
+    for page in 0..list.page_count() {
+        let list = list.clone();
+        // Dropping the reply tells the asker that it failed.
+        let Ok(frame) = blocking(move || list.page(page)).await else { return Ok(()) };
+        reply.send(&frame).await?;
+        count_bytes(frame.len());
+    }
+    reply.finish().await
 }
 
 /// Answers with chunks, which are given as pairs of first chunk and count. Returns whether the blob's last chunk was
@@ -88,10 +100,11 @@ pub async fn serve_chunks(
     let mut is_last_sent = false;
     let indices =
         chunks.iter().flat_map(|(first, count)| *first..first.saturating_add(*count).min(chunk_count));
+    let mut frame = Vec::new();
     for index in indices {
         let blob_store = blobs.clone();
-        let bytes = blocking(move || blob_store.read_chunk(&blob.0, index)).await?;
-        let frame = [&index.to_le_bytes()[..], &bytes].concat();
+        frame = blocking(move || blob_store.read_chunk_behind(&blob.0, index, frame, 4)).await?;
+        frame[..4].copy_from_slice(&index.to_le_bytes());
         if let Err(error) = reply.send(&frame).await {
             tracing::debug!("chunk {index}: {error}");
             return Ok(false);
@@ -117,7 +130,11 @@ async fn refuse_lost<T>(blob: BlobHash, mut reply: Responder) -> Result<T, BlobE
 /// damaged or missing, it is fetched again. If the disk reports another error, the bytes may be good and stay. Returns whether
 /// they are gone.
 pub async fn discard_if_damaged(handle: &Handle, blob: BlobHash) -> bool {
+    /// Checking a film takes minutes, in which each further request for it fails too.
+    static FILM_CHECK: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
     let blobs = handle.blobs.clone();
+    let is_film = blobs.size(&blob.0).is_some_and(|size| size > BLOB_BYTES_MAX);
+    let _turn = if is_film { Some(FILM_CHECK.lock().await) } else { None };
     let is_gone = match blocking(move || blobs.set_aside(&blob.0)).await {
         Ok(was_damaged) => was_damaged,
         Err(BlobError::Missing { .. }) => true,

@@ -12,8 +12,9 @@ use std::fs::File;
 use std::io;
 
 use super::{Inner, Part, write_error};
+use crate::blobs::early_sync::EarlySync;
 use crate::blobs::paths::{BlobPaths, sync_all};
-use crate::blobs::{Blob, PartError};
+use crate::blobs::{BLOB_BYTES_MAX, Blob, PartError};
 use crate::files;
 
 /// Returns one result for each part, in order.
@@ -47,10 +48,10 @@ fn indices_of_ok(results: &[Result<Blob, PartError>]) -> Vec<usize> {
 
 /// The blob that a download will be, if all its chunks are here.
 fn complete_blob(inner: &Inner) -> Result<Blob, PartError> {
-    let state = inner.lock_open()?;
-    match state.is_here.iter().filter(|is_here| !**is_here).count() {
+    inner.sync_early(EarlySync::wait).map_err(write_error(&inner.paths.part(&inner.hash), inner.size))?;
+    match inner.lock_open()?.missing.count() {
         0 => Ok(Blob { hash: inner.hash, size: inner.size, was_here: false }),
-        missing => Err(PartError::Incomplete { hash: inner.hash, missing: missing as u32 }),
+        missing => Err(PartError::Incomplete { hash: inner.hash, missing }),
     }
 }
 
@@ -66,6 +67,10 @@ fn move_to_blob(part: &Part) -> Result<(), PartError> {
     let moved = inner.paths.move_to_blob_path(&inner.paths.part(&inner.hash), &inner.hash);
     moved.map_err(|e| part.finish_error(e))?;
     state.has_ended = true;
+    if inner.size > BLOB_BYTES_MAX {
+        // A list that is not stored is made when a peer asks for it.
+        let _ = inner.paths.move_to_list_path(&inner.paths.part_list(&inner.hash), &inner.hash);
+    }
     // Nothing reads the file with the chunks' hashes any more. If it cannot be removed now, `Blobs::open` tries again.
     let _ = files::remove_if_there(&inner.paths.part_list(&inner.hash));
     Ok(())

@@ -9,6 +9,8 @@
 //! 4. [`Part::finish`] turns the file into a stored blob (`finish.rs`).
 
 mod finish;
+mod gaps;
+mod new_list;
 mod resume;
 
 use std::fs::File;
@@ -18,12 +20,15 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Hash;
-use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len, verify_list};
+use crate::blobs::early_sync::EarlySync;
+use crate::blobs::list::{chaining_value, chunk_begin, chunk_count, chunk_len};
 use crate::blobs::paths::BlobPaths;
-use crate::blobs::{Blob, CHUNK_BYTES, ListError, PartError};
+use crate::blobs::{Blob, CHUNK_BYTES, ChunkList, PartError};
 use crate::files;
 
 pub(super) use finish::finish;
+use gaps::Gaps;
+pub use new_list::NewList;
 
 /// How far a download is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,15 +65,17 @@ pub(super) struct Inner {
     /// It has holes where chunks are missing.
     pub file: File,
     state: Mutex<State>,
+    /// Whether the file was searched for the chunks of an earlier process. Locked during that search.
+    is_searched: Mutex<bool>,
+    early_sync: Mutex<EarlySync>,
 }
 
 /// What changes during a download. [`Part::write_chunk`] hashes and writes while its lock is free, so that several
 /// threads can do so at the same time.
 pub(super) struct State {
     /// The chunk list, by which chunks are verified. `None` while a blob of several chunks has none.
-    list: Option<Arc<[Hash]>>,
-    /// For each chunk whether it is here.
-    is_here: Vec<bool>,
+    list: Option<ChunkList>,
+    missing: Gaps,
     /// Whether the download was finished or given up.
     pub has_ended: bool,
 }
@@ -90,53 +97,29 @@ impl Part {
         self.inner.lock().list.is_none()
     }
 
-    /// Takes the chunk list from any peer, if it is the true one, and stores it. Calling this again does nothing. The true
-    /// list is refused too if the blob's size was stated falsely and makes another number of chunks.
-    pub fn set_list(&self, list: &[Hash]) -> Result<(), PartError> {
-        let inner = &self.inner;
-        if !verify_list(&inner.hash, inner.size, list) {
-            return Err(ListError { hash: inner.hash }.into());
-        }
-        let mut state = inner.lock_open()?;
-        if state.list.is_none() {
-            let path = inner.paths.part_list(&inner.hash);
-            let store = || inner.paths.temp_with(list.as_flattened())?.persist(&path).map_err(|e| e.error);
-            store().map_err(write_error(&path, inner.size))?;
-            state.list = Some(list.into());
-            // An earlier process may have left chunks and lost their list.
-            let part_path = inner.paths.part(&inner.hash);
-            inner.find_chunks(&mut state).map_err(write_error(&part_path, inner.size))?;
-        }
-        Ok(())
-    }
-
     /// Numbers of the chunks that are not here, as ascending ranges.
     pub fn missing(&self) -> Vec<Range<u32>> {
-        let state = self.inner.lock();
-        let mut ranges: Vec<Range<u32>> = Vec::new();
-        for (index, _) in (0..).zip(&state.is_here).filter(|(_, is_here)| !**is_here) {
-            match ranges.last_mut() {
-                Some(last) if last.end == index => last.end = index + 1,
-                _ => ranges.push(index..index + 1),
-            }
-        }
-        ranges
+        self.inner.lock().missing.ranges()
+    }
+
+    /// Whether a chunk is here.
+    pub fn has_chunk(&self, index: u32) -> bool {
+        index < chunk_count(self.inner.size) && !self.inner.lock().missing.contains(index)
     }
 
     /// The chunk list, for a peer that fetches chunks of this download; `None` until there is one.
-    pub fn list(&self) -> Option<Arc<[Hash]>> {
+    pub fn list(&self) -> Option<ChunkList> {
         self.inner.lock().list.clone()
     }
 
     /// A chunk that is here, verified. One that cannot be read rightly counts as missing from then on.
     pub fn read_chunk(&self, index: u32) -> Option<Vec<u8>> {
         let inner = &self.inner;
-        let is_here = inner.lock().is_here.get(index as usize) == Some(&true);
-        let list = self.list().filter(|_| is_here)?;
+        let list = self.list().filter(|_| self.has_chunk(index))?;
         let mut bytes = vec![0; chunk_len(inner.size, index)];
         let is_read = platform::disk::read_exact_at(&inner.file, &mut bytes, chunk_begin(index)).is_ok();
         if !is_read || inner.verify(&list, index, &bytes).is_err() {
-            inner.lock().is_here[index as usize] = false;
+            inner.lock().missing.insert(index);
             return None;
         }
         Some(bytes)
@@ -156,23 +139,26 @@ impl Part {
         let inner = &self.inner;
         let list = {
             let state = inner.lock_open()?;
-            match state.is_here.get(index as usize) {
-                None => return Err(PartError::NoSuchChunk { hash: inner.hash, index }),
-                Some(true) => return Ok(inner.progress(&state)),
-                Some(false) => state.list.clone().ok_or(PartError::NoList { hash: inner.hash })?,
+            if index >= chunk_count(inner.size) {
+                return Err(PartError::NoSuchChunk { hash: inner.hash, index });
             }
+            if !state.missing.contains(index) {
+                return Ok(inner.progress(&state));
+            }
+            state.list.clone().ok_or(PartError::NoList { hash: inner.hash })?
         };
         inner.verify(&list, index, bytes)?;
         let path = inner.paths.part(&inner.hash);
         let has_room = inner.paths.require_room(bytes.len() as u64);
         has_room
             .and_then(|()| platform::disk::write_all_at(&inner.file, bytes, chunk_begin(index)))
+            .and_then(|()| inner.sync_early(|sync| sync.note_written(&inner.file, bytes.len())))
             .map_err(|e| {
                 let progress = self.progress();
                 write_error(&path, progress.size - progress.have_bytes)(e)
             })?;
         let mut state = inner.lock_open()?;
-        state.is_here[index as usize] = true;
+        state.missing.remove(index);
         Ok(inner.progress(&state))
     }
 
@@ -185,7 +171,7 @@ impl Part {
 
 impl Inner {
     pub fn lock(&self) -> MutexGuard<'_, State> {
-        // A panic cannot leave this state half changed, since each change is one assignment.
+        // A panic cannot leave this state half changed, since no change of it can panic.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -196,26 +182,32 @@ impl Inner {
     }
 
     pub fn progress(&self, state: &State) -> Progress {
-        let mut progress =
-            Progress { have: 0, chunks: chunk_count(self.size), have_bytes: 0, size: self.size };
-        for (index, _) in (0..).zip(&state.is_here).filter(|(_, is_here)| **is_here) {
-            progress.have += 1;
-            progress.have_bytes += chunk_len(self.size, index) as u64;
-        }
-        progress
+        let chunks = chunk_count(self.size);
+        let have = chunks - state.missing.count();
+        // Only the last chunk can be short.
+        let lacks_last = state.missing.contains(chunks.saturating_sub(1));
+        let shortfall = if lacks_last { 0 } else { chunk_begin(chunks) - self.size };
+        Progress { have, chunks, have_bytes: chunk_begin(have) - shortfall, size: self.size }
+    }
+
+    /// Takes a step of the early syncs. If one has failed, any chunk may be lost, so all count as missing.
+    fn sync_early(&self, step: impl FnOnce(&mut EarlySync) -> io::Result<()>) -> io::Result<()> {
+        let result = step(&mut self.early_sync.lock().unwrap_or_else(PoisonError::into_inner));
+        result.inspect_err(|_| self.lock().missing = Gaps::all(chunk_count(self.size)))
     }
 
     /// Checks the bytes of a chunk by the chunk list, and their number by the blob's size.
-    fn verify(&self, list: &[Hash], index: u32, bytes: &[u8]) -> Result<(), PartError> {
+    fn verify(&self, list: &ChunkList, index: u32, bytes: &[u8]) -> Result<(), PartError> {
         let wrong_chunk = PartError::WrongChunk { hash: self.hash, index };
         if bytes.is_empty() || bytes.len() > CHUNK_BYTES {
             return Err(wrong_chunk);
         }
-        let is_right = match list {
+        let unreadable = |source| PartError::Io { path: self.paths.part_list(&self.hash), source };
+        let is_right = match list.get(index).map_err(unreadable)? {
             // A blob of one chunk has the empty list: its own hash verifies that chunk.
-            [] => *blake3::hash(bytes).as_bytes() == self.hash,
+            None => *blake3::hash(bytes).as_bytes() == self.hash,
             // A chaining value is BLAKE3's hash of a chunk at its position.
-            _ => list.get(index as usize) == Some(&chaining_value(index, bytes)),
+            Some(value) => value == chaining_value(index, bytes),
         };
         if !is_right {
             return Err(wrong_chunk);

@@ -1,0 +1,103 @@
+//! Imports a video without having it in memory. `reading` takes only its *outline* ([`FilmOutline`]), which `checking` shows to the
+//! decoder. Then the film is copied into the home in pieces, and hashed on the way.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use codec::{FilmChanges, FilmOutline, UndecodedMedia};
+use crdt::id::BlobHash;
+use decoder::explain::{ExplainedError as _, read_failure};
+use messages::{Code, Failure};
+use store::{BlobError, Blobs, FILM_BYTES_MAX, StagedBlob};
+use tokio::sync::{Mutex, MutexGuard};
+
+use crate::ProgressSender;
+use crate::blobs::{blocking, reporting_bytes};
+
+/// A shorter video is read whole, as a photo is, so that many are stored with few syncs. In bytes.
+const STREAMED_BYTES_MIN: u64 = 8 << 20;
+
+/// A film of which the outline was read.
+pub(super) struct Film {
+    pub size: u64,
+    /// What removes its location.
+    pub changes: FilmChanges,
+}
+
+/// Reads the outline of a file. `None` if it is no video, or a short one, or cannot be opened.
+pub(super) fn read_outline(path: &Path) -> Result<Option<(Film, FilmOutline)>, Failure> {
+    let about = path.metadata().ok().filter(|about| about.is_file() && about.len() >= STREAMED_BYTES_MIN);
+    let Some(size) = about.map(|about| about.len()) else { return Ok(None) };
+    let head = decoder::explain::read_head(path).unwrap_or_default();
+    if !UndecodedMedia::sniff(&head).is_some_and(UndecodedMedia::is_film) {
+        return Ok(None);
+    }
+    if size > FILM_BYTES_MAX {
+        let message =
+            format!("{size} bytes are more than the limit of {} GiB for a video", FILM_BYTES_MAX >> 30);
+        return Err(Failure::new(Code::TooLarge, message, "cut it into shorter videos"));
+    }
+    let outline =
+        File::open(path).and_then(|file| FilmOutline::read(file, size)).map_err(|error| {
+            match error.kind() {
+                std::io::ErrorKind::InvalidData | std::io::ErrorKind::UnexpectedEof => Failure::new(
+                    Code::Damaged,
+                    format!("the video is damaged: {error}"),
+                    "see whether it plays",
+                ),
+                _ => read_failure(&error),
+            }
+        })?;
+    Ok(Some((Film { size, changes: FilmChanges::default() }, outline)))
+}
+
+/// Copies the films of one import.
+#[derive(Default)]
+pub(super) struct FilmCopier {
+    pub progress_sender: Option<ProgressSender>,
+    turn: Mutex<()>,
+    /// The sizes of the blobs that were stored when the first film came.
+    stored_sizes: Arc<OnceLock<BTreeSet<u64>>>,
+}
+
+impl FilmCopier {
+    /// One film is worked on at a time: a disk reads it quicker so, and ffmpeg takes its memory once.
+    pub async fn wait_for_turn(&self) -> MutexGuard<'_, ()> {
+        self.turn.lock().await
+    }
+
+    /// Returns the film's hash, and its copy unless the home has these bytes undamaged.
+    pub async fn copy(
+        &self,
+        blobs: &Blobs,
+        film: Film,
+        path: &Path,
+        name: &str,
+    ) -> Result<(BlobHash, Option<StagedBlob>), Failure> {
+        let [checking, copying] = ["checking", "importing"].map(|doing| match self.progress_sender.clone() {
+            Some(sender) => reporting_bytes(blobs, sender, format!("{doing} {name}")),
+            None => blobs.clone(),
+        });
+        let (path, stored_sizes) = (path.to_owned(), Arc::clone(&self.stored_sizes));
+        blocking(move || {
+            let open = || -> Result<Box<dyn Read + '_>, Failure> {
+                Ok(Box::new(film.changes.apply(File::open(&path).map_err(|error| read_failure(&error))?)))
+            };
+            let failure = |error: BlobError| error.failure();
+            let sizes = || checking.list().unwrap_or_default().into_iter().map(|(_, size)| size).collect();
+            // A film that is added again needs no room for a second copy.
+            if stored_sizes.get_or_init(sizes).contains(&film.size) {
+                let hash = checking.hash_source(&mut open()?, &path, film.size).map_err(failure)?;
+                if checking.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
+                    return Ok((BlobHash(hash), None));
+                }
+            }
+            let staged = copying.stage(&mut open()?, &path, film.size).map_err(failure)?;
+            Ok((BlobHash(staged.blob().hash), Some(staged)))
+        })
+        .await
+    }
+}
