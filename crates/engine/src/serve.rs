@@ -102,7 +102,7 @@ impl Engine {
             Call::Blobs { blobs, .. } => {
                 // Each with its index in the request.
                 let mut served_blobs: Vec<_> = (0..).zip(blobs).collect();
-                served_blobs.retain(|(_, blob)| self.serves(album, blob));
+                served_blobs.retain(|(_, blob)| self.serves(album, blob) && !self.is_being_freed(blob));
                 if served_blobs.is_empty() {
                     return self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
                 }
@@ -110,7 +110,9 @@ impl Engine {
             }
             // A large blob takes two requests: `Chunks` for the list of its chunks, then `Blob` for some of them.
             Call::Chunks { blob, .. } | Call::Blob { blob, .. }
-                if !self.serves_chunks(album, &blob) || !self.takes_blob(&peer, album, &blob) =>
+                if !self.serves_chunks(album, &blob)
+                    || self.is_being_freed(&blob)
+                    || !self.takes_blob(&peer, album, &blob) =>
             {
                 self.refuse(call, peer, RefusalCode::NotFound, "those bytes are not here");
             }

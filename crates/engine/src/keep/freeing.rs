@@ -60,6 +60,11 @@ impl Engine {
         Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
     }
 
+    /// Whether a file is marked. It is not sent then, or a cheat could fetch it to make its proof.
+    pub fn is_being_freed(&self, blob: &BlobHash) -> bool {
+        self.being_freed.contains(blob)
+    }
+
     /// Whether enough devices that could prove a file are linked, by their receipts.
     pub fn has_provers(&self, blob: &BlobHash, copies: usize) -> bool {
         let mut albums = self.albums().filter(|album| album.names_blob(blob));

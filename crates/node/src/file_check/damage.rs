@@ -45,7 +45,10 @@ pub(crate) async fn discard_vanished(handle: &Handle) -> Result<(), Failure> {
     for blob in vanished.await {
         let give_up = move |node: &mut Node| {
             // It may have been freed, or have come again, meanwhile.
-            if node.engine.is_here(&blob) && !node.handle.blobs.has(&blob.0) {
+            if node.engine.is_here(&blob)
+                && !node.engine.is_being_freed(&blob)
+                && !node.handle.blobs.has(&blob.0)
+            {
                 node.feed(Event::BlobGone { blob });
                 warn(node, blob, "has vanished from this disk", FETCHED_AGAIN);
             }

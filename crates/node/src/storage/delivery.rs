@@ -249,7 +249,7 @@ impl Asker {
                 let blobs_before = lacking_blobs;
                 for (blob, size) in image.blobs.iter().filter(|(blob, _)| !confirmed.contains(blob)) {
                     lacking.push(position);
-if !declined.contains(blob) && (takes_films || *size <= OLDER_BLOB_BYTES_MAX) {
+                    if !declined.contains(blob) && (takes_films || *size <= OLDER_BLOB_BYTES_MAX) {
                         lacking_bytes = lacking_bytes.saturating_add(*size);
                         lacking_blobs += 1;
                     }

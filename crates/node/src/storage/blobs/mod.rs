@@ -121,11 +121,12 @@ impl BlobSource<'_> {
         if fetched != Err(Outcome::Wrong) {
             return fetched;
         }
+        // Nobody has agreed to keep a film where the album states a photo. And under a limit, only the stated size has room.
+        let has_limit =
+            self.handle.with(|node| crate::keep::limits(node).bytes.is_some()).await.unwrap_or(true);
+        let size_max = size.max(if has_limit { engine::limits::BROWSING_BYTES_MAX } else { BLOB_BYTES_MAX });
         match self.ask_size(album, blob).await {
-            // Nobody has agreed to keep a film where the album states a photo.
-            Ok(peers_size) if peers_size != size && peers_size > BLOB_BYTES_MAX.max(size) => {
-                Err(Outcome::NotThere)
-            }
+            Ok(peers_size) if peers_size > size_max => Err(Outcome::NotThere),
             Ok(peers_size) if peers_size != size => self.fetch_sized(blobs, album, blob, peers_size).await,
             _ => Err(Outcome::Wrong),
         }
