@@ -152,7 +152,7 @@ impl Delivery {
 
     /// The members with a linked device that lacks nothing but films which its program does not take.
     pub fn outdated(&self) -> BTreeSet<String> {
-        let lacks_films = |answers: &Answers| !answers.is_behind && !answers.lacking.is_empty();
+        let lacks_films = |answers: &Answers| !answers.awaited_count > 0 && !answers.lacking.is_empty();
         let is_outdated = |device: &&Device| device.answers.borrow().as_ref().is_some_and(lacks_films);
         self.devices.values().filter(is_outdated).map(|device| device.user.clone()).collect()
     }
