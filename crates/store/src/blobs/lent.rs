@@ -9,6 +9,7 @@
 //! in its place, one of the two times changes. Such a folder is left alone, and the next copy gets a new one,
 //! `opened/KEY-2`.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -18,7 +19,7 @@ use std::time::{Duration, SystemTime};
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
-use crate::files::{hex, private_dir};
+use crate::files::{hex, private_dir, unhex};
 
 /// How long an unchanged copy is kept after it was last handed out.
 const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -46,6 +47,27 @@ impl Blobs {
             }
             copied => copied,
         }
+    }
+
+    /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs, and
+    /// damaged files that were set aside. A copy that somebody has changed is their work, and stays.
+    pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
+        let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
+        for folder in entries(&self.paths.opened()) {
+            let Some(copy) = unchanged_copy(&folder.path()) else { continue };
+            let (folder_name, name) = (folder.file_name(), copy.file_name().unwrap_or_default());
+            let (folder_name, name) = (folder_name.to_string_lossy(), name.to_string_lossy());
+            if hashes.iter().any(|hash| folder_name.starts_with(&copy_key(hash, &name))) {
+                fs::remove_dir_all(folder.path())?;
+            }
+        }
+        for file in entries(&self.paths.bad_folder()) {
+            if file.file_name().to_str().and_then(unhex).is_some_and(|hash| hashes.contains(&hash)) {
+                fs::remove_file(file.path())?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -81,11 +103,14 @@ fn unchanged_copy(folder: &Path) -> Option<PathBuf> {
     (time(&file)? + TIMES_APART == time(folder)?).then_some(file)
 }
 
+fn copy_key(hash: &Hash, name: &str) -> String {
+    hex(blake3::Hasher::new().update(hash).update(name.as_bytes()).finalize().as_bytes())
+}
+
 /// Finds an unchanged copy or makes one.
 fn find_or_make_copy(blobs: &Blobs, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
     let paths = &blobs.paths;
-    let mut hasher = blake3::Hasher::new();
-    let key = hex(hasher.update(hash).update(name.as_bytes()).finalize().as_bytes());
+    let key = copy_key(hash, name);
     let mut number = 1;
     loop {
         let folder = match number {

@@ -70,7 +70,11 @@ impl BlobPaths {
 
     /// Where a damaged blob is moved to.
     pub fn bad(&self, hash: &Hash) -> PathBuf {
-        self.home.path().join("bad").join(hex(hash))
+        self.bad_folder().join(hex(hash))
+    }
+
+    pub fn bad_folder(&self) -> PathBuf {
+        self.home.path().join("bad")
     }
 
     /// The file of a download under way.
