@@ -18,7 +18,7 @@ pub enum Change {
         /// The fact.
         id: FactId,
     },
-    /// A fact is no longer live: it was removed, or its op is now held.
+    /// A fact is no longer live: it was removed, or its op is now held. An entry that a purge hides is reported so too.
     Dead {
         /// The fact.
         id: FactId,

@@ -24,7 +24,7 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`history`], [`story`], `held`, `since`, `inspect` |
+//! | what people see | `view`, [`history`], [`story`], [`purge`], `held`, `since`, `inspect` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -45,6 +45,7 @@ mod live;
 pub mod name;
 pub mod op;
 mod packed;
+pub mod purge;
 mod rights;
 pub mod story;
 mod sync;

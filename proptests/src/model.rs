@@ -292,7 +292,9 @@ impl Model {
             Fact::Grant { .. } | Fact::Role { .. } | Fact::Accept { .. } => Role::Curator,
             Fact::Genesis { .. } | Fact::Album { .. } => Role::Owner,
             Fact::Rating { .. } | Fact::Chat { .. } | Fact::Revoke { .. } => Role::Viewer,
-            Fact::Image(_) | Fact::Opaque { .. } => Role::Contributor,
+            Fact::Image(_) | Fact::Purge { .. } | Fact::Expiry { .. } | Fact::Opaque { .. } => {
+                Role::Contributor
+            }
         });
         let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id) {
             Fact::Album { .. } => Role::Owner,

@@ -21,7 +21,7 @@ pub use crate::account::Session;
 pub use crate::account::new_device::RecoveredAccount;
 pub use crate::account::returning::AlbumSearch;
 pub use crate::albums::entering::EnteredAlbum;
-pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage};
+pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
 pub use crate::image_choice::ImageChoice;
 pub use crate::people::membership::{GivenRole, Membership};
 pub use crate::registry::types::*;

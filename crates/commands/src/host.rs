@@ -42,6 +42,7 @@ impl Host {
             match crate::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
                 Ok(running) => {
                     running.limit_rates(settings.rate_limits());
+                    running.delay_purges(settings.purge_delay.value);
                     warn_other_central(&running, settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),

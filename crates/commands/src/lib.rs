@@ -34,6 +34,7 @@ mod keep;
 mod people;
 mod prelude;
 mod progress;
+mod purge;
 mod registry;
 pub mod rights;
 pub mod settings;
@@ -59,6 +60,7 @@ use images::{
 };
 use keep::{borrow, free_space, holders, pin, storage, unpin};
 use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
+use purge::{empty_trash, expiry, purge_images, purges};
 use system::{
     block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,
     watch,

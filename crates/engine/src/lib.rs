@@ -20,6 +20,7 @@
 //! | *anti-entropy*: comparing an album with a peer, and getting the ops that were missed | `sync` |
 //! | fetching blobs, and telling peers which have arrived | `transfer`, `tell` |
 //! | which blobs to keep, who else has them, and when one may be deleted | `keep` |
+//! | when the bytes of purged images are deleted | [`purge`] |
 //! | with whom to keep links, and who is online | `neighbours` |
 //! | peers, requests and answers | `links`, `membership`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
@@ -41,6 +42,7 @@ mod membership;
 mod neighbours;
 mod outbox;
 mod publish;
+pub mod purge;
 mod receive;
 mod replica;
 mod requests;

@@ -16,6 +16,7 @@
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | keeping less than everything | [`keep`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
+//! | deleting images for good | [`purge`] |
 //! | importing and listing images | `images`: [`import`], [`view`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
@@ -37,6 +38,7 @@ mod health;
 mod images;
 pub mod keep;
 pub mod news;
+pub mod purge;
 pub mod run;
 pub mod stage;
 mod startup;

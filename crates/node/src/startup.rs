@@ -119,6 +119,9 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         sign_in(&handle).await?;
     }
     handle.with(Node::check_unread_ops).await?;
+    // A crash may have come between a purge and its deleting.
+    crate::purge::sweep(&handle).await;
+    let purging = tokio::spawn(crate::purge::run(handle.clone()));
     let parts = tokio::spawn(blobs::find_parts(handle.clone()));
     let keep = tokio::spawn(crate::keep::run(handle.clone()));
     let requests = TaskTracker::new();
@@ -141,7 +144,9 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep],
+        input_tasks: [
+            serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
+        ],
         loop_beat,
         _watchdog: watchdog,
     })
@@ -183,7 +188,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 9],
+    input_tasks: [JoinHandle<()>; 10],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,
@@ -201,6 +206,11 @@ impl RunningNode {
             node.engine.limit_download(limits.download);
             node.net.iter().for_each(|net| net.limit_rates(limits));
         });
+    }
+
+    /// Sets how long the files of images that others have purged stay on this machine. Until this is called, they all stay.
+    pub fn delay_purges(&self, delay: Duration) {
+        self.handle.enqueue(move |node| crate::purge::set_delay(node, delay));
     }
 
     /// The path of the control socket as it was when the node started.

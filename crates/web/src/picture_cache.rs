@@ -36,6 +36,16 @@ impl Cache {
         Some(picture.jpeg.clone())
     }
 
+    /// Drops the pictures of an image.
+    pub fn forget(&mut self, hash: &str) {
+        for size in [Size::Small, Size::Large] {
+            if let Some(picture) = self.pictures.remove(&(hash.to_owned(), size)) {
+                self.by_last_use.remove(&picture.last_use);
+                self.bytes -= picture.jpeg.len();
+            }
+        }
+    }
+
     /// Adds a picture, and then drops old ones until at most `bytes_max` bytes are left.
     pub fn put(&mut self, key: Key, jpeg: Bytes, bytes_max: usize) {
         if jpeg.len() > bytes_max || self.get(&key).is_some() {

@@ -50,8 +50,16 @@ impl Pictures {
     /// Fails with `not_found` if the image's bytes are not here, or with the decoder's failure.
     pub async fn get(&self, node: &NodeConnection, album: &str, hash: &str, size: Size) -> Result<Bytes> {
         let key = (hash.to_owned(), size);
-        if let Some(picture) = self.cache().get(&key) {
-            return Ok(picture);
+        let cached = self.cache().get(&key);
+        if let Some(picture) = cached {
+            // The image may have been purged since.
+            return match find_file(node, album, hash, Wanted::Preview).await {
+                Err(failure) if failure.code == Code::NotFound => {
+                    self.cache().forget(hash);
+                    Err(failure)
+                }
+                _ => Ok(picture),
+            };
         }
         let wanted = match size {
             Size::Small => Wanted::Preview,

@@ -34,7 +34,7 @@ pub(super) struct Effects {
 }
 
 impl Album {
-    pub(super) fn apply_effects(&mut self, mut effects: Effects) {
+    pub(super) fn apply_effects(&mut self, new_op: OpNumber, mut effects: Effects) {
         // First pass: the counters.
         let flipped_ops = std::mem::take(&mut effects.flipped_ops);
         self.note_old_state_of_facts(&flipped_ops, &mut effects);
@@ -52,7 +52,9 @@ impl Album {
         }
         // Second pass: the tables.
         self.apply_heads(&effects);
+        let first_change = self.changes.len();
         let may_rename = self.apply_facts(&effects);
+        self.update_purges(new_op, &effects.facts.keys().copied().collect::<Vec<_>>(), first_change);
         self.apply_roles(&effects);
         if may_rename {
             self.update_name();
@@ -132,8 +134,10 @@ impl Album {
                     self.live.insert(&self.graph, *fact);
                     self.changes.push(Change::Live { id });
                 } else {
+                    // A purged entry was reported as dead when it was hidden.
+                    let was_hidden = self.unhide(*fact);
                     self.live.remove(&self.graph, *fact);
-                    self.changes.push(Change::Dead { id });
+                    self.changes.extend((!was_hidden).then_some(Change::Dead { id }));
                 }
             }
         }

@@ -42,7 +42,7 @@ impl Album {
         self.judge_ops_of_owner(&mut judging);
         let ops_of_members = self.judge_ops_of_curators(&mut judging);
         self.judge_ops_of_members(ops_of_members, &mut judging);
-        self.apply_effects(judging.effects);
+        self.apply_effects(new_op, judging.effects);
     }
 
     /// Stage 1. A user revokes only their own devices, so a revocation concerns the ops of its author.

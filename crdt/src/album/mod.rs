@@ -24,6 +24,7 @@ use crate::header::OpRef;
 use crate::id::{ActorId, AlbumId, HeaderHash, PublicKey, UserId};
 use crate::live::Live;
 use crate::op::Op;
+use crate::purge::Purges;
 use crate::rights::Rights;
 use crate::story::RemovedEntries;
 use crate::tree::Tree;
@@ -49,6 +50,8 @@ pub struct Album {
     pub(crate) removal_counts: BTreeMap<FactPosition, u32>,
     /// The images among these facts, by their text.
     pub(crate) removed_entries: RemovedEntries,
+    /// Which images are deleted for good.
+    pub(crate) purges: Purges,
     /// Lookup tables over the live facts.
     pub(crate) live: Live,
     /// The last ops of each author (see `is_head`), in the hash tree by which devices find out what the other lacks.
@@ -58,7 +61,7 @@ pub struct Album {
     /// Number of refused ops by [`Refusal::kind`](crate::op::Refusal::kind).
     refused: BTreeMap<&'static str, u64>,
     /// Changes since the last [`Album::drain_changes`].
-    changes: Vec<Change>,
+    pub(crate) changes: Vec<Change>,
     /// Present roles, without the owner's. A former member has [`Role::None`] or is missing.
     pub(crate) roles: BTreeMap<UserNumber, Role>,
     /// The album's name, cleaned for display.
@@ -93,6 +96,7 @@ impl Album {
             grants_received: BTreeMap::new(),
             removal_counts: BTreeMap::new(),
             removed_entries: RemovedEntries::default(),
+            purges: Purges::default(),
             live: Live::default(),
             heads: Tree::default(),
             held_ops: 0,

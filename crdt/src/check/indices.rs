@@ -20,7 +20,7 @@ impl Album {
         let (mut ratings, mut chat, mut settings) = (Vec::new(), Vec::new(), Vec::new());
         for &fact in live_facts {
             match graph.read_fact(fact) {
-                Fact::Image(image) => {
+                Fact::Image(image) if !self.purges.covers(fact) => {
                     by_name.push((image.name, fact));
                     by_file.push((image.hash, fact));
                     if let Some(preview) = image.preview {

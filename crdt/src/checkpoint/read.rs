@@ -63,6 +63,7 @@ impl Album {
         album.graph.base = Arc::new(bytes);
         album.derive_rights(&rare_ops)?;
         album.fill_lists(&live_facts)?;
+        album.derive_purges();
         Ok(album)
     }
 }

@@ -38,7 +38,7 @@ impl Album {
         write_rare_fields(&mut out, graph);
         write_texts(&mut out, graph);
         write_digest(&mut out, self);
-        for index in self.live.images.each() {
+        for index in self.indices_with_hidden().each() {
             write_index(&mut out, index);
         }
         write_positions(&mut out, &self.live.listed());

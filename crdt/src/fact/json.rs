@@ -46,6 +46,8 @@ json_forms! {
     AlbumJson { name: String, at: u64 }
     RatingJson { image: BlobHash, stars: u64, at: u64 }
     ChatJson { text: String, at: u64 }
+    PurgeJson { image: BlobHash, at: u64; expired: bool = "text::non_null" }
+    ExpiryJson { after: u64, at: u64 }
     ImageJson {
         name: String, hash: BlobHash, size: u64, at: u64;
         media: String = "text::non_null", width: u32 = "text::non_null", height: u32 = "text::non_null",
@@ -76,6 +78,12 @@ fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
         "image" => read_image(json),
         "rating" => read_rating(json),
         "chat" => read_chat(json),
+        "purge" => read_json(json).map(|PurgeJson { image, at, expired, .. }| Fact::Purge {
+            image,
+            at,
+            expired: expired == Some(true),
+        }),
+        "expiry" => read_json(json).map(|ExpiryJson { after, at, .. }| Fact::Expiry { after, at }),
         _ => return None,
     })
 }
@@ -181,6 +189,10 @@ pub(super) fn write_fact(fact: &Fact) -> String {
             text::write(&RatingJson { kind: "rating", image, stars: u64::from(stars), at })
         }
         Fact::Chat { text, at } => text::write(&ChatJson { kind: "chat", text, at }),
+        Fact::Purge { image, at, expired } => {
+            text::write(&PurgeJson { kind: "purge", image, at, expired: expired.then_some(true) })
+        }
+        Fact::Expiry { after, at } => text::write(&ExpiryJson { kind: "expiry", after, at }),
         Fact::Opaque { kind } => text::write(&Kind { kind }),
         Fact::Image(image) => text::write(&ImageJson::from(image)),
     }

@@ -89,6 +89,22 @@ pub enum Fact {
         /// Author's clock, ms since 1970.
         at: u64,
     },
+    /// Asks all members to delete an image for good ([`crate::purge`]).
+    Purge {
+        /// Its file.
+        image: BlobHash,
+        /// Author's clock, ms since 1970.
+        at: u64,
+        /// Whether the owner's device wrote this by itself, because the trash expired.
+        expired: bool,
+    },
+    /// The owner's devices purge what has been in the trash for a time.
+    Expiry {
+        /// That time, in milliseconds.
+        after: u64,
+        /// Author's clock, ms since 1970.
+        at: u64,
+    },
     /// Content that this program cannot read: a kind that a later version added, or keys that do not fit their kind.
     Opaque {
         /// The kind it names.
@@ -244,6 +260,8 @@ impl Fact {
             Fact::Image(_) => "image",
             Fact::Rating { .. } => "rating",
             Fact::Chat { .. } => "chat",
+            Fact::Purge { .. } => "purge",
+            Fact::Expiry { .. } => "expiry",
             Fact::Opaque { kind } => kind,
         }
     }

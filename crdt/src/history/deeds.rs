@@ -44,6 +44,25 @@ pub enum Deed {
         /// How many in all.
         count: usize,
     },
+    /// Purged files.
+    Purged {
+        /// The first ones.
+        files: Vec<BlobHash>,
+        /// How many in all.
+        count: usize,
+    },
+    /// Called purges back.
+    CalledBack {
+        /// The first files.
+        files: Vec<BlobHash>,
+        /// How many in all.
+        count: usize,
+    },
+    /// Let the trash expire, or ended that.
+    Expiry {
+        /// After how many milliseconds; `None`: never.
+        after: Option<u64>,
+    },
     /// Rated a file, or withdrew a rating.
     Rated {
         /// The file.
@@ -131,12 +150,16 @@ impl Album {
         })
     }
 
-    /// The file that an image or a rating speaks of.
+    /// The file that an image, a rating or a purge speaks of.
     pub(crate) fn file_of(&self, fact: FactPosition) -> Option<BlobHash> {
         let packed = self.graph.packed(fact);
         match packed.class() {
             Class::Image => packed.image_keys().map(|keys| keys.hash),
             Class::Rating => packed.rated(),
+            Class::Other => match packed.fact() {
+                Fact::Purge { image, .. } => Some(image),
+                _ => None,
+            },
             _ => None,
         }
     }
@@ -171,6 +194,10 @@ struct Tally {
     new_name: Option<String>,
     /// Whether it removed a name of the album.
     has_removed_name: bool,
+    purged: Vec<BlobHash>,
+    called_back: Vec<BlobHash>,
+    /// The expiry that the command set, or `Some(None)` if it only removed one.
+    expiry: Option<Option<u64>>,
     /// Number of facts that this program cannot read.
     other_facts: usize,
 }
@@ -187,7 +214,11 @@ impl Tally {
             },
             Class::Album => self.has_removed_name = true,
             Class::Chat => {}
-            Class::Member | Class::Other => self.other_facts += 1,
+            Class::Member | Class::Other => match album.graph.read_fact(fact) {
+                Fact::Purge { image, .. } => self.called_back.push(image),
+                Fact::Expiry { .. } => self.expiry = self.expiry.or(Some(None)),
+                _ => self.other_facts += 1,
+            },
         }
     }
 
@@ -210,6 +241,8 @@ impl Tally {
             Fact::Accept { ops, .. } => {
                 self.deeds.push(Deed::Accepted { ops: ops.iter().map(|run| run.count).sum() })
             }
+            Fact::Purge { image, .. } => self.purged.push(image),
+            Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
             Fact::Chat { .. } => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
         }
@@ -217,6 +250,17 @@ impl Tally {
 
     fn into_deeds(self, command: &Command) -> Vec<Deed> {
         let mut deeds = self.deeds;
+        let first_files = |files: &[BlobHash]| files.iter().copied().take(HISTORY_NAMES_MAX).collect();
+        if !self.called_back.is_empty() {
+            deeds.push(Deed::CalledBack {
+                files: first_files(&self.called_back),
+                count: self.called_back.len(),
+            });
+        }
+        if !self.purged.is_empty() {
+            deeds.push(Deed::Purged { files: first_files(&self.purged), count: self.purged.len() });
+        }
+        deeds.extend(self.expiry.map(|after| Deed::Expiry { after }));
         let ImageList { images, count } = self.added;
         match count {
             0 => {}

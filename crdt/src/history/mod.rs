@@ -211,6 +211,8 @@ pub(crate) fn author_clock(fact: &Fact) -> Option<u64> {
         | Fact::Revoke { at, .. }
         | Fact::Album { at, .. }
         | Fact::Rating { at, .. }
+        | Fact::Purge { at, .. }
+        | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => Some(*at),
         Fact::Image(image) => Some(image.at),
         Fact::Opaque { .. } => None,

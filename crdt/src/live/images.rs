@@ -25,7 +25,7 @@ pub(crate) struct ImageIndices {
 }
 
 impl ImageIndices {
-    pub(super) fn insert(&mut self, graph: &Graph, image: FactPosition) {
+    pub(crate) fn insert(&mut self, graph: &Graph, image: FactPosition) {
         let ImageKeys { name, hash, preview } = image_keys(graph, image);
         let by_name = then_by_order(graph, image, |other| compare_name(graph, other, name));
         self.by_name.insert(key_prefix(name.as_bytes()), image, by_name);
@@ -37,7 +37,7 @@ impl ImageIndices {
         }
     }
 
-    pub(super) fn remove(&mut self, graph: &Graph, image: FactPosition) {
+    pub(crate) fn remove(&mut self, graph: &Graph, image: FactPosition) {
         let ImageKeys { name, hash, preview } = image_keys(graph, image);
         let by_name = then_by_order(graph, image, |other| compare_name(graph, other, name));
         self.by_name.remove(key_prefix(name.as_bytes()), by_name);

@@ -81,6 +81,15 @@ pub enum SceneAct {
         /// The ratings.
         saw: Vec<FactId>,
     },
+    /// Purged it.
+    Purged {
+        /// The purge.
+        id: FactId,
+        /// Whether it still stands: its op counts, and nobody called it back.
+        live: bool,
+    },
+    /// Called a purge of it back.
+    CalledBack,
     /// Made an edited version of it.
     Versioned {
         /// The version's entry.
@@ -109,13 +118,15 @@ impl Album {
         for op in self.graph.numbers() {
             acts.extend(self.removal_of_entries(op, file, &entries).map(|act| (op, act)));
             acts.extend(self.withdrawal_of_ratings(op, file).map(|act| (op, act)));
+            let removes_purge = !self.removed_about(op, file, Class::Other).is_empty();
+            acts.extend(removes_purge.then_some((op, SceneAct::CalledBack)));
         }
         acts.sort_by_key(|(op, _)| self.graph.op_order(*op));
         let scenes = acts.into_iter().map(|(op, act)| self.scene(op, act));
         Story { file: *file, scenes: scenes.collect() }
     }
 
-    /// What a fact says of a file, if it is an entry of it, a version of it or a rating of it.
+    /// What a fact says of a file, if it is an entry of it, a version, a rating or a purge of it.
     fn adding_act(&self, fact: FactPosition, file: &BlobHash) -> Option<SceneAct> {
         let packed = self.graph.packed(fact);
         let (id, live) = (self.fact_id(fact), self.is_live(fact));
@@ -134,6 +145,7 @@ impl Album {
                 let Fact::Rating { stars, .. } = packed.fact() else { return None };
                 Some(SceneAct::Rated { id, stars, live })
             }
+            Class::Other if self.file_of(fact) == Some(*file) => Some(SceneAct::Purged { id, live }),
             _ => None,
         }
     }
@@ -188,6 +200,7 @@ impl Album {
         let new_fact = match &act {
             SceneAct::Added { id, again: false, .. }
             | SceneAct::Rated { id, .. }
+            | SceneAct::Purged { id, .. }
             | SceneAct::Versioned { id, .. } => Some(id),
             _ => None,
         };
@@ -203,7 +216,7 @@ impl Album {
     }
 
     /// Every received fact, removed ones included.
-    fn all_facts(&self) -> impl Iterator<Item = FactPosition> + '_ {
+    pub(crate) fn all_facts(&self) -> impl Iterator<Item = FactPosition> + '_ {
         self.graph.numbers().flat_map(|op| self.graph.facts_of(op))
     }
 }

@@ -67,7 +67,7 @@ struct TrashItem {
 
 impl Album {
     /// The trash: removed images that can be brought back, the last removed first. Entries of ops without effect are
-    /// left out, and so is what the album has again under the same name.
+    /// left out, and so are purged ones and what the album has again under the same name.
     pub fn gone(&self) -> Vec<GoneView> {
         let mut named_items: Vec<(TrashItem, String)> = Vec::new();
         // Different files with one name get digits behind it, as they do in the album.
@@ -85,7 +85,7 @@ impl Album {
             .collect()
     }
 
-    /// The files of the images that were removed, and that the album does not have under any name.
+    /// The files of the images that were removed or purged, and that the album does not have under any name.
     pub fn removed_files(&self, undos: Undos) -> BTreeSet<BlobHash> {
         let removals = self.graph.numbers().filter(|op| {
             let node = self.graph.node(*op);
@@ -94,8 +94,9 @@ impl Album {
                 && (undos == Undos::Count || !self.is_undo_or_restore(*op))
         });
         let facts = removals.flat_map(|op| self.graph.node(op).removed_facts());
-        let entries = facts.filter(|fact| self.is_removed_image(**fact));
-        let files = entries.map(|entry| live::image_keys(&self.graph, *entry).hash);
+        let entries = facts.copied().filter(|fact| self.is_removed_image(*fact));
+        let files =
+            entries.chain(self.purges.covered()).map(|entry| live::image_keys(&self.graph, entry).hash);
         files.filter(|file| !self.live.images.has_file(&self.graph, file)).collect()
     }
 
@@ -143,11 +144,12 @@ impl Album {
         gone_images
     }
 
-    /// Whether a valid op added this as an image, and it is no longer in the album.
+    /// Whether a valid op added this as an image, and it is no longer in the album, but not purged.
     fn is_removed_image(&self, fact: FactPosition) -> bool {
         self.graph.packed(fact).class() == Class::Image
             && self.graph.node(fact.op).valid
             && !self.is_live(fact)
+            && !self.purges.covers(fact)
     }
 
     /// Whether the album now has an entry with the name and the file of this one.

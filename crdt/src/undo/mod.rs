@@ -100,6 +100,13 @@ impl Album {
             && !command.is_held()
             && self.genesis != command.ops.first().copied()
             && !self.lets_in_by_code(command)
+            && !self.empties_expired_trash(command)
+    }
+
+    /// Whether the owner's device wrote a command because the trash expired.
+    fn empties_expired_trash(&self, command: &Command) -> bool {
+        let first_fact = command.ops.first().and_then(|op| self.graph.facts_of(*op).next());
+        first_fact.is_some_and(|fact| matches!(self.graph.read_fact(fact), Fact::Purge { expired: true, .. }))
     }
 
     /// Whether a command let in somebody who showed an invite code. The device does that without being asked.

@@ -13,12 +13,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
 use super::preview::{self, PreviewOptions};
-use super::{compare, folder, join, repeat};
+use super::{compare, folder, join, password, repeat};
 use commands::DoorTask;
-use commands::api::{Code, Failure, Reply, Request, Result, ShownImage};
+use commands::api::{Code, Failure, Purge, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
+use commands::host::run_blocking;
 use commands::load_recipe;
-use commands::ui::{Meter, Ui, picture};
+use commands::ui::{Meter, Paint, Ui, picture, render_reply};
 use decoder::Decoder;
 
 /// How often the progress display is redrawn while the node reports nothing.
@@ -118,6 +119,7 @@ async fn run_door_task(
         DoorTask::Ask(request @ (Request::GetImages(_) | Request::GetMetadata(_))) if ui.json => {
             ui.print_written_reply(ask(request, control, ui, stop).await?)?;
         }
+        DoorTask::Ask(Request::Purge(purge)) => confirm_and_purge(purge, control, ui, stop).await?,
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
@@ -196,6 +198,24 @@ async fn ask_and_print(
         ui.print_reply(&ask_with_progress(Request::Approval, control, ui, stop).await?)?;
     }
     Ok(())
+}
+
+/// Without `--yes` the node first answers with a question, and purges only when that is confirmed.
+async fn confirm_and_purge(
+    purge: Purge,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let reply = ask_with_progress(purge.clone().into(), control, ui, stop).await?;
+    let Reply::PurgeQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
+    let text = render_reply(&reply, Paint::Plain, None).out;
+    if !run_blocking(move || password::is_confirmed(&text, "Delete for good? Type yes: ")).await? {
+        ui.print_message("nothing was deleted\n");
+        stop.cancel();
+        return Ok(());
+    }
+    ask_and_print(purge.confirmed(question).into(), control, ui, stop).await
 }
 
 fn show_result(reply: Reply, drawing: Option<&str>, ui: &Ui) -> Result<(), CommandError> {

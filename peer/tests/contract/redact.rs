@@ -7,10 +7,10 @@ use serde_json::Value;
 use crate::contract::tour::is_code;
 
 /// Keys whose values no two runs share; `at` as well where it is a number, of milliseconds.
-const VARYING: [&str; 21] = [
+const VARYING: [&str; 22] = [
     "pid", "words", "decode_ms", "filter_ms", "encode_ms", "peak_bytes", "rtt_ms", "lag", "bytes_in",
     "bytes_out", "link_bytes_in", "link_bytes_out", "counters", "refused", "refused_from", "actors", "kinds",
-    "published", "sends", "ops_written", "recovery_words",
+    "published", "sends", "ops_written", "recovery_words", "seconds_left",
 ];
 
 /// Takes ids, times, ports and folders out of texts; the same id has the same name in all texts of one of these.

@@ -14,6 +14,7 @@ mod history;
 mod imaging;
 mod many;
 mod open;
+mod purging;
 pub mod read_back;
 mod restoring;
 mod stage;

@@ -88,6 +88,8 @@ pub fn dated(mut fact: Fact, at_ms: u64) -> Fact {
         | Fact::Revoke { at, .. }
         | Fact::Album { at, .. }
         | Fact::Rating { at, .. }
+        | Fact::Purge { at, .. }
+        | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => *at = at_ms,
         Fact::Image(image) => image.at = at_ms,
         Fact::Opaque { .. } => {}

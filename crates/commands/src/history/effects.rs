@@ -5,6 +5,8 @@
 //! right to it: it is kept, but has no effect.
 
 use crate::prelude::*;
+use crate::purge::period;
+use crate::remove_image::RemovedEntry;
 
 /// Width of a name within a sentence, in columns.
 const NAME_COLUMNS: usize = 40;
@@ -42,6 +44,13 @@ pub enum Effect {
     Added(ImageNames),
     Restored(ImageNames),
     Removed(ImageNames),
+    Purged(PurgedNames),
+    /// Called purges back.
+    CalledBack(PurgedNames),
+    /// Let the trash expire after this many seconds; `null`: never.
+    Expiry {
+        after: Option<u64>,
+    },
     /// Rated an image; without stars: took the rating back.
     Rated {
         name: String,
@@ -96,6 +105,14 @@ pub struct NamedImage {
     pub recipe: Option<String>,
 }
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgedNames {
+    /// How many files there are.
+    pub count: u64,
+    /// The first hundred.
+    pub images: Vec<RemovedEntry>,
+}
+
 /// A name, cut to a width that fits into a sentence.
 pub fn short_name(text: &str) -> String {
     shorten(text, NAME_COLUMNS)
@@ -103,7 +120,10 @@ pub fn short_name(text: &str) -> String {
 
 /// What a command did, in words, without who did it.
 pub fn effects_text(effects: &[Effect]) -> String {
-    effects.iter().map(effect_text).collect::<Vec<_>>().join("; ")
+    // A purge removes its images too, for older programs.
+    let is_purge = effects.iter().any(|effect| matches!(effect, Effect::Purged(_)));
+    let effects = effects.iter().filter(|effect| !(is_purge && matches!(effect, Effect::Removed(_))));
+    effects.map(effect_text).collect::<Vec<_>>().join("; ")
 }
 
 fn effect_text(effect: &Effect) -> String {
@@ -118,6 +138,12 @@ fn effect_text(effect: &Effect) -> String {
         },
         Effect::Restored(names) => image_names_text("brought back", names),
         Effect::Removed(names) => image_names_text("removed", names),
+        Effect::Purged(names) => purged_names_text("purged", names),
+        Effect::CalledBack(names) => purged_names_text("called back the purge of", names),
+        Effect::Expiry { after: Some(seconds) } => {
+            format!("let the trash expire after {}", period::text(Duration::from_secs(*seconds)))
+        }
+        Effect::Expiry { after: None } => "ended the expiry of the trash".to_owned(),
         Effect::Rated { name: image, stars, before, .. } => {
             let image = short_name(image);
             let rating_text = match stars {
@@ -147,8 +173,15 @@ fn effect_text(effect: &Effect) -> String {
 
 /// `added a.jpg`, `added 300 images: a.jpg, b.jpg and 298 more`.
 fn image_names_text(verb: &str, names: &ImageNames) -> String {
-    let first_names: Vec<String> = names.images.iter().map(|image| image.name.clone()).collect();
-    match (&first_names[..], names.count) {
+    names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
+}
+
+fn purged_names_text(verb: &str, names: &PurgedNames) -> String {
+    names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
+}
+
+fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
+    match (first_names, count) {
         ([one], 1) => format!("{verb} {}", short_name(one)),
         (all, 2 | 3) => format!("{verb} {}", human::list_names(all, 3)),
         ([one, two, ..], count) => {

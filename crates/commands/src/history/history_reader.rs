@@ -9,9 +9,10 @@ use crdt::history::{Command, Deed, Entry, Held, HeldReason};
 use crdt::{FactId, Found};
 use node::view::ambiguous_name_failure;
 
-use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage};
+use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
 use crate::image_choice::removed_image_named;
 use crate::prelude::*;
+use crate::remove_image::RemovedEntry;
 
 /// Turns commands of an album's history into log entries with names.
 pub struct HistoryReader<'a> {
@@ -57,7 +58,14 @@ impl<'a> HistoryReader<'a> {
             count: count as u64,
             images: images.into_iter().map(named_image).collect(),
         };
+        let purged_names = |files: Vec<BlobHash>, count| {
+            let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.hex() };
+            PurgedNames { count: count as u64, images: files.iter().map(image).collect() }
+        };
         match deed {
+            Deed::Purged { files, count } => Effect::Purged(purged_names(files, count)),
+            Deed::CalledBack { files, count } => Effect::CalledBack(purged_names(files, count)),
+            Deed::Expiry { after } => Effect::Expiry { after: after.map(|ms| ms / 1000) },
             Deed::Created { name } => Effect::Created { name },
             Deed::Added { images, count } => Effect::Added(image_names(images, count)),
             Deed::Restored { images, count } => Effect::Restored(image_names(images, count)),
@@ -78,14 +86,22 @@ impl<'a> HistoryReader<'a> {
         }
     }
 
-    /// Fills in the names of rated images, since a rating has only the file's hash. It reads the whole album, so call
+    /// Fills in the names of rated and purged images, since such facts have only the file's hash. It reads the whole album, so call
     /// it once for all entries.
     pub fn fill_rated_names(&self, entries: &mut [LogEntry]) {
         // The hash of each rated file, and where its name belongs.
         let mut rated_files = Vec::new();
         for effect in entries.iter_mut().flat_map(|entry| &mut entry.did) {
-            if let Effect::Rated { name, hash, .. } = effect {
-                rated_files.extend(BlobHash::from_hex(hash).map(|hash| (hash, name)));
+            match effect {
+                Effect::Rated { name, hash, .. } => {
+                    rated_files.extend(BlobHash::from_hex(hash).map(|hash| (hash, name)));
+                }
+                Effect::Purged(names) | Effect::CalledBack(names) => {
+                    let images = names.images.iter_mut();
+                    rated_files
+                        .extend(images.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
+                }
+                _ => {}
             }
         }
         if rated_files.is_empty() {
@@ -136,8 +152,11 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
         }
         Found::None => {}
     }
-    // What is on hold is in neither.
+    // What is on hold or purged is in neither.
     let hashes: Vec<BlobHash> = album.files_named(name).into_iter().collect();
+    if let [(hash, name)] = &crate::purge::purged_named(&crate::purge::purged_images(album), name)[..] {
+        return Ok((name.clone(), *hash));
+    }
     match hashes[..] {
         [hash] => Ok((name.to_owned(), hash)),
         [] => {

@@ -6,13 +6,14 @@ use node::view::ambiguous_name_failure;
 
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::prelude::*;
+use crate::purge::call_back;
 use crate::select::SelectFlags;
 
 /// Bring removed images back into the album, for all members
 ///
 /// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
 /// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of
-/// get-images: all of them come back or none.
+/// get-images: all of them come back or none. The name of a purged image calls its purge back, while its delay lasts.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype restore sunset.jpg
@@ -79,6 +80,9 @@ impl RestoreImages {
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
         let removed_images = album.gone();
+        if let Some(purges) = call_back::named_purges(album, &removed_images, &which)? {
+            return call_back::call_back(node, album.id(), &purges);
+        }
         let find_named = |name: &str| find_in_trash(album, &removed_images, name);
         let chosen = which.find_removed(node, album, &removed_images, find_named)?;
         let ids: Vec<_> = chosen.iter().map(|view| view.id).collect();

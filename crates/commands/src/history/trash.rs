@@ -3,16 +3,38 @@
 use crate::history::arrivals::{fill_arrival_times, time_text};
 use crate::history::effects;
 use crate::prelude::*;
+use crate::purge::expiry::ExpireTrash;
+use crate::purge::period;
 use crate::select::parse_count;
 
 /// List the removed images, which /restore brings back
 ///
-/// The last removed first. Nothing leaves the trash by itself: the images are kept as long as calotype's folder on this
-/// machine.
-#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+/// The last removed first. Nothing leaves the trash by itself, unless the album's owner lets it expire. /emptyTrash and
+/// /purge delete for good.
+#[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype trash --json
-  /trash --limit 20")]
+  /trash --limit 20
+  /trash --expire 30d")]
+pub struct Arguments {
+    #[command(flatten)]
+    pub list: Trash,
+    /// As the owner: from now on purge what has been in the trash for TIME, such as 30d; never ends that
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["limit", "offset"])]
+    pub expire: Option<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = context.album();
+        Ok(DoorTask::Ask(match self.expire {
+            Some(time) => ExpireTrash::new(album, &time)?.into(),
+            None => Trash { album, limit: self.list.limit.or(context.lines_per_page()), ..self.list }.into(),
+        }))
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct Trash {
     #[arg(skip)]
     pub album: Option<String>,
@@ -33,6 +55,9 @@ pub struct TrashList {
     pub offset: u64,
     #[serde(default)]
     pub total: u64,
+    /// After how many seconds in the trash an image is purged; `null`: never.
+    #[serde(default)]
+    pub expires_after: Option<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -101,6 +126,7 @@ impl Trash {
             images: images.collect(),
             offset: self.offset as u64,
             total,
+            expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
         };
         Ok((album.id(), trash))
     }
@@ -139,6 +165,10 @@ impl Show for TrashList {
             }
             false => String::new(),
         };
+        let expiry = self.expires_after.map(|seconds| {
+            format!("images are purged after {} in the trash\n", period::text(Duration::from_secs(seconds)))
+        });
+        let notes = notes + &expiry.unwrap_or_default();
         let first_image = self.images.first();
         Page {
             out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()),

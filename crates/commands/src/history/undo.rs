@@ -65,7 +65,7 @@ pub struct LeftEntry {
     pub name: String,
     pub hash: String,
     /// Why the image was not changed. `gone`: somebody has removed it since. `here`: somebody has added it again since.
-    /// `unwanted`: another command removed it too.
+    /// `unwanted`: another command removed it too. `purged`: somebody has purged it since.
     pub why: String,
 }
 
@@ -87,8 +87,10 @@ impl Undo {
         let command_id = self.command.map(|digits| find_command(album, &digits)).transpose()?;
         let undo = album.undo(&user, &device, command_id.as_ref());
         let mut undo = undo.map_err(|error| undo_failure(node, album, error))?;
+        let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
             why: match why {
+                Left::Gone if album.is_purged(&entry.id) => "purged",
                 Left::Gone if album.images_of_blob(&entry.hash).is_empty() => "gone",
                 Left::Gone | Left::Here => "here",
                 Left::Unwanted => "unwanted",
@@ -97,7 +99,7 @@ impl Undo {
             name: entry.name,
             hash: entry.hash.hex(),
         });
-        let mut left_entries: Vec<LeftEntry> = left_entries.collect();
+        let mut left_entries: Vec<LeftEntry> = left_entries.chain(purged_entries).collect();
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
         let mut undone_entry = describe_command(node, album, &undo.command);
@@ -263,7 +265,8 @@ impl Show for UndoReport {
             out,
             notes: left_note("gone", "removed already; /restore brings it back")
                 + &left_note("here", "in the album again already")
-                + &left_note("unwanted", "still removed, as others removed it too; /trash tells who"),
+                + &left_note("unwanted", "still removed, as others removed it too; /trash tells who")
+                + &left_note("purged", "purged since; /purges tells by whom"),
             next: Some(next),
         }
     }

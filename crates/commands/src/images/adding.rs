@@ -99,6 +99,10 @@ pub fn start_adding_images(
             }
         }
     }
+    if stored_blobs.iter().any(|blob| node::purge::has_taken(node, blob)) {
+        let message = "a purge deleted one of these files while it was being added; nothing was added";
+        return Err(Failure::new(Code::Busy, message, "add them again"));
+    }
     // Tells the node that these files are here, so that it need not download them.
     node.feed(engine::Event::BlobsHere { blobs: stored_blobs });
     let no_removes = Vec::new();

@@ -64,7 +64,7 @@ impl ImageChoice {
 
     /// Finds the images that the names choose, and of those the ones that the flags choose. `list_all` lists the images
     /// that there are, and `find_one` finds the one that a name means.
-    fn find_among(
+    pub(crate) fn find_among(
         &self,
         node: &Node,
         album: &Album,

@@ -104,8 +104,12 @@ commands! {
     undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);
     log: in_pages Log asks Log answers Log(History);
     why: in_album Why asks Why answers Why(Story);
-    trash: in_pages Trash asks Trash answers Trash(TrashList);
+    trash: typed Trash(Arguments) asks Trash answers Trash(TrashList);
+    expiry: changes ExpireTrash;
     restore: typed Restore(Arguments) changes Restore changes RestoreImages answers Restored(RestoredImages);
+    purge_images: typed Purge(Arguments) changes Purge answers PurgeQuestion(PurgeQuestion) answers Purged(PurgedImages);
+    empty_trash: typed EmptyTrash(EmptyTrash);
+    purges: typed Purges(Arguments) asks Purges changes CallBack answers Purges(PurgeList);
 
     // What this machine keeps.
     storage: typed Storage(Arguments) asks Storage answers Storage(StorageUse);

@@ -91,6 +91,18 @@ pub(super) fn check_dht_nodes(nodes: Vec<String>, origin: &Origin) -> Result<Vec
     }
 }
 
+/// Reads a time such as `7d`; the failure says where a wrong one comes from.
+pub(super) fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<std::time::Duration> {
+    let text = match value {
+        toml::Value::String(text) => text,
+        toml::Value::Integer(number) => number.to_string(),
+        other => other.type_str().to_owned(),
+    };
+    crate::purge::period::parse(&text).map_err(|hint| {
+        Failure::new(Code::Usage, format!("{text:?} is no time for purge_delay ({origin})"), hint)
+    })
+}
+
 fn is_host_and_port(text: &str) -> bool {
     let parts = text.rsplit_once(':');
     parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0))

@@ -26,6 +26,7 @@ pub(super) struct ConfigFile {
     pub share_work: Option<bool>,
     pub upload_limit: Option<toml::Value>,
     pub download_limit: Option<toml::Value>,
+    pub purge_delay: Option<toml::Value>,
     pub color: Option<Color>,
     pub strip_gps: Option<bool>,
     pub watch_folder: Option<PathBuf>,
@@ -74,7 +75,7 @@ impl ConfigFile {
             Failure::new(
                 Code::Usage,
                 format!("{}, line {line}: {}", path.display(), wrong.message()),
-                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, upload_limit, download_limit, color, strip_gps, watch_folder and device_name",
+                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, upload_limit, download_limit, purge_delay, color, strip_gps, watch_folder and device_name",
             )
         })
     }

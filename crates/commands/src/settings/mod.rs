@@ -23,6 +23,7 @@ use serde::Serialize;
 pub(crate) use self::file::fits_any_machine;
 pub use self::origin::{Origin, WithOrigin};
 use super::{Color, Replication};
+use crate::purge::period;
 
 /// A setting as `config show` prints it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -62,6 +63,8 @@ pub struct Settings {
     pub upload_limit: WithOrigin<Option<NonZeroU64>>,
     /// Most bytes a second that come from them.
     pub download_limit: WithOrigin<Option<NonZeroU64>>,
+    /// How long the files of images that others have purged stay here.
+    pub purge_delay: WithOrigin<Duration>,
     pub color: WithOrigin<Color>,
     pub strip_gps: WithOrigin<bool>,
     /// A folder whose pictures `up` adds to the current album.
@@ -104,6 +107,7 @@ impl Settings {
             line("dht", self.dht.value.join(" "), &self.dht.origin),
             line("verify", self.verify.value.to_string(), &self.verify.origin),
             line("share_work", self.share_work.value.to_string(), &self.share_work.origin),
+            line("purge_delay", period::text(self.purge_delay.value), &self.purge_delay.origin),
             line("color", variant_name(&self.color.value), &self.color.origin),
             line("strip_gps", self.strip_gps.value.to_string(), &self.strip_gps.origin),
             line(
@@ -332,6 +336,7 @@ mod tests {
         dht=router.bt.ouinet.work:6881 dht.transmissionbt.com:6881 dht.libtorrent.org:25401 relay.pkarr.org:6881 (default)
         verify=true (default)
         share_work=false (default)
+        purge_delay=7d (default)
         color=auto (default)
         strip_gps=false (default)
         watch_folder=none (default)

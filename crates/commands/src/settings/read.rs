@@ -6,8 +6,9 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use super::checks::{check_device_name, check_dht_nodes, parse_centrals};
+use super::checks::{check_device_name, check_dht_nodes, parse_centrals, parse_purge_delay};
 use super::file::{ConfigFile, OneOrSeveral};
 use super::rates::parse_rate;
 use super::{Origin, Settings, WithOrigin};
@@ -20,6 +21,9 @@ const DHT_ENTRY_NODES: [&str; 4] = [
     "router.bt.ouinet.work:6881", "dht.transmissionbt.com:6881", "dht.libtorrent.org:25401",
     "relay.pkarr.org:6881",
 ];
+
+/// Long enough for a curator who looks once a week to call a purge back.
+const PURGE_DELAY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 impl Settings {
     /// Puts the settings together. `var` reads an environment variable, `cwd` is the folder where relative paths start.
@@ -57,6 +61,8 @@ impl Settings {
         let dht = in_file.attach(file.dht).map(|nodes| nodes.checked(check_dht_nodes)).transpose()?;
         let rate = |value| in_file.attach(value).map(|rate| rate.checked(parse_rate)).transpose();
         let (upload_limit, download_limit) = (rate(file.upload_limit)?, rate(file.download_limit)?);
+        let purge_delay =
+            in_file.attach(file.purge_delay).map(|it| it.checked(parse_purge_delay)).transpose()?;
         let device_name = flag("--device-name")
             .attach(process.device_name.clone())
             .or(env.text("CALOTYPE_DEVICE_NAME"))
@@ -90,6 +96,7 @@ impl Settings {
             share_work: in_file.attach(file.share_work).unwrap_or_default(),
             upload_limit: upload_limit.unwrap_or_default(),
             download_limit: download_limit.unwrap_or_default(),
+            purge_delay: purge_delay.unwrap_or(PURGE_DELAY.into()),
             color: color.or(in_file.attach(file.color)).unwrap_or_default(),
             strip_gps: in_file.attach(file.strip_gps).unwrap_or_default(),
             watch_folder: in_file.attach(watch_folder).unwrap_or_default(),

@@ -1,4 +1,4 @@
-//! Decides when an original may be deleted here, so that its last copy never goes (docs/internals/protocol.md §20).
+//! Decides when an original may be deleted here, so that its last copy never goes (docs/internals/protocol.md §21).
 //!
 //! 1. The device marks the file as *being freed*. From now until it is deleted or kept, it neither vouches for it nor sends it.
 //! 2. It asks other devices to prove that they have the file. The shell asks, and checks the proofs.

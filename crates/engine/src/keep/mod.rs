@@ -1,4 +1,4 @@
-//! What this device keeps of its albums, and who else has it (docs/internals/protocol.md §20).
+//! What this device keeps of its albums, and who else has it (docs/internals/protocol.md §21).
 //!
 //! Previews are always kept. Originals are kept as the user's [`Policy`] says, and as far as there is [`Room`]; `transfer/selection`
 //! applies both to the downloads. One that is not kept is *borrowed* when somebody asks for it. `receipts` remembers what other

@@ -258,6 +258,7 @@ impl Transfer {
 
     pub(crate) fn note_gone(&mut self, blob: BlobHash) {
         self.blobs_here.remove(&blob);
+        self.left_chunks.remove(&blob);
         self.copies.remove(&blob);
         self.given.remove(&blob);
     }

@@ -27,11 +27,14 @@ struct Hello {
     /// Whether it answers the requests `stock` and `tell`.
     #[serde(default)]
     swarm: bool,
+    /// Whether it answers the request `purged`.
+    #[serde(default)]
+    purges: bool,
 }
 
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let label = Some(label.to_owned());
-    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true, swarm: true })
+    serde_json::to_vec(&Hello { label, shares_work, lists_albums: true, swarm: true, purges: true })
         .expect("plain data has a JSON text")
 }
 
@@ -41,6 +44,10 @@ pub(crate) fn lists_albums(hello: &[u8]) -> bool {
 
 pub(crate) fn is_swarming(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.swarm)
+}
+
+pub(crate) fn knows_purges(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.purges)
 }
 
 impl Node {

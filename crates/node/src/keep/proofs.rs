@@ -1,4 +1,4 @@
-//! The request `prove`, by which a device shows that it has files (docs/internals/protocol.md §20).
+//! The request `prove`, by which a device shows that it has files (docs/internals/protocol.md §21).
 //!
 //! A *proof* is a hash of the whole file, with a key made of the asker's random number and the prover's device. So it cannot be
 //! made in advance, from a damaged file, or by asking somebody else.

@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use super::Node;
 use crate::copied_home::LinkEnd;
 use crate::stage::Stages;
-use crate::{devices, news, returning, version_audit};
+use crate::{devices, news, purge, returning, version_audit};
 
 /// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
 /// they said.
@@ -56,6 +56,7 @@ impl Node {
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 self.feed(Event::Linked { peer, certificate, traits });
                 returning::on_link_up(self, peer, &hello);
+                purge::on_link_up(self, peer, &hello);
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());
@@ -82,6 +83,9 @@ impl Node {
             net::Event::Request { peer, body, reply } if ::together::is_rows_request(&body) => {
                 // A member asks this machine to compute a part of a picture.
                 self.serve_rows(peer, &body, reply);
+            }
+            net::Event::Request { peer, body, reply } if purge::is_request(&body) => {
+                purge::answer(self, peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } if body == returning::album_list::REQUEST => {
                 returning::album_list::answer(self, peer, reply);

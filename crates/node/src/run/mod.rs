@@ -148,6 +148,7 @@ impl Node {
                 }
                 Action::Changed { album, changes, mine } => {
                     news::report_changes(self, album, &changes, mine);
+                    crate::purge::on_changes(self, album, &changes, mine);
                     version_audit::note_new_versions(self, album, &changes);
                 }
                 Action::Arrived { album, blob } => {

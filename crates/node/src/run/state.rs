@@ -31,6 +31,7 @@ use crate::gate::Gate;
 use crate::internet::Internet;
 use crate::keep::Keep;
 use crate::news::ToldMembership;
+use crate::purge::Purging;
 use crate::refused::Refusals;
 use crate::returning::AlbumSources;
 use crate::small_blobs::SmallBlobs;
@@ -102,6 +103,8 @@ pub struct Node {
     pub internet: Internet,
     /// Counts what this node has refused from others.
     pub refusals: Refusals,
+    /// When the files of purged images are deleted, and which devices have confirmed that.
+    pub(crate) purging: Purging,
     /// Tracks the snapshots of albums that make a start faster.
     pub checkpoints: Checkpoints,
     /// For each album the *stage*, where members choose a filter together by vote.
@@ -211,6 +214,7 @@ impl Node {
             album_sources: AlbumSources::default(),
             internet: Internet::new(Vec::new()),
             refusals: Refusals::default(),
+            purging: Purging::default(),
             checkpoints: Checkpoints::default(),
             stages: Stages::default(),
             stage_results: StageResults::default(),

@@ -9,6 +9,7 @@
 
 use std::sync::Arc;
 
+use crdt::fact::Fact;
 use crdt::id::{AlbumId, Incarnation};
 use crdt::op::Op;
 use decoder::explain::ExplainedError as _;
@@ -41,10 +42,11 @@ impl Node {
         let op_writes = ops.iter().map(|op| write_of(album, op));
         let batch: Vec<Write> =
             incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
-        // Ops without facts add nothing to the album. The user must be able to remove images on a full disk, so such ops
-        // of this device may use the store's reserve.
+        // The user must be able to remove and purge images on a full disk, so such ops of this device may use the store's
+        // reserve.
+        let adds_nothing = |op: &Op| op.facts.iter().all(|text| matches!(text.fact, Fact::Purge { .. }));
         let own_actor = self.engine.me().map(|me| me.author.actor());
-        if ops.iter().all(|op| op.facts.is_empty() && Some(op.header.actor) == own_actor) {
+        if ops.iter().all(|op| adds_nothing(op) && Some(op.header.actor) == own_actor) {
             self.db.commit_urgent(batch, Box::new(on_written));
         } else {
             self.db.commit(batch, Box::new(on_written));

@@ -52,6 +52,7 @@ struct Answers {
     /// film of more than 256 MiB.
     awaited_count: u64,
     lacking_bytes: u64,
+    takes_films: bool,
 }
 
 /// A linked device of a member.
@@ -152,7 +153,9 @@ impl Delivery {
 
     /// The members with a linked device that lacks nothing but films which its program does not take.
     pub fn outdated(&self) -> BTreeSet<String> {
-        let lacks_films = |answers: &Answers| !answers.awaited_count > 0 && !answers.lacking.is_empty();
+        let lacks_films = |answers: &Answers| {
+            answers.awaited_count == 0 && !answers.lacking.is_empty() && !answers.takes_films
+        };
         let is_outdated = |device: &&Device| device.answers.borrow().as_ref().is_some_and(lacks_films);
         self.devices.values().filter(is_outdated).map(|device| device.user.clone()).collect()
     }
@@ -257,7 +260,13 @@ impl Asker {
                 awaited_count += u64::from(lacking_blobs > blobs_before);
             }
             lacking.dedup();
-            report.send_replace(Some(Answers { asked_about, lacking, awaited_count, lacking_bytes }));
+            report.send_replace(Some(Answers {
+                asked_about,
+                lacking,
+                awaited_count,
+                lacking_bytes,
+                takes_films,
+            }));
             if lacking_blobs > 0 {
                 let pause = (start.elapsed() * PAUSE_PER_ROUND).min(PAUSE_PER_BLOB * lacking_blobs);
                 tokio::time::sleep(pause.max(PAUSE_MIN)).await;

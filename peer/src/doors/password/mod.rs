@@ -122,6 +122,12 @@ pub fn ask_other_name(why: &str) -> Option<String> {
     ask_name().ok()
 }
 
+/// Shows a text on the terminal, and asks a question that is answered with yes. Anything else is a no.
+pub fn is_confirmed(text: &str, question: &str) -> bool {
+    text.lines().for_each(print_line);
+    ask_line(question, Echo::On).is_ok_and(|answer| ["yes", "y"].contains(&&*answer.0.trim().to_lowercase()))
+}
+
 fn confirm_revocation(device: &str) -> Result<(), NoPassword> {
     let shown = commands::ui::clean(device);
     let answer =

@@ -61,8 +61,9 @@ impl Prompt<'_> {
             Ok(Some(remark)) => self.ui.print_remark(remark),
             Err(failure) => return report_and_continue(&ui, &failure),
         }
-        // `/watch 2s /status` takes the whole screen, so news has to wait.
-        if matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui) {
+        // `/watch 2s /status` takes the whole screen, and `/purge` asks a question, so news has to wait.
+        let asks = matches!(&task, DoorTask::Ask(Request::Purge(_)));
+        if asks || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui)) {
             self.news.use_terminal(TerminalUse::Exclusive);
         }
         // Ctrl-C is the normal end of these, and needs no remark.

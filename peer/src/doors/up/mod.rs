@@ -51,6 +51,7 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
         commands::start(invocation.settings.node_config(LOCK_WAIT), invocation.settings.start_choices())
             .await?;
     running.limit_rates(invocation.settings.rate_limits());
+    running.delay_purges(invocation.settings.purge_delay.value);
     warn_other_central(&running, &invocation.settings);
     let ready_file = flags.ready_file.as_ref().map(|file| invocation.cwd.join(file));
     // A ready file of an earlier run would name a dead process. This process has the home now, so the file is its own to remove.

@@ -443,3 +443,16 @@ fn the_page_restores_only_what_its_user_may() {
     assert_eq!((&folder["done"], &folder["failed"][0]["name"]), (&0.into(), &"a.bmp".into()), "{folder}");
     assert_eq!(browser.add(&[("a.bmp", &world::bmp(1))])["done"], 1);
 }
+
+#[test]
+fn a_purged_picture_is_not_served_from_the_cache() {
+    let world = World::new();
+    let alice = alone(&world);
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    browser.add(&[("1.bmp", &world::bmp(1))]);
+    let path = format!("small/{}", these(&alice, &["1.bmp"])[0]["hash"].as_str().unwrap());
+    assert_eq!([browser.get(&path).status, browser.get(&path).status], [200, 200]);
+    alice.ok(&["purge", "1.bmp", "--yes"]);
+    assert_eq!(browser.get(&path).status, 404);
+}

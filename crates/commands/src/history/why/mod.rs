@@ -38,6 +38,9 @@ pub struct Story {
     pub hash: String,
     /// Whether it is in the album now.
     pub here: bool,
+    /// Who purged it, or the image that it is a version of; `null` if it is not purged.
+    #[serde(default)]
+    pub purged_by: Option<String>,
     /// What was done about the image, the oldest first.
     pub events: Vec<StoryEvent>,
     /// Hashes of other images that have or had this name.
@@ -46,7 +49,7 @@ pub struct Story {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoryEvent {
-    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`.
+    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`, `purged`, `called-back`.
     pub kind: String,
     /// Hash of the header of the op that did it, hex.
     pub header: String,
@@ -113,6 +116,7 @@ impl Why {
             name: shown_name,
             hash: hash.hex(),
             here: present_view.is_some(),
+            purged_by: crate::purge::purged_images(album).get(&hash).map(|file| node.name_of(&file.by)),
             events: scenes.map(|scene| event_of_scene(&mut reader, scene)).collect(),
             same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),
         };
@@ -157,6 +161,10 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
             stars: Some(stars),
             ..event
         },
+        SceneAct::Purged { id, live } => {
+            StoryEvent { kind: "purged".into(), dot: Some(dot_of_fact(&id)), live: Some(live), ..event }
+        }
+        SceneAct::CalledBack => StoryEvent { kind: "called-back".into(), ..event },
         SceneAct::Unrated { saw } => {
             StoryEvent { kind: "unrated".into(), saw: describe_dots(reader, saw), ..event }
         }

@@ -22,12 +22,19 @@ impl Show for Story {
                 left(format!("{} ({origin})", event_text(event, &self.name))),
             ]
         };
-        let rows: Vec<_> = self.events.iter().map(row).collect();
+        // A purge removes its image too, for older programs.
+        let purges: BTreeSet<_> =
+            self.events.iter().filter(|it| it.kind == "purged").map(|it| &it.header).collect();
+        let events =
+            self.events.iter().filter(|event| event.kind != "removed" || !purges.contains(&event.header));
+        let rows: Vec<_> = events.map(row).collect();
         let (image, album) = (paint.bold(&short_name(&self.name)), clean(&self.album));
         let is_in = if self.here { "is in" } else { "is not in" };
         let why_commands = self.same_name.iter().map(|hash| format!("/why {}", human::short_id(hash)));
         let why_commands: Vec<String> = why_commands.collect();
         let can_be_restored = !self.here && self.last_removal().is_some();
+        let look_up =
+            self.purged_by.as_ref().map(|_| "/purges tells which devices have deleted it".to_owned());
         Page {
             out: format!("{image} {is_in} {album}: {}\n{}", self.reason(), lay_out_rows("  ", &rows)),
             notes: match why_commands.is_empty() {
@@ -36,7 +43,8 @@ impl Show for Story {
                     format!("other images have or had this name: {}\n", human::list_names(&why_commands, 5))
                 }
             },
-            next: can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name))),
+            next: look_up
+                .or(can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name)))),
         }
     }
 }
@@ -52,6 +60,12 @@ impl Story {
         let user = |event: &StoryEvent| shorten(&event.user, USER_NAME_COLUMNS);
         let is_add = |event: &&StoryEvent| matches!(&*event.kind, "added" | "restored");
         let mut adds = self.events.iter().filter(is_add);
+        if let Some(purger) = &self.purged_by {
+            let is_itself =
+                self.events.iter().any(|event| event.kind == "purged" && event.live == Some(true));
+            let what = if is_itself { "it" } else { "the image that it was made of" };
+            return format!("{} purged {what}", shorten(purger, USER_NAME_COLUMNS));
+        }
         if !self.here {
             return match (self.last_removal(), adds.next_back()) {
                 (Some(removal), _) => format!("{} removed it", user(removal)),
@@ -120,6 +134,8 @@ fn event_text(event: &StoryEvent, shown_name: &str) -> String {
                 human::count(event.stars.unwrap_or_default().into(), "star", "stars")
             )
         }
+        "purged" => format!("{user} purged it"),
+        "called-back" => format!("{user} called the purge back"),
         "unrated" => format!("{user} took back the rating"),
         "versioned" => {
             let version = short_name(event.name.as_deref().unwrap_or_default());

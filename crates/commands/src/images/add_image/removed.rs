@@ -48,7 +48,7 @@ pub(super) async fn unwanted_files(
         .await?
 }
 
-/// Looks up in the trash the files that were left out. One that was restored meanwhile is passed over.
+/// Looks up in the trash, and among the purged images, the files that were left out. One that was restored meanwhile is passed over.
 pub(super) async fn describe(
     node: &Handle,
     album: AlbumId,
@@ -62,8 +62,19 @@ pub(super) async fn describe(
         // Reversed, so that of several images with one file the last removed is kept.
         let trash: BTreeMap<_, _> =
             album.gone().into_iter().rev().map(|gone| (gone.image.hash, gone)).collect();
+        let purged = crate::purge::purged_images(album);
         let describe_file = |(path, hash): (PathBuf, BlobHash)| {
-            let gone = trash.get(&hash)?;
+            let Some(gone) = trash.get(&hash) else {
+                let file = purged.get(&hash)?;
+                let (path, removed_by) = (path.display().to_string(), node.name_of(&file.by));
+                return Some(RemovedFile {
+                    path,
+                    name: file.names.first()?.clone(),
+                    hash: hash.hex(),
+                    removed_by,
+                    may_restore: false,
+                });
+            };
             Some(RemovedFile {
                 path: path.display().to_string(),
                 name: gone.name.clone(),

@@ -122,6 +122,7 @@ fn why(here: bool, events: Vec<StoryEvent>) -> Story {
         name: "sunset.jpg".into(),
         hash: HASH.into(),
         here,
+        purged_by: None,
         events,
         same_name: vec![],
     }
@@ -246,6 +247,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 images: vec![gone("sunset.jpg", true), gone(HOSTILE_TEXT, false)],
                 offset: 0,
                 total: 2,
+                expires_after: None,
             }),
         ),
         (
@@ -255,13 +257,29 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 images: vec![gone("sunset.jpg", true)],
                 offset: 40,
                 total: 1_000,
+                expires_after: Some(30 * 86_400),
             }),
         ),
         (
             "behind the end of the trash",
-            Reply::Trash(TrashList { album: album(), images: vec![], offset: 40, total: 2 }),
+            Reply::Trash(TrashList {
+                album: album(),
+                images: vec![],
+                offset: 40,
+                total: 2,
+                expires_after: None,
+            }),
         ),
-        ("empty trash", Reply::Trash(TrashList { album: album(), images: vec![], offset: 0, total: 0 })),
+        (
+            "empty trash",
+            Reply::Trash(TrashList {
+                album: album(),
+                images: vec![],
+                offset: 0,
+                total: 0,
+                expires_after: None,
+            }),
+        ),
         (
             "restored",
             Reply::Restored(RestoredImages {

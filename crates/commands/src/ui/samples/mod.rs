@@ -12,6 +12,7 @@ mod keep;
 mod look;
 mod meet;
 mod people;
+mod purge;
 mod stage;
 
 /// Stands for hashes, ids and keys of all kinds.
@@ -559,6 +560,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());
+    all.extend(purge::replies());
     all.extend(codes::replies());
     all
 }

@@ -40,7 +40,7 @@ impl OpenParts {
         self.open(blobs, blob, info.size).await.ok()
     }
 
-    pub(super) fn close(&self, blob: BlobHash) {
+    pub(crate) fn close(&self, blob: BlobHash) {
         self.lock().retain(|part| part.hash() != blob.0);
     }
 

@@ -1,0 +1,99 @@
+//! Calls purges back, for `restore`, `undo` and `purges --call-back`. That removes their facts, which their author and curators may
+//! do. It is refused once the delay has passed here, as the files are then gone.
+
+use crdt::purge::Purge;
+use crdt::story::GoneView;
+use crdt::{Found, Revision};
+use node::view::ambiguous_name_failure;
+
+use super::{purged_images, purged_named};
+use crate::image_choice::{ImageChoice, removed_image_named};
+use crate::prelude::*;
+use crate::restore::RestoredImages;
+use crate::undo::LeftEntry;
+
+/// The purges of the images that `restore` is given by name; `None` if none of them is purged. Patterns never mean purged images.
+pub(crate) fn named_purges(
+    album: &Album,
+    trash: &[GoneView],
+    which: &ImageChoice,
+) -> Result<Option<Vec<Purge>>> {
+    let purged = purged_images(album);
+    let mut files = BTreeMap::new();
+    let mut other_names = Vec::new();
+    for typed in &which.names {
+        match &purged_named(&purged, typed)[..] {
+            _ if !matches!(removed_image_named(trash, typed), Found::None) => other_names.push(typed),
+            [] => other_names.push(typed),
+            [(file, name)] => drop(files.insert(*file, name.clone())),
+            several => {
+                let digits = several.iter().map(|(file, _)| human::short_id(&file.hex()));
+                return Err(ambiguous_name_failure(typed, digits.collect()));
+            }
+        }
+    }
+    let Some(name) = files.values().next() else { return Ok(None) };
+    if !other_names.is_empty() || which.select.narrows() {
+        let hint = format!("call it back by itself: /restore {}", as_argument(name));
+        return Err(Failure::new(Code::Usage, format!("{name} is purged, and not in the trash"), hint));
+    }
+    let (purges, others): (Vec<Purge>, Vec<Purge>) =
+        album.purges().into_iter().partition(|purge| files.contains_key(&purge.file));
+    // A version comes back only with its source.
+    let still_purged: BTreeSet<BlobHash> = album.purged_by(&others).iter().map(|it| it.image.hash).collect();
+    if let Some((_, name)) = files.iter().find(|(file, _)| still_purged.contains(file)) {
+        let message = format!("{name} was purged with the image that it was made of");
+        return Err(Failure::new(Code::NotFound, message, "restore that image; /purges lists it"));
+    }
+    Ok(Some(purges))
+}
+
+pub(crate) fn call_back(node: &mut Node, id: AlbumId, purges: &[Purge]) -> Result<(RestoredImages, Edit)> {
+    let album = album_here(node, id)?;
+    require_right_and_time(node, album, purges)?;
+    let files: BTreeSet<BlobHash> = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
+    let nothing = || Failure::new(Code::NotFound, "no purge is named", "/purges lists them");
+    let revision = album.call_back(purges).ok_or_else(nothing)?;
+    let edit = write_revision(node, id, &revision)?;
+    let album = album_here(node, id)?;
+    let views = files.iter().flat_map(|file| album.images_of_blob(file));
+    let mut restored: Vec<ImageEntry> = views.map(|view| node.image_entry(album, &view)).collect();
+    restored.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok((RestoredImages { album: album.name().to_owned(), restored }, edit))
+}
+
+/// Checks the purges that an undo calls back. Takes the images that stay purged out of what it brings back, and returns them.
+pub(crate) fn check_undo(node: &Node, album: &Album, undo: &mut Revision) -> Result<Vec<LeftEntry>> {
+    let removes: BTreeSet<_> = undo.removes.iter().copied().collect();
+    let (called_back, others): (Vec<Purge>, Vec<Purge>) =
+        album.purges().into_iter().partition(|purge| removes.contains(&purge.id));
+    let earlier_hint = "/undo ID takes back an earlier command; /log shows them";
+    require_right_and_time(node, album, &called_back)
+        .map_err(|failure| Failure { hint: format!("{}; {earlier_hint}", failure.hint), ..failure })?;
+    let purged: BTreeMap<_, _> = album.purged_by(&others).into_iter().map(|it| (it.id, it.image)).collect();
+    let left_images = undo.again.extract_if(.., |id| purged.contains_key(id)).map(|id| &purged[&id]);
+    Ok(left_images
+        .map(|it| LeftEntry { name: it.name.clone(), hash: it.hash.hex(), why: "purged".into() })
+        .collect())
+}
+
+/// Errors: `not_found` if a delay has passed; `denied`.
+fn require_right_and_time(node: &Node, album: &Album, purges: &[Purge]) -> Result<()> {
+    let what = |purge: &Purge| {
+        let name = album.names_of(&[purge.file].into()).into_values().next().unwrap_or_default();
+        format!("{} purged {name}", node.name_of(&purge.user))
+    };
+    if let Some(purge) = purges.iter().find(|it| node::purge::time_left(node, &it.id.header).is_zero()) {
+        let message = format!("{}, and the time to call that back is over", what(purge));
+        return Err(Failure::new(
+            Code::NotFound,
+            message,
+            "whoever still has the file can add it anew with /addImage",
+        ));
+    }
+    let is_allowed =
+        |purge: &Purge| node.user().is_some_and(|me| me == purge.user || album.may(&me, Role::Curator));
+    let Some(purge) = purges.iter().find(|purge| !is_allowed(purge)) else { return Ok(()) };
+    let message = format!("{}: only they and curators can call that back", what(purge));
+    Err(Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[purge.user])))
+}

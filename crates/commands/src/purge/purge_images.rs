@@ -1,0 +1,327 @@
+//! `purge`: deletes images for good. Without `--yes` the node first answers with a [`PurgeQuestion`]; the door asks it, and sends
+//! the request again.
+
+use crdt::purge::{PurgePlan, PurgedEntry};
+use crdt::{Found, ImageView};
+use engine::purge::{Progress, draft, plans_for_trash};
+
+use super::period;
+use super::purges::{DeviceState, device_rows, device_states};
+use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// How long the reply waits for the members' devices to confirm.
+const CONFIRM_WAIT: Duration = Duration::from_secs(2);
+const CONFIRM_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Delete images for good, for all members
+///
+/// They may be in the album or in the trash; their versions and previews go too. This machine deletes the files at once.
+/// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can
+/// call it back with /restore. You can purge what you first added; curators and the owner can purge all. Asks whether
+/// you are sure.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype purge 'IMG_00*' --by bob --yes
+  /purge sunset.jpg moon.jpg")]
+pub struct Arguments {
+    /// Names of images, or patterns
+    #[arg(id = "names", value_name = "NAME")]
+    pub names: Vec<String>,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let which = ImageChoice { names: self.names, select: self.select };
+        Purge::task(Some(which.refuse_if_empty("/purge sunset.jpg")?), context)
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Purge {
+    pub album: Option<String>,
+    /// `None`: the trash.
+    pub which: Option<ImageChoice>,
+    pub consent: Consent,
+}
+
+/// What the user has agreed to.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Consent {
+    /// Nothing yet.
+    Ask,
+    /// What the question with this fingerprint has listed.
+    Listed(String),
+    All,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgeQuestion {
+    pub album: String,
+    pub images: Vec<PurgedImage>,
+    /// This machine's `purge_delay`, in seconds.
+    pub delay: u64,
+    /// A hash of the entries that would go.
+    pub fingerprint: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgedImages {
+    pub album: String,
+    /// Id of the command, hex; `null` if there was nothing to purge.
+    pub id: Option<String>,
+    pub purged: Vec<PurgedImage>,
+    /// Number of images that stay in the trash: the user may not purge them, or the album has them or versions of them.
+    pub left: u64,
+    /// This machine's `purge_delay`, in seconds.
+    pub delay: u64,
+    /// This machine first, then the members' devices that it knows.
+    pub devices: Vec<DeviceState>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgedImage {
+    pub name: String,
+    pub hash: String,
+    pub size: u64,
+    /// Whether it was not chosen, but goes as a version of one that was.
+    pub is_version: bool,
+    /// Whether older programs go on showing it, because the user may not remove its entry.
+    pub shown_by_older: bool,
+}
+
+impl Purge {
+    pub(super) fn task(which: Option<ImageChoice>, context: &Context<'_>) -> Result<DoorTask> {
+        if !context.flags.yes && !context.can_ask() {
+            let why = "this deletes for good, and nobody can be asked here whether you are sure";
+            return Err(Failure::new(Code::Usage, why, "say so with --yes"));
+        }
+        let consent = if context.flags.yes { Consent::All } else { Consent::Ask };
+        Ok(DoorTask::Ask(Purge { album: context.album(), which, consent }.into()))
+    }
+
+    /// The same request, after the user has said yes.
+    pub fn confirmed(self, question: &PurgeQuestion) -> Self {
+        Self { consent: Consent::Listed(question.fingerprint.clone()), ..self }
+    }
+
+    /// Returns the reply without its devices, and the edit if there is one.
+    fn write(self, node: &mut Node) -> Result<(Reply, Option<(AlbumId, Edit)>)> {
+        let album = node.album(self.album.as_deref())?;
+        rights::require_role(node, album, Role::Contributor)?;
+        let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
+        let (plans, left) = match self.which {
+            Some(which) => (plan_chosen(node, album, &user, which)?, 0),
+            None => plan_trash(album, &user),
+        };
+        let draft = draft(album, &user, &plans, clock_ms(), false);
+        let entries = plans.iter().flat_map(|plan| &plan.entries).map(|entry| (entry.id, entry));
+        let entries: BTreeMap<_, _> = entries.collect();
+        let fingerprint = entries.keys().fold(blake3::Hasher::new(), |mut hasher, id| {
+            hasher.update(&id.header.0).update(&id.seq.to_le_bytes());
+            hasher
+        });
+        let fingerprint = fingerprint.finalize().to_hex().to_string();
+        let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
+        let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
+        match self.consent {
+            Consent::Ask if !plans.is_empty() => {
+                return Ok((Reply::PurgeQuestion(PurgeQuestion { album, images, delay, fingerprint }), None));
+            }
+            Consent::Listed(listed) if listed != fingerprint => {
+                let message = "these images changed while you were asked; nothing was deleted";
+                return Err(Failure::new(Code::Busy, message, "type the command again"));
+            }
+            _ => {}
+        }
+        let edit = write_edit(node, id, draft.facts, draft.removes)?;
+        let command = edit.as_ref().map(|edit| edit.command.hex());
+        let purged = PurgedImages { album, id: command, purged: images, left, delay, devices: Vec::new() };
+        Ok((Reply::Purged(purged), edit.map(|edit| (id, edit))))
+    }
+}
+
+impl Command for Purge {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (mut reply, edit) = node.with(move |node| self.write(node)).await??;
+        if let (Reply::Purged(purged), Some((album, Edit { command, durable }))) = (&mut reply, edit) {
+            wait_until_stored(durable).await?;
+            purged.devices = delete_and_ask(node, album, command).await?;
+        }
+        Ok(reply)
+    }
+}
+
+/// Deletes the files here, and gives the members' devices a moment to confirm.
+async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Result<Vec<DeviceState>> {
+    let deadline = tokio::time::Instant::now() + CONFIRM_WAIT;
+    let read_ops = move |node: &mut Node| {
+        let purges = album_here(node, album)?.purges().into_iter().filter(|purge| purge.command == command);
+        Ok::<BTreeSet<_>, Failure>(purges.map(|purge| purge.id.header).collect())
+    };
+    let ops = node.with(read_ops).await??;
+    loop {
+        node::purge::sweep(node).await;
+        node::purge::ask_members(node, album, CONFIRM_WAIT).await;
+        let ops = ops.clone();
+        let read_states = move |node: &mut Node| {
+            let is_done_here =
+                ops.iter().all(|op| node::purge::progress(node, &album, op) > Progress::Hidden);
+            Ok::<_, Failure>((is_done_here, device_states(node, album_here(node, album)?, &ops)))
+        };
+        let (is_done_here, devices) = node.with(read_states).await??;
+        if (is_done_here && devices.iter().all(DeviceState::has_answered))
+            || tokio::time::Instant::now() >= deadline
+        {
+            return Ok(devices);
+        }
+        tokio::time::sleep(CONFIRM_INTERVAL).await;
+    }
+}
+
+/// Finds the chosen images in the album and in its trash, and checks that the user may purge them all.
+fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) -> Result<Vec<PurgePlan>> {
+    let gone = album.gone();
+    let list_all = || album.images().chain(gone.iter().map(view_of_removed)).collect();
+    let find_one = |name: &str| match (image_named(album, name), removed_image_named(&gone, name)) {
+        (Err(failure), Found::One(view)) if failure.code == Code::NotFound => Ok(view_of_removed(view)),
+        (Err(failure), Found::Ambiguous(views)) if failure.code == Code::NotFound => {
+            Err(node::view::ambiguous_name_failure(name, views.iter().map(|it| it.name.clone()).collect()))
+        }
+        (Err(failure), _) if failure.code == Code::NotFound => {
+            match super::purged_named(&super::purged_images(album), name).first() {
+                Some((_, name)) => {
+                    let hint = "/purges tells which devices have deleted it";
+                    Err(Failure::new(Code::Exists, format!("{name} is purged already"), hint))
+                }
+                None => Err(failure),
+            }
+        }
+        (view, _) => view,
+    };
+    let views: Vec<ImageView> =
+        which.refuse_if_empty("/purge sunset.jpg")?.find_among(node, album, list_all, find_one)?;
+    let plans = album.plan_purges(user, &views.iter().map(|view| view.image.hash).collect());
+    let refused: Vec<&PurgePlan> = plans.iter().filter(|plan| !plan.is_allowed).collect();
+    let Some(plan) = refused.first() else { return Ok(plans) };
+    let name = views.iter().find(|view| view.image.hash == plan.file).map_or("", |view| &view.name);
+    let adders: Vec<UserId> = plan.first_adders.iter().copied().collect();
+    let adder_names = human::list_names(&adders.iter().map(|it| node.name_of(it)).collect::<Vec<_>>(), 3);
+    let (message, mut hint) = match adders.len() {
+        1 => (
+            format!("only who first added {name} ({adder_names}) and curators can purge it"),
+            rights::whom_to_ask(node, album, &adders),
+        ),
+        _ => (
+            format!("{adder_names} each added {name}, so only curators can purge it"),
+            rights::whom_to_ask(node, album, &[]),
+        ),
+    };
+    if refused.len() < plans.len() {
+        let (count, total) = (refused.len(), plans.len());
+        hint += &format!(
+            "; you cannot purge {count} of these {total} images: --by with your name leaves them out"
+        );
+    }
+    Err(Failure::new(Code::Denied, message, hint))
+}
+
+/// Returns the plans, and the number of images that stay in the trash.
+fn plan_trash(album: &Album, user: &UserId) -> (Vec<PurgePlan>, u64) {
+    let gone = album.gone();
+    let plans = plans_for_trash(album, user, &gone.iter().map(|view| view.image.hash).collect());
+    let going: BTreeSet<_> = plans.iter().flat_map(|plan| &plan.entries).map(|entry| entry.id).collect();
+    (plans, gone.iter().filter(|view| !going.contains(&view.id)).count() as u64)
+}
+
+/// One image for each name and file, the chosen ones first.
+fn list_images<'a>(
+    plans: &[PurgePlan],
+    entries: impl Iterator<Item = &'a PurgedEntry>,
+    removes: &BTreeSet<crdt::FactId>,
+) -> Vec<PurgedImage> {
+    let chosen: BTreeSet<BlobHash> = plans.iter().map(|plan| plan.file).collect();
+    let mut images = BTreeMap::new();
+    for PurgedEntry { id, image, is_live } in entries {
+        let is_version = !chosen.contains(&image.hash);
+        let listed = images.entry((is_version, &image.name, image.hash)).or_insert_with(|| PurgedImage {
+            name: image.name.clone(),
+            hash: image.hash.hex(),
+            size: image.size,
+            is_version,
+            shown_by_older: false,
+        });
+        listed.shown_by_older |= *is_live && !removes.contains(id);
+    }
+    images.into_values().collect()
+}
+
+fn names_of(images: &[PurgedImage], is_named: impl Fn(&PurgedImage) -> bool) -> Vec<String> {
+    images.iter().filter(|image| is_named(image)).map(|image| image.name.clone()).collect()
+}
+
+/// `3 images (4.1 MB) from trip: a.jpg and b.jpg`, and a line with the versions.
+fn images_text(images: &[PurgedImage], album: &str) -> String {
+    let (chosen, versions) = (names_of(images, |it| !it.is_version), names_of(images, |it| it.is_version));
+    let bytes = human::bytes(images.iter().fold(0, |sum, image| image.size.saturating_add(sum)));
+    let count = human::count(images.len() as u64, "image", "images");
+    let text = format!("{count} ({bytes}) from {}: {}\n", shorten(album, 64), human::list_names(&chosen, 5));
+    match versions.len() {
+        0 => text,
+        1 => format!("{text}  with the version {}\n", human::list_names(&versions, 5)),
+        _ => format!("{text}  with the versions {}\n", human::list_names(&versions, 5)),
+    }
+}
+
+impl Show for PurgeQuestion {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let delay = period::text(Duration::from_secs(self.delay));
+        format!(
+            "This purges {}This machine deletes the files at once. Other members' machines hide them at once, and delete \
+             them after their delay ({delay} here).\n",
+            images_text(&self.images, &self.album)
+        )
+        .into()
+    }
+}
+
+impl Show for PurgedImages {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let mut notes = match self.left {
+            0 => String::new(),
+            left => format!(
+                "left in the trash: {} that others first added, or that the album has as a version or by another name\n",
+                human::count(left, "image", "images")
+            ),
+        };
+        let Some(id) = &self.id else {
+            return Page {
+                out: format!("nothing to purge in the trash of {}\n", shorten(&self.album, 64)),
+                notes,
+                next: None,
+            };
+        };
+        let shown = names_of(&self.purged, |image| image.shown_by_older);
+        if !shown.is_empty() {
+            notes += &format!(
+                "older programs go on showing {}, which others added or restored\n",
+                human::list_names(&shown, 5)
+            );
+        }
+        notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \
+                  changed program keep the files. Names, dates and hashes stay in the album's log\n";
+        let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
+        let next = match self.devices.len() > 1 && self.delay > 0 {
+            true => format!("/purges tells who has confirmed; /undo {id} calls it back within {delay}"),
+            false => "/purges tells who has confirmed".to_owned(),
+        };
+        let out =
+            format!("purged {}{}", images_text(&self.purged, &self.album), device_rows(&self.devices, paint));
+        Page { out, notes, next: Some(next) }
+    }
+}

@@ -1,0 +1,282 @@
+//! `purges`: lists the purges of an album with how far each device is, or calls one back.
+
+use crdt::id::HeaderHash;
+use crdt::purge::Purge;
+use engine::purge::Progress;
+
+use super::{call_back, period};
+use crate::prelude::*;
+use crate::remove_image::RemovedEntry;
+use crate::select::parse_count;
+
+/// How long the list waits for the answers of linked devices.
+const ANSWER_WAIT: Duration = Duration::from_secs(1);
+/// How many purges are listed unless the user says otherwise.
+const LISTED: usize = 20;
+/// Most devices that the text shows for one purge.
+const DEVICES_SHOWN: usize = 12;
+
+/// List what was purged, and which devices have deleted it
+///
+/// The newest first. A device confirms while it is connected with this one; what it said is remembered. Nobody can check
+/// that it tells the truth.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype purges --json
+  /purges --call-back 3f2a9c1b")]
+pub struct Arguments {
+    /// Show at most N purges (default: 20)
+    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
+    pub limit: Option<usize>,
+    /// Call back the purge with these first digits, while its delay lasts: your own, or as a curator any
+    #[arg(long, value_name = "DIGITS", conflicts_with = "limit")]
+    pub call_back: Option<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = context.album();
+        Ok(DoorTask::Ask(match self.call_back {
+            Some(digits) => CallBack { album, digits }.into(),
+            None => Purges { album, limit: self.limit }.into(),
+        }))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Purges {
+    pub album: Option<String>,
+    pub limit: Option<usize>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CallBack {
+    pub album: Option<String>,
+    pub digits: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgeList {
+    pub album: String,
+    pub purges: Vec<PurgeEntry>,
+    pub total: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PurgeEntry {
+    /// Id of the command, hex.
+    pub id: String,
+    pub user: String,
+    /// By the author's clock.
+    pub at: String,
+    /// Whether it came about because the trash expired.
+    pub expired: bool,
+    /// With their versions.
+    pub images: Vec<RemovedEntry>,
+    /// Seconds until its delay has passed on this machine. Until then it can be called back here.
+    pub seconds_left: u64,
+    /// This machine first, then the members' devices that it knows.
+    pub devices: Vec<DeviceState>,
+}
+
+/// How far a device is with a purge.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DeviceState {
+    pub user: String,
+    /// Its key; `null` for a member of whom no device is known here.
+    pub device: Option<String>,
+    pub label: Option<String>,
+    /// Whether it is this machine.
+    pub here: bool,
+    /// `deleted`; `kept`: another image has the same bytes; `hidden`: it waits for its delay; `older`: its program knows no purges;
+    /// `unconfirmed`.
+    pub state: String,
+    /// When it said so; `null` for this machine, and for one that has not answered.
+    pub confirmed: Option<String>,
+}
+
+impl DeviceState {
+    pub(super) fn has_answered(&self) -> bool {
+        self.state != "unconfirmed"
+    }
+}
+
+impl Command for Purges {
+    const ONLY_LOOKS: bool = true;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
+        node::purge::sweep(node).await;
+        node::purge::ask_members(node, id, ANSWER_WAIT).await;
+        let read_list = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            let mut commands: BTreeMap<CommandId, Vec<Purge>> = BTreeMap::new();
+            album.purges().into_iter().for_each(|it| commands.entry(it.command).or_default().push(it));
+            let mut commands: Vec<Vec<Purge>> = commands.into_values().collect();
+            commands.sort_by_key(|purges| std::cmp::Reverse(purges[0].at));
+            let listed = commands.iter().take(self.limit.unwrap_or(LISTED));
+            Ok(Reply::Purges(PurgeList {
+                album: album.name().to_owned(),
+                purges: listed.map(|purges| describe(node, album, purges)).collect(),
+                total: commands.len() as u64,
+            }))
+        };
+        node.with(read_list).await?
+    }
+}
+
+impl Command for CallBack {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let write = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            rights::require_role(node, album, Role::Contributor)?;
+            let (commands, mut purges) = (album.ops_named(&self.digits), album.purges());
+            purges.retain(|purge| commands == [purge.command]);
+            if purges.is_empty() {
+                let message = format!("{} has no purge {:?}", album.name(), self.digits);
+                return Err(Failure::new(Code::NotFound, message, "/purges lists them with their digits"));
+            }
+            call_back::call_back(node, album.id(), &purges)
+        };
+        let (restored, edit) = node.with(write).await??;
+        wait_until_stored(edit.durable).await?;
+        Ok(Reply::Restored(restored))
+    }
+}
+
+/// `purges` are those of one command, at least one.
+fn describe(node: &Node, album: &Album, purges: &[Purge]) -> PurgeEntry {
+    let ops: BTreeSet<HeaderHash> = purges.iter().map(|purge| purge.id.header).collect();
+    let images = album.purged_by(purges).into_iter().map(|entry| (entry.image.name, entry.image.hash));
+    let images = images.collect::<BTreeSet<_>>().into_iter();
+    let time_left = ops.iter().map(|op| node::purge::time_left(node, op)).min().unwrap_or_default();
+    PurgeEntry {
+        id: purges[0].command.hex(),
+        user: node.name_of(&purges[0].user),
+        at: rfc3339(purges[0].at),
+        expired: purges[0].is_expiry,
+        images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.hex() }).collect(),
+        seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
+        devices: device_states(node, album, &ops),
+    }
+}
+
+/// How far this machine and the members' devices are with the purges in these ops: each with the one that it is least far with.
+pub(super) fn device_states(node: &Node, album: &Album, ops: &BTreeSet<HeaderHash>) -> Vec<DeviceState> {
+    let word = |progress: Option<Progress>| match progress {
+        None => "older",
+        Some(Progress::Unknown) => "unconfirmed",
+        Some(Progress::Hidden) => "hidden",
+        Some(Progress::Kept) => "kept",
+        Some(Progress::Deleted) => "deleted",
+    };
+    let mut states = Vec::new();
+    for member in album.members().filter(|member| member.role > Role::None) {
+        let unconfirmed = DeviceState {
+            user: node.name_of(&member.user),
+            device: None,
+            label: None,
+            here: false,
+            state: word(Some(Progress::Unknown)).to_owned(),
+            confirmed: None,
+        };
+        let devices = node.known_devices.iter().filter(|(device, known)| {
+            known.certificate.user() == member.user
+                && Some(**device) != node.device()
+                && !album.device_revoked(&member.user, device)
+        });
+        let count_before = states.len();
+        for (device, known) in devices {
+            let reports: Option<Vec<_>> =
+                ops.iter().map(|op| node::purge::report_of(node, *op, *device)).collect();
+            let report = reports.into_iter().flatten().min_by_key(|report| report.progress);
+            let report = report.filter(|report| report.progress != Some(Progress::Unknown));
+            states.push(DeviceState {
+                device: Some(device.hex()),
+                label: known.label.clone(),
+                state: word(report.map_or(Some(Progress::Unknown), |report| report.progress)).to_owned(),
+                confirmed: report.map(|report| rfc3339(report.at_ms)),
+                ..unconfirmed.clone()
+            });
+        }
+        if states.len() == count_before && Some(member.user) != node.user() {
+            states.push(unconfirmed);
+        }
+    }
+    states.sort_by(|a, b| (&a.user, &a.label).cmp(&(&b.user, &b.label)));
+    let progress = ops.iter().map(|op| node::purge::progress(node, &album.id(), op)).min();
+    let own = DeviceState {
+        user: node.user().map(|user| node.name_of(&user)).unwrap_or_default(),
+        device: node.device().map(|device| device.hex()),
+        label: Some(node.config.device_name.clone()),
+        here: true,
+        state: word(progress.max(Some(Progress::Hidden))).to_owned(),
+        confirmed: None,
+    };
+    std::iter::once(own).chain(states).collect()
+}
+
+/// A text that is no time is passed through by the formatter.
+fn time_text(rfc3339: &str) -> String {
+    shorten(&terminal::time::date_and_time(rfc3339), 20)
+}
+
+pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
+    let row = |device: &DeviceState| {
+        let user = shorten(&device.user, USER_NAME_COLUMNS);
+        let name = match &device.label {
+            _ if device.here => "this machine".to_owned(),
+            Some(label) => format!("{user} ({})", shorten(label, DEVICE_NAME_COLUMNS)),
+            None => user,
+        };
+        let state = match &*device.state {
+            "hidden" => "hidden, not deleted yet".to_owned(),
+            "kept" => "hidden; keeps bytes that another image has too".to_owned(),
+            "older" => "runs an older program, which keeps the files".to_owned(),
+            "unconfirmed" => "has not confirmed".to_owned(),
+            other => shorten(other, 20),
+        };
+        let time = device.confirmed.as_deref().map(time_text);
+        vec![left(name), left(state), left(time.unwrap_or_default()).paint(|t| paint.dim(t))]
+    };
+    let (shown, others) = devices.split_at(devices.len().min(DEVICES_SHOWN));
+    let rows = lay_out_rows("  ", &shown.iter().map(row).collect::<Vec<_>>());
+    let deleted_count = others.iter().filter(|device| device.state == "deleted").count();
+    match others.len() {
+        0 => rows,
+        count => {
+            format!("{rows}  and {count} more, of which {deleted_count} have deleted; --json lists all\n")
+        }
+    }
+}
+
+impl Show for PurgeList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let entry = |purge: &PurgeEntry| {
+            let names: Vec<String> = purge.images.iter().map(|image| image.name.clone()).collect();
+            let cause = if purge.expired { ", as the trash expired" } else { "" };
+            let delay = match purge.seconds_left {
+                0 => String::new(),
+                seconds => format!("; its delay ends here in {}", period::rough_text(seconds)),
+            };
+            format!(
+                "{} {} {} purged {}{cause}{delay}\n{}",
+                paint.dim(&human::short_id(&purge.id)),
+                paint.dim(&time_text(&purge.at)),
+                shorten(&purge.user, USER_NAME_COLUMNS),
+                human::list_names(&names, 3),
+                device_rows(&purge.devices, paint)
+            )
+        };
+        let notes = match self.total {
+            0 => format!("nothing is purged in {}\n", shorten(&self.album, 64)),
+            total if total > self.purges.len() as u64 => {
+                format!("there are more; --limit {total} shows all\n")
+            }
+            _ => String::new(),
+        };
+        let open_purge = self.purges.iter().find(|purge| purge.seconds_left > 0);
+        let next = open_purge.map(|purge| format!("/purges --call-back {}", human::short_id(&purge.id)));
+        Page { out: self.purges.iter().map(entry).collect(), notes, next }
+    }
+}

@@ -1,0 +1,58 @@
+//! Sample replies about images that are deleted for good.
+
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
+use crate::api::*;
+
+const AT: &str = "2026-11-21T08:30:00Z";
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let album = || "trip".to_owned();
+    let image = |name: &str, is_version| PurgedImage {
+        name: name.into(),
+        hash: HASH.into(),
+        size: 1_250_000,
+        is_version,
+        shown_by_older: is_version,
+    };
+    let images = || vec![image("sunset.jpg", false), image(HOSTILE_TEXT, true)];
+    let device = |user: &str, state: &str| DeviceState {
+        user: user.into(),
+        device: Some(OTHER_HASH.into()),
+        label: Some("laptop".into()),
+        here: user == "alice",
+        state: state.into(),
+        confirmed: (user != "alice" && state != "unconfirmed").then(|| AT.into()),
+    };
+    let states = [
+        ("alice", "deleted"),
+        ("bob", "hidden"),
+        ("carol", "older"),
+        ("dave", "kept"),
+        (HOSTILE_TEXT, "unconfirmed"),
+    ];
+    let devices = || states.iter().map(|(user, state)| device(user, state)).collect();
+    let delay = 7 * 86_400;
+    let purge = PurgeEntry {
+        id: HASH.into(),
+        user: "alice".into(),
+        at: AT.into(),
+        expired: true,
+        images: vec![RemovedEntry { name: HOSTILE_TEXT.into(), hash: HASH.into() }],
+        seconds_left: delay - 5,
+        devices: devices(),
+    };
+    let question = PurgeQuestion { album: album(), images: images(), delay, fingerprint: HASH.into() };
+    let purged = PurgedImages {
+        album: album(),
+        id: Some(HASH.into()),
+        purged: images(),
+        left: 2,
+        delay,
+        devices: devices(),
+    };
+    vec![
+        ("purge question", Reply::PurgeQuestion(question)),
+        ("purged", Reply::Purged(purged)),
+        ("purges", Reply::Purges(PurgeList { album: album(), purges: vec![purge], total: 2 })),
+    ]
+}

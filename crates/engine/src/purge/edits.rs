@@ -1,0 +1,28 @@
+//! Plans the edits that purge images: those that a person names, or those of the trash.
+
+use std::collections::BTreeSet;
+
+use crdt::fact::Fact;
+use crdt::id::{BlobHash, UserId};
+use crdt::purge::PurgePlan;
+use crdt::{Album, Draft};
+
+/// The edit that carries out these plans. It also removes the entries that the user may remove, for older programs.
+pub fn draft(album: &Album, user: &UserId, plans: &[PurgePlan], at_ms: u64, is_expiry: bool) -> Draft {
+    let facts = plans.iter().map(|plan| Fact::Purge { image: plan.file, at: at_ms, expired: is_expiry });
+    let live =
+        plans.iter().flat_map(|plan| &plan.entries).filter(|entry| entry.is_live).map(|entry| entry.id);
+    let removes = live.filter(|id| album.remove_need(id, user).is_some_and(|need| album.may(user, need)));
+    Draft { facts: facts.collect(), removes: removes.collect::<BTreeSet<_>>().into_iter().collect() }
+}
+
+/// The plans for those files of the trash that the user may purge, and that take nothing with them but others of `files`. So
+/// an image stays while the album has a version of it, or has it under another name.
+pub fn plans_for_trash(album: &Album, user: &UserId, files: &BTreeSet<BlobHash>) -> Vec<PurgePlan> {
+    let mut plans = album.plan_purges(user, files);
+    plans.retain(|plan| {
+        plan.is_allowed
+            && plan.entries.iter().all(|entry| !entry.is_live && files.contains(&entry.image.hash))
+    });
+    plans
+}

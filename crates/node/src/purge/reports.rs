@@ -1,0 +1,191 @@
+//! The request `purged` (docs/internals/protocol.md §20), both sides: a linked member's device tells how far it is with some
+//! purges, and what its clock shows. The answers are stored, so that they can be looked up while the device is off.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crdt::id::{AlbumId, HeaderHash, PublicKey};
+use engine::purge::Progress;
+use engine::wire::{RefusalCode, encode_answer};
+use net::{Net, Policy as _, Responder};
+use serde::{Deserialize, Serialize};
+use store::{Db, Write};
+use tokio::task::JoinSet;
+
+use crate::run::{Handle, Node, clock_ms};
+
+/// How each request begins.
+const REQUEST_START: &str = r#"{"v":1,"do":"purged","#;
+/// Most ops in a request.
+const OPS_MAX: usize = 1_024;
+/// How many turns pass between two questions to a device.
+const TURNS_PER_QUESTION: u64 = 5;
+/// How long an answer may take.
+const ANSWER_WAIT: Duration = Duration::from_secs(10);
+/// The part of the database that has the reports, by op and device.
+const SPACE: &str = "purged";
+
+#[derive(Serialize, Deserialize)]
+struct Question {
+    album: AlbumId,
+    ops: Vec<HeaderHash>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Reply {
+    /// The wall clock, ms since 1970.
+    now: u64,
+    /// For each op of the question.
+    purged: Vec<Progress>,
+}
+
+/// What a device has said about a purge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Report {
+    /// `None`: its program knows no purges.
+    pub progress: Option<Progress>,
+    /// When it first said so, by this machine's clock, in milliseconds since 1970.
+    pub at_ms: u64,
+}
+
+#[derive(Default)]
+pub(super) struct Reports {
+    by_op: BTreeMap<(HeaderHash, PublicKey), Report>,
+    /// When a linked device was last asked about an album, in the node's time.
+    asked_at: BTreeMap<(PublicKey, AlbumId), u64>,
+    /// Devices whose programs know no purges. They are not asked, as their `/doctor` would report each request as a fault.
+    older: BTreeSet<PublicKey>,
+}
+
+impl Reports {
+    pub(super) fn load(db: &Db) -> Reports {
+        let reports = db.scan(SPACE, b"").unwrap_or_default().into_iter().filter_map(|(key, value)| {
+            let (op, device) = key.split_first_chunk()?;
+            Some((
+                (HeaderHash(*op), PublicKey(device.try_into().ok()?)),
+                serde_json::from_slice(&value).ok()?,
+            ))
+        });
+        Reports { by_op: reports.collect(), ..Reports::default() }
+    }
+}
+
+/// The last that a device has said about the purge in an op.
+pub fn report_of(node: &Node, op: HeaderHash, device: PublicKey) -> Option<Report> {
+    node.purging.reports.by_op.get(&(op, device)).copied()
+}
+
+pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, hello: &[u8]) {
+    match crate::devices::knows_purges(hello) {
+        true => node.purging.reports.older.remove(&peer),
+        false => node.purging.reports.older.insert(peer),
+    };
+    node.purging.reports.asked_at.retain(|(device, _), _| *device != peer);
+    node.purging.wake.notify_one();
+}
+
+/// Asks the linked devices that were not asked lately.
+pub(super) fn ask_if_due(node: &mut Node) {
+    let (now, pause_ms) = (node.now(), node.purging.turn_ms() * TURNS_PER_QUESTION);
+    node.purging.reports.asked_at.retain(|_, at| now < *at + pause_ms);
+    let albums: Vec<AlbumId> =
+        node.engine.albums().filter(|it| it.knows_purges()).map(|it| it.id()).collect();
+    for album in albums {
+        for (net, peer, question) in questions(node, album) {
+            if let Entry::Vacant(at) = node.purging.reports.asked_at.entry((peer, album)) {
+                at.insert(now);
+                tokio::spawn(ask(node.handle.clone(), net, peer, question));
+            }
+        }
+    }
+}
+
+/// Asks the linked members of an album now, and waits at most `wait` for their answers.
+pub async fn ask_members(handle: &Handle, album: AlbumId, wait: Duration) {
+    let questions = handle.with(move |node| questions(node, album)).await.unwrap_or_default();
+    let asking = questions.into_iter().map(|(net, peer, question)| ask(handle.clone(), net, peer, question));
+    let _ = tokio::time::timeout(wait, asking.collect::<JoinSet<()>>().join_all()).await;
+}
+
+/// What to ask each linked member. While a timer runs here they are also asked without any op, as witnesses of the time.
+fn questions(node: &mut Node, album: AlbumId) -> Vec<(Net, PublicKey, Question)> {
+    let Some(net) = node.net.clone() else { return Vec::new() };
+    let mut questions = Vec::new();
+    for (peer, _) in node.engine.standing(&album) {
+        let progress = |op: &HeaderHash| report_of(node, *op, peer).and_then(|report| report.progress);
+        let mut ops: Vec<HeaderHash> = node.purging.purger.ops_of(&album).collect();
+        ops.retain(|op| progress(op) != Some(Progress::Deleted));
+        ops.sort_by_cached_key(progress);
+        ops.truncate(OPS_MAX);
+        if node.purging.reports.older.contains(&peer) {
+            note_progress(node, peer, ops.into_iter().map(|op| (op, None)));
+        } else if !ops.is_empty() || node.purging.purger.timers().is_any_running() {
+            questions.push((net.clone(), peer, Question { album, ops }));
+        }
+    }
+    questions
+}
+
+async fn ask(handle: Handle, net: Net, peer: PublicKey, question: Question) {
+    let text = serde_json::to_string(&question).expect("plain data has a JSON text");
+    let answer = async {
+        let mut replies = net.request(peer, text.replacen('{', REQUEST_START, 1).into_bytes()).await.ok()?;
+        let frame = replies.next().await?.ok()?;
+        // Reads the end mark, so that the other side sees an orderly end.
+        replies.next().await;
+        Some(frame)
+    };
+    let Ok(Some(frame)) = tokio::time::timeout(ANSWER_WAIT, answer).await else { return };
+    let _ = handle.with(move |node| on_answer(node, peer, question.ops, &frame)).await;
+}
+
+fn on_answer(node: &mut Node, peer: PublicKey, ops: Vec<HeaderHash>, frame: &[u8]) {
+    if let Ok(reply) = serde_json::from_slice::<Reply>(frame) {
+        if node.purging.purger.timers().is_any_running() {
+            let now = node.now();
+            node.purging.purger.meet(now, peer, clock_ms(), reply.now);
+            super::store_timers(node);
+        }
+        note_progress(node, peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
+    }
+}
+
+fn note_progress(
+    node: &mut Node,
+    peer: PublicKey,
+    ops: impl Iterator<Item = (HeaderHash, Option<Progress>)>,
+) {
+    let mut writes = Vec::new();
+    for (op, progress) in ops {
+        if report_of(node, op, peer).is_none_or(|known| known.progress != progress) {
+            let report = Report { progress, at_ms: clock_ms() };
+            node.purging.reports.by_op.insert((op, peer), report);
+            let value = serde_json::to_vec(&report).expect("plain data has a JSON text");
+            writes.push(Write::Put { space: SPACE, key: [op.0, peer.0].concat(), value });
+        }
+    }
+    if !writes.is_empty() {
+        node.write_later("keep what a device has confirmed", writes);
+    }
+}
+
+pub(crate) fn is_request(body: &[u8]) -> bool {
+    body.starts_with(REQUEST_START.as_bytes())
+}
+
+/// Answers the request of a linked device.
+pub(crate) fn answer(node: &Node, peer: PublicKey, body: &[u8], mut responder: Responder) {
+    let frame = match serde_json::from_slice::<Question>(body) {
+        Ok(Question { album, ops }) if ops.len() <= OPS_MAX && node.gate.may_read(&peer, &album) => {
+            let purged = ops.iter().map(|op| super::progress(node, &album, op)).collect();
+            serde_json::to_vec(&Reply { now: clock_ms(), purged }).expect("plain data has a JSON text")
+        }
+        _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
+    };
+    tokio::spawn(async move {
+        if responder.send(&frame).await.is_ok() {
+            let _ = responder.finish().await;
+        }
+    });
+}

@@ -1,0 +1,147 @@
+//! The rules that say which entries a purge covers (docs/internals/protocol.md §20).
+//!
+//! They go by entries and by what each op had seen, never by a hash or a clock alone. Anybody can name another's file in an entry
+//! of their own, and can pretend to have written it first; but nobody can make another's op see it.
+
+use std::collections::BTreeSet;
+
+use crate::fact::Fact;
+use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
+use crate::id::BlobHash;
+use crate::rights::Standing;
+
+/// Who purges a file, and what they had seen.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Claim {
+    /// `None` for an op that is only planned, and would see everything.
+    pub(super) op: Option<OpNumber>,
+    pub(super) user: Option<UserNumber>,
+    pub(super) is_curator: bool,
+}
+
+impl Claim {
+    pub(super) fn of(graph: &Graph, purge: FactPosition) -> Claim {
+        let is_curator = graph.node(purge.op).standing > Standing::Member;
+        Claim { op: Some(purge.op), user: Some(graph.user_of(purge.op)), is_curator }
+    }
+}
+
+/// All received entries, also removed and held ones.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Entries {
+    by_file: BTreeSet<(BlobHash, FactPosition)>,
+    /// A file, and the file of a version of it.
+    versions: BTreeSet<(BlobHash, BlobHash)>,
+}
+
+impl Entries {
+    pub(super) fn of(graph: &Graph) -> Entries {
+        let mut entries = Entries::default();
+        graph.numbers().flat_map(|op| graph.facts_of(op)).for_each(|fact| entries.insert(graph, fact));
+        entries
+    }
+
+    /// Facts other than images are passed over.
+    pub(super) fn insert(&mut self, graph: &Graph, fact: FactPosition) {
+        if let Some(keys) = graph.packed(fact).image_keys() {
+            self.by_file.insert((keys.hash, fact));
+            self.versions.extend(source_of(graph, fact).map(|source| (source, keys.hash)));
+        }
+    }
+
+    /// In the order of receipt, so that none stands before one that it sees.
+    pub(super) fn of_file(&self, file: &BlobHash) -> Vec<FactPosition> {
+        let from_file = self.by_file.range((*file, FactPosition { op: 0, index: 0 })..);
+        from_file.take_while(|(other, _)| other == file).map(|(_, entry)| *entry).collect()
+    }
+
+    /// Brings `covered` up to date for these files and for their versions. Returns the entries that came into it or left it.
+    ///
+    /// Files may name each other as sources. This ends all the same, since an entry depends on earlier ones only.
+    pub(super) fn cover(
+        &self,
+        graph: &Graph,
+        claims: &dyn Fn(&BlobHash) -> Vec<Claim>,
+        mut files: BTreeSet<BlobHash>,
+        covered: &mut BTreeSet<FactPosition>,
+    ) -> Vec<FactPosition> {
+        let mut changed = Vec::new();
+        while let Some(file) = files.pop_first() {
+            let (entries, count_before) = (self.of_file(&file), changed.len());
+            let claimed = claimed(graph, &entries, &claims(&file));
+            for entry in entries {
+                let is_covered = claimed.contains(&entry) || self.has_covered_source(graph, entry, covered);
+                if if is_covered { covered.insert(entry) } else { covered.remove(&entry) } {
+                    changed.push(entry);
+                }
+            }
+            if changed.len() > count_before {
+                let versions = self.versions.range((file, BlobHash([0; 32]))..=(file, BlobHash([0xff; 32])));
+                files.extend(versions.map(|(_, version)| *version));
+            }
+        }
+        changed
+    }
+
+    /// Whether an entry is a version, and all entries of its source that its author had are covered.
+    fn has_covered_source(
+        &self,
+        graph: &Graph,
+        entry: FactPosition,
+        covered: &BTreeSet<FactPosition>,
+    ) -> bool {
+        let Some(source) = source_of(graph, entry) else { return false };
+        let mut sources = self.of_file(&source);
+        sources.retain(|it| graph.sees(entry.op, it.op) || (it.op == entry.op && it.index < entry.index));
+        !sources.is_empty() && sources.iter().all(|it| covered.contains(it))
+    }
+}
+
+pub(super) fn source_of(graph: &Graph, entry: FactPosition) -> Option<BlobHash> {
+    let packed = graph.packed(entry);
+    match packed.may_be_version().then(|| packed.fact())? {
+        Fact::Image(image) => Some(image.version?.source),
+        _ => None,
+    }
+}
+
+/// The ops that added a file without having seen an entry of it. `entries` are all of the file's, in the order of receipt.
+pub(super) fn firsts(graph: &Graph, entries: &[FactPosition]) -> Vec<OpNumber> {
+    let mut firsts: Vec<OpNumber> = Vec::new();
+    for entry in entries {
+        if !firsts.iter().any(|first| *first == entry.op || graph.sees(entry.op, *first)) {
+            firsts.push(entry.op);
+        }
+    }
+    firsts
+}
+
+/// Those of a file's entries that its own purges cover.
+pub(super) fn claimed(graph: &Graph, entries: &[FactPosition], claims: &[Claim]) -> BTreeSet<FactPosition> {
+    let mut claimed = BTreeSet::new();
+    if claims.is_empty() {
+        return claimed;
+    }
+    let firsts = firsts(graph, entries);
+    for claim in claims {
+        let is_by_author = |op: OpNumber| Some(graph.user_of(op)) == claim.user;
+        let has_say = |entry: &FactPosition| {
+            let mut its_firsts = firsts.iter().filter(|op| **op == entry.op || graph.sees(entry.op, **op));
+            claim.is_curator || is_by_author(entry.op) || its_firsts.all(|op| is_by_author(*op))
+        };
+        let (mut seen, unseen): (Vec<FactPosition>, Vec<FactPosition>) =
+            entries.iter().partition(|entry| claim.op.is_none_or(|op| graph.sees(op, entry.op)));
+        seen.retain(has_say);
+        // An older program keeps the image in its trash, and may restore it. That brings nothing back, unless somebody had
+        // restored it without knowing of the purge: an add wins over what it has not seen.
+        let (later, concurrent): (Vec<FactPosition>, Vec<FactPosition>) =
+            unseen.iter().partition(|entry| claim.op.is_some_and(|op| graph.sees(entry.op, op)));
+        let mut texts: BTreeSet<_> = seen.iter().map(|entry| graph.fact_hash(*entry)).collect();
+        for entry in concurrent.iter().filter(|entry| graph.node(entry.op).valid) {
+            texts.remove(&graph.fact_hash(*entry));
+        }
+        claimed.extend(seen);
+        claimed.extend(later.into_iter().filter(|entry| texts.contains(&graph.fact_hash(*entry))));
+    }
+    claimed
+}
