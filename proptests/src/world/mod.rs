@@ -12,6 +12,7 @@ mod impostor;
 mod net;
 mod peer;
 pub mod people;
+pub mod purging;
 mod settle;
 pub mod single_engine;
 mod villain;

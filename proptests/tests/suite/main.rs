@@ -5,6 +5,7 @@
 mod crowd;
 mod keep;
 mod mutants;
+mod purge;
 mod scenarios;
 mod seeds;
 mod stage;
