@@ -296,7 +296,7 @@ fn the_trash_expires_only_if_the_owner_says_so() {
     it.run(10_000);
     assert_eq!(
         (trash(&it), holders(&it, &["early.jpg"])),
-        (vec!["late.jpg".to_owned(), PHOTO[0].into()], vec![1, 2, 3])
+        (vec!["late.jpg".to_owned(), PHOTO[0].into()], vec![0, 1, 2, 3])
     );
     it.expiring.extend(blobs_of(&["late.jpg"]));
     finish(&mut it, album);

@@ -64,6 +64,8 @@ pub enum Consent {
 pub struct PurgeQuestion {
     pub album: String,
     pub images: Vec<PurgedImage>,
+    /// How many of the files no other machine is known to have.
+    pub last_copies: u64,
     /// This machine's `purge_delay`, in seconds.
     pub delay: u64,
     /// A hash of the entries that would go.
@@ -128,10 +130,15 @@ impl Purge {
         });
         let fingerprint = fingerprint.finalize().to_hex().to_string();
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
+        let copies = node.engine.copies_in(album);
+        let last_copies = plans.iter().filter(|plan| copies.count_elsewhere(&plan.file) == 0).count() as u64;
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
-                return Ok((Reply::PurgeQuestion(PurgeQuestion { album, images, delay, fingerprint }), None));
+                return Ok((
+                    Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint }),
+                    None,
+                ));
             }
             Consent::Listed(listed) if listed != fingerprint => {
                 let message = "these images changed while you were asked; nothing was deleted";
@@ -281,9 +288,16 @@ fn images_text(images: &[PurgedImage], album: &str) -> String {
 impl Show for PurgeQuestion {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let delay = period::text(Duration::from_secs(self.delay));
+        let last_copies = match self.last_copies {
+            0 => String::new(),
+            n => format!(
+                "No other machine is known to have {}: that cannot be called back.\n",
+                human::count(n, "of them", "of them")
+            ),
+        };
         format!(
             "This purges {}This machine deletes the files at once. Other members' machines hide them at once, and delete \
-             them after their delay ({delay} here).\n",
+             them after their delay ({delay} here).\n{last_copies}",
             images_text(&self.images, &self.album)
         )
         .into()
@@ -317,7 +331,9 @@ impl Show for PurgedImages {
                   changed program keep the files. Names, dates and hashes stay in the album's log\n";
         let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
         let next = match self.devices.len() > 1 && self.delay > 0 {
-            true => format!("/purges tells who has confirmed; /undo {id} calls it back within {delay}"),
+            true => format!(
+                "/purges tells who has confirmed; /undo {id} calls it back within {delay}, from machines that have it"
+            ),
             false => "/purges tells who has confirmed".to_owned(),
         };
         let out =

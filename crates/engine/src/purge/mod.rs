@@ -2,7 +2,8 @@
 //!
 //! The album hides a purged image at once. But an op can be put on hold or called back later, and deleting is final. So:
 //!
-//! 1. The device that wrote a purge deletes as soon as the op is durable.
+//! 1. The device that wrote a purge deletes as soon as the op is durable. Not if the trash has expired: nobody was asked then, and
+//!    a restore may be on its way while this device has the last copy.
 //! 2. Every other waits for the *purge delay*, from when it first saw the purge (`timers`).
 //! 3. Then it compares the album with the linked members, as it may have missed a call back. If it cannot, it waits for the delay
 //!    once more, a day at most.
@@ -237,7 +238,8 @@ impl Purger {
     /// Steps 1 and 4.
     fn plan(&mut self, engine: &Engine, device: Option<PublicKey>, has_changed: bool) {
         let ops = self.albums.values().flat_map(|it| &it.by_op);
-        let is_own = |purges: &[Purge]| purges.iter().any(|purge| Some(purge.device) == device);
+        let is_own =
+            |purges: &[Purge]| purges.iter().any(|purge| Some(purge.device) == device && !purge.is_expiry);
         let due_ops = ops.filter(|(op, purges)| self.timers.is_over(op) || is_own(purges)).map(|(op, _)| *op);
         let op_counts = engine.albums().map(|album| (album.id(), album.op_count()));
         let state = (op_counts.collect(), due_ops.collect());

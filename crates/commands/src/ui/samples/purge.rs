@@ -41,7 +41,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         seconds_left: delay - 5,
         devices: devices(),
     };
-    let question = PurgeQuestion { album: album(), images: images(), delay, fingerprint: HASH.into() };
+    let question =
+        PurgeQuestion { album: album(), images: images(), last_copies: 1, delay, fingerprint: HASH.into() };
     let purged = PurgedImages {
         album: album(),
         id: Some(HASH.into()),
