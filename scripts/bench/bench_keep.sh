@@ -39,7 +39,8 @@ small() {
     { cat "$WORLD/photos/picture-00000.jpg" && echo "$n"; } >"$WORLD/photos/$n.jpg"
   done
   while sleep 0.1; do df -B1 --output=used "$WORLD/bob" | tail -n 1; done >"$WORLD/used" &
-  PID[watcher]=$!
+  # shellcheck disable=SC2034 # read by lib/peers.sh
+  PID["watcher"]=$!
   does alice add-image "$WORLD/photos"
   does bob sync --timeout 10min
   held "an album of $(du -s -B1MB "$WORLD/photos" | cut -f 1) MB; bob has $(as bob storage | grep -o '"originals_here":[0-9]*' | cut -d : -f 2) originals"
