@@ -7,10 +7,11 @@ use serde_json::Value;
 use crate::contract::tour::is_code;
 
 /// Keys whose values no two runs share; `at` as well where it is a number, of milliseconds.
-const VARYING: [&str; 22] = [
+const VARYING: [&str; 27] = [
     "pid", "words", "decode_ms", "filter_ms", "encode_ms", "peak_bytes", "rtt_ms", "lag", "bytes_in",
     "bytes_out", "link_bytes_in", "link_bytes_out", "counters", "refused", "refused_from", "actors", "kinds",
-    "published", "sends", "ops_written", "recovery_words", "seconds_left",
+    "published", "sends", "ops_written", "recovery_words", "seconds_left", "copies", "safe_images",
+    "unsafe_images", "disk_room", "other_bytes",
 ];
 
 /// Takes ids, times, ports and folders out of texts; the same id has the same name in all texts of one of these.
@@ -90,6 +91,10 @@ fn is_number(word: &str) -> bool {
 }
 
 fn vary(value: &mut Value) {
+    // The size of the database is a part of that sum.
+    if value.get("other_bytes").is_some() {
+        value["bytes"] = "…".into();
+    }
     match value {
         Value::Object(map) => map.iter_mut().for_each(|(key, value)| {
             if VARYING.contains(&key.as_str()) || (key == "at" && value.is_number()) {

@@ -151,7 +151,11 @@ fn a_home_stays_below_its_limit_and_exports_an_album_that_is_larger() {
     alice.ok(&["add-image", "photos"]);
     world.sync(&["alice", "bob"]);
     let used = || bytes_in(&world.path("bob"));
-    assert!((LIMIT * 8 / 10..LIMIT).contains(&used()), "{}", used());
+    wait_for("the room to be used", || {
+        let used = used();
+        assert!(used < LIMIT, "{used}");
+        (used > LIMIT * 8 / 10).then_some(())
+    });
     bob.ok(&["export", "out"]);
     assert_exported(&world, 30);
     assert!(used() < LIMIT, "{}", used());
