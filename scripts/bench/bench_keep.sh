@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures homes that keep less than everything. CALOTYPE is the program; it needs namespaces.
 #
-#   bench_keep.sh small [PHOTOS]   an album of 2 GB (625 photos) on a disk of 200 MB, with a limit of 150 MB
+#   bench_keep.sh small [PHOTOS]   an album of 2 GB (680 photos) on a disk of 200 MB, with a limit of 150 MB
 #   bench_keep.sh lists [IMAGES]   /storage and /holders with 100,000 images that two machines have
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -72,7 +72,7 @@ END
 }
 
 case "${1:-}" in
-  small) small "${2:-625}" ;;
+  small) small "${2:-680}" ;;
   lists) lists "${2:-100000}" ;;
   *) fail "say small or lists" ;;
 esac

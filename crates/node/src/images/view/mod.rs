@@ -72,6 +72,23 @@ pub struct Rating {
     pub mine: Option<u8>,
 }
 
+/// What is looked up once for all entries of a list.
+struct Holdings<'a> {
+    copies: Copies<'a>,
+    leaves_out_any: bool,
+}
+
+impl<'a> Holdings<'a> {
+    fn of(node: &'a Node, album: &Album) -> Self {
+        let (engine, policy) = (&node.engine, node.engine.policy());
+        let keeps_all = !policy.previews_only.contains(&album.id()) && policy.freed.is_empty();
+        Holdings {
+            copies: engine.copies_in(album),
+            leaves_out_any: !keeps_all || engine.lacks_room_for_any(),
+        }
+    }
+}
+
 impl Node {
     /// This home's user; `None` without an account.
     pub fn user(&self) -> Option<UserId> {
@@ -79,16 +96,16 @@ impl Node {
     }
 
     pub fn image_entry(&self, album: &Album, view: &ImageView) -> ImageEntry {
-        self.image_entry_by(album, view.clone(), self.name_of(&view.added_by), &self.engine.copies_in(album))
+        self.image_entry_by(album, view.clone(), self.name_of(&view.added_by), &Holdings::of(self, album))
     }
 
     /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
     /// the rest.
     pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
-        let (mut authors, copies) = (BTreeMap::new(), self.engine.copies_in(album));
+        let (mut authors, holdings) = (BTreeMap::new(), Holdings::of(self, album));
         let entry = |view: ImageView| {
             let author = authors.entry(view.added_by).or_insert_with(|| self.name_of(&view.added_by));
-            self.image_entry_by(album, view, author.clone(), &copies)
+            self.image_entry_by(album, view, author.clone(), &holdings)
         };
         views.into_iter().map(entry).collect()
     }
@@ -98,7 +115,7 @@ impl Node {
         album: &Album,
         view: ImageView,
         author: String,
-        copies: &Copies<'_>,
+        holdings: &Holdings<'_>,
     ) -> ImageEntry {
         let image = &view.image;
         let local = self.engine.is_here(&image.hash);
@@ -128,8 +145,8 @@ impl Node {
             verified: version.and_then(|version| self.findings.get(version, &image.hash)),
             damaged: image.damaged,
             local,
-            copies: u32::from(local) + copies.count_elsewhere(&image.hash),
-            preview_only: !local && self.engine.is_left_out(&image.hash),
+            copies: u32::from(local) + holdings.copies.count_elsewhere(&image.hash),
+            preview_only: !local && holdings.leaves_out_any && self.engine.is_left_out(&image.hash),
             state: state.into(),
         }
     }
