@@ -323,6 +323,40 @@ fn originals_are_downloaded_as_export_writes_them() {
 }
 
 #[test]
+fn with_previews_only_an_original_is_fetched_to_be_seen_or_downloaded() {
+    let world = World::new();
+    let mut peers = world.trip(&["bob", "alice"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    bob.ok(&["storage", "keep", "previews"]);
+    for number in 0..3 {
+        let name = format!("{number}.bmp");
+        std::fs::write(world.path(&name), crate::world::bitmap(400, 400 + number)).unwrap();
+        alice.ok(&["add-image", &name]);
+    }
+    world.sync(&["alice", "bob"]);
+    crate::world::wait_for("the receipts", || {
+        (bob.json(&["holders", "--copies", "0"])["total"] == 0).then_some(())
+    });
+    let gallery = Gallery::start(&bob, &[]);
+    let browser = gallery.enter();
+    let is_here = |name: &str| bob.json(&["holders", name])["images"][0]["local"] == true;
+    let hash = these(&bob, &["0.bmp"])[0]["hash"].as_str().unwrap().to_owned();
+    assert_eq!((browser.get(&format!("small/{hash}")).status, is_here("0.bmp")), (200, false));
+    assert_eq!((browser.get(&format!("large/{hash}")).status, is_here("0.bmp")), (200, true));
+
+    let prepare = |name: &str| {
+        let wish = json!({"images": these(&bob, &[name])});
+        browser.post("api/download", JSON, wish.to_string().as_bytes()).json()
+    };
+    let file = browser.get(prepare("1.bmp")["path"].as_str().unwrap()).body;
+    assert!(file == std::fs::read(world.path("1.bmp")).unwrap());
+    peers.pop().unwrap().end();
+    crate::world::wait_for("the holder to be named", || {
+        prepare("2.bmp")["error"]["hint"].as_str()?.contains("a copy is at alice").then_some(())
+    });
+}
+
+#[test]
 fn a_downloaded_zip_is_read_back() {
     if !crate::readers::are_installed(&["unzip"]) {
         return;
