@@ -65,7 +65,7 @@ use rand::{Rng as _, SeedableRng as _};
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
-pub use keep::{Copies, Freeing, Intake, Policy, Question, Room, Spare, Witness};
+pub use keep::{Copies, Freeing, Intake, KnownHolder, Policy, Question, Room, Spare};
 use links::Links;
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};

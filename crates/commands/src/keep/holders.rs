@@ -1,6 +1,6 @@
 //! `holders`: lists which machines have each image.
 
-use engine::Witness;
+use engine::KnownHolder;
 
 use crate::image_choice::ImageChoice;
 use crate::images::entries::ListPart;
@@ -72,17 +72,17 @@ pub struct Holder {
 }
 
 impl Holder {
-    fn of(node: &Node, witness: &Witness) -> Self {
-        let online = node.engine.linked().any(|(device, _)| device == witness.device);
+    fn of(node: &Node, holder: &KnownHolder) -> Self {
+        let online = node.engine.linked().any(|(device, _)| device == holder.device);
         Holder {
-            user: node.name_of(&witness.user),
-            device: witness.device.hex(),
-            label: node.known_devices.get(&witness.device).and_then(|known| known.label.clone()),
+            user: node.name_of(&holder.user),
+            device: holder.device.hex(),
+            label: node.known_devices.get(&holder.device).and_then(|known| known.label.clone()),
             online,
-            confirmed: rfc3339(if online || witness.confirmed_ms == 0 {
+            confirmed: rfc3339(if online || holder.confirmed_ms == 0 {
                 clock_ms()
             } else {
-                witness.confirmed_ms
+                holder.confirmed_ms
             }),
         }
     }

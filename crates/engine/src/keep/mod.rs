@@ -17,7 +17,7 @@ use crate::limits::BORROWED_MS;
 use crate::transfer::{blobs_of_album, blobs_with_hash};
 pub use freeing::{Freeing, Question};
 pub(crate) use receipts::Receipts;
-pub use receipts::{Copies, Witness};
+pub use receipts::{Copies, KnownHolder};
 
 /// Which originals the user wants on this device. By default all.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -15,18 +15,18 @@ use crate::membership::{Membership, membership};
 use crate::transfer::blobs_of_album;
 
 /// Most devices whose receipts are remembered. The one that was not heard for the longest time makes room.
-const WITNESSES_MAX: usize = u128::BITS as usize;
+const HOLDERS_MAX: usize = u128::BITS as usize;
 /// The receipts are stored in 1,024 pages, by the first bits of the hash.
 const PAGE_SHIFT: u32 = 54;
 /// Bytes of a stored entry: the start of the hash, and the bits of the devices.
 const ENTRY_BYTES: usize = 8 + 16;
-const WITNESSES_KEY: &[u8] = b"devices";
+const HOLDERS_KEY: &[u8] = b"devices";
 /// Milliseconds after which the date of a device that stays linked is stored again.
 const DATE_STORED_MS: u64 = 10 * 60_000;
 
 /// A device that has given receipts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Witness {
+pub struct KnownHolder {
     /// Its key.
     pub device: PublicKey,
     /// Its user.
@@ -40,11 +40,11 @@ pub struct Witness {
 
 #[derive(Default)]
 pub(crate) struct Receipts {
-    witnesses: Vec<Witness>,
+    holders: Vec<KnownHolder>,
     /// By the first 8 bytes of the hash, which take a third of the memory and are hard enough to hit.
     bits: BTreeMap<u64, u128>,
     changed_pages: BTreeSet<u16>,
-    /// When `witnesses` was last stored; `None` if it must be stored.
+    /// When `holders` was last stored; `None` if it must be stored.
     dates_stored_ms: Option<u64>,
 }
 
@@ -58,7 +58,7 @@ fn page_of(short: u64) -> u16 {
 
 impl Receipts {
     fn place_of(&self, device: &PublicKey) -> Option<usize> {
-        self.witnesses.iter().position(|witness| witness.device == *device)
+        self.holders.iter().position(|holder| holder.device == *device)
     }
 
     /// Gives a member's device a place, unless all are taken by linked ones.
@@ -66,13 +66,13 @@ impl Receipts {
         if self.place_of(&device).is_some() {
             return;
         }
-        let witness = Witness { device, user, confirmed_ms: 0, has_spoken: true };
-        if self.witnesses.len() < WITNESSES_MAX {
-            return self.witnesses.push(witness);
+        let holder = KnownHolder { device, user, confirmed_ms: 0, has_spoken: true };
+        if self.holders.len() < HOLDERS_MAX {
+            return self.holders.push(holder);
         }
-        let unlinked = self.witnesses.iter().enumerate().filter(|(_, it)| !is_linked(&it.device));
+        let unlinked = self.holders.iter().enumerate().filter(|(_, it)| !is_linked(&it.device));
         let Some((place, _)) = unlinked.min_by_key(|(_, it)| it.confirmed_ms) else { return };
-        self.witnesses[place] = witness;
+        self.holders[place] = holder;
         for (short, bits) in self.bits.iter_mut().filter(|(_, bits)| **bits & (1 << place) != 0) {
             *bits &= !(1 << place);
             self.changed_pages.insert(page_of(*short));
@@ -82,7 +82,7 @@ impl Receipts {
     /// Notes what a device says of a blob that an album names.
     pub(crate) fn note(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
         let Some(place) = self.place_of(device) else { return };
-        self.witnesses[place].has_spoken = true;
+        self.holders[place].has_spoken = true;
         if self.has(device, blob) != is_held {
             *self.bits.entry(short(blob)).or_default() ^= 1 << place;
             self.changed_pages.insert(page_of(short(blob)));
@@ -136,10 +136,10 @@ impl<'a> Copies<'a> {
     }
 
     /// The other devices that have a blob.
-    pub fn elsewhere(&self, blob: &BlobHash) -> impl Iterator<Item = &'a Witness> + use<'a> {
+    pub fn elsewhere(&self, blob: &BlobHash) -> impl Iterator<Item = &'a KnownHolder> + use<'a> {
         let bits = self.bits_of(blob);
-        let witnesses = self.engine.transfer.receipts.witnesses.iter().enumerate();
-        witnesses.filter(move |(place, _)| bits & (1 << place) != 0).map(|(_, witness)| witness)
+        let holders = self.engine.transfer.receipts.holders.iter().enumerate();
+        holders.filter(move |(place, _)| bits & (1 << place) != 0).map(|(_, holder)| holder)
     }
 
     fn bits_of(&self, blob: &BlobHash) -> u128 {
@@ -150,18 +150,17 @@ impl<'a> Copies<'a> {
 impl Engine {
     /// Who has the files of an album, by the receipts.
     pub fn copies_in(&self, album: &Album) -> Copies<'_> {
-        let witnesses = self.transfer.receipts.witnesses.iter().enumerate();
-        let members =
-            witnesses.filter(|(_, it)| membership(album, &it.user, &it.device) == Membership::Member);
+        let holders = self.transfer.receipts.holders.iter().enumerate();
+        let members = holders.filter(|(_, it)| membership(album, &it.user, &it.device) == Membership::Member);
         Copies { engine: self, members: members.fold(0, |bits, (place, _)| bits | (1 << place)) }
     }
 
     /// Takes in one of the values that [`Engine::take_receipts`] gave in an earlier run.
     pub fn load_receipts(&mut self, key: &[u8], value: &[u8]) {
         let receipts = &mut self.transfer.receipts;
-        if key == WITNESSES_KEY {
-            receipts.witnesses = serde_json::from_slice(value).unwrap_or_default();
-            receipts.witnesses.truncate(WITNESSES_MAX);
+        if key == HOLDERS_KEY {
+            receipts.holders = serde_json::from_slice(value).unwrap_or_default();
+            receipts.holders.truncate(HOLDERS_MAX);
             return;
         }
         for entry in value.as_chunks::<ENTRY_BYTES>().0 {
@@ -176,22 +175,22 @@ impl Engine {
         let Engine { transfer, links, .. } = self;
         let receipts = &mut transfer.receipts;
         let mut is_any_dated = false;
-        for witness in &mut receipts.witnesses {
-            if std::mem::take(&mut witness.has_spoken) || links.user(&witness.device).is_some() {
-                (witness.confirmed_ms, is_any_dated) = (clock_ms, true);
+        for holder in &mut receipts.holders {
+            if std::mem::take(&mut holder.has_spoken) || links.user(&holder.device).is_some() {
+                (holder.confirmed_ms, is_any_dated) = (clock_ms, true);
             }
         }
         let are_dates_due = receipts.dates_stored_ms.is_none_or(|stored_ms| {
             is_any_dated && (is_last || clock_ms.abs_diff(stored_ms) >= DATE_STORED_MS)
         });
-        if receipts.witnesses.is_empty() || (receipts.changed_pages.is_empty() && !are_dates_due) {
+        if receipts.holders.is_empty() || (receipts.changed_pages.is_empty() && !are_dates_due) {
             return Vec::new();
         }
         receipts.dates_stored_ms = Some(clock_ms);
-        let witnesses = serde_json::to_vec(&receipts.witnesses).expect("plain data has a JSON text");
+        let holders = serde_json::to_vec(&receipts.holders).expect("plain data has a JSON text");
         let pages = std::mem::take(&mut receipts.changed_pages).into_iter();
         let pages = pages.map(|page| (page.to_be_bytes().to_vec(), receipts.page(page)));
-        pages.chain([(WITNESSES_KEY.to_vec(), witnesses)]).collect()
+        pages.chain([(HOLDERS_KEY.to_vec(), holders)]).collect()
     }
 
     /// Has the next [`Engine::take_receipts`] return all, because a write has failed.

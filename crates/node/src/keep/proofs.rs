@@ -46,14 +46,24 @@ pub(crate) fn is_request(body: &[u8]) -> bool {
 /// The proof for the copy here. A damaged one is set aside. Dropping the future ends the reading.
 async fn prove(handle: &Handle, blob: BlobHash, nonce: Digest, prover: PublicKey) -> Option<[u8; 32]> {
     let key = blake3::derive_key("calotype proof of a copy 1", &[nonce.0, prover.0].concat());
-    let (blobs, waiter) = (handle.blobs.clone(), Arc::new(()));
+    let waiter = Arc::new(());
     let is_waited_for = Arc::downgrade(&waiter);
-    let go_on = move || is_waited_for.upgrade().map_or(ControlFlow::Break(()), |_| ControlFlow::Continue(()));
-    let proof = blocking(move || blobs.keyed_hash(&blob.0, &key, &go_on)).await;
-    if proof.is_err() {
+    let go_on =
+        move |_, _| is_waited_for.upgrade().map_or(ControlFlow::Break(()), |_| ControlFlow::Continue(()));
+    let blobs = handle.blobs.reporting(go_on);
+    let hash = move || {
+        let mut hasher = blake3::Hasher::new_keyed(&key);
+        let read = blobs.read_in_pieces(&blob.0, &mut |piece| {
+            hasher.update(piece);
+            Ok(())
+        });
+        read.ok().map(|()| hasher.finalize().into())
+    };
+    let proof = blocking(hash).await;
+    if proof.is_none() {
         discard_if_damaged(handle, blob).await;
     }
-    proof.ok().flatten()
+    proof
 }
 
 /// Answers a request with one frame for each file. One that cannot be read gets no answer.

@@ -17,7 +17,6 @@ mod list;
 mod part;
 mod parts;
 mod paths;
-mod proof;
 mod room;
 mod serve;
 mod stream;
