@@ -1,5 +1,5 @@
-//! A sorted list of an album's images that takes little memory, about 22 bytes for each. `live` has three: by name, by
-//! file and by preview.
+//! A sorted list of an album's images or notes that takes little memory, about 22 bytes for each. `live` has three of
+//! images: by name, by file and by preview.
 //!
 //! An entry (*slot*) does not hold its key, such as the name. It holds the position of the image's *fact*, the
 //! statement in which the key stands, and the key's first eight bytes as a number, the *prefix*. Most comparisons need
@@ -147,14 +147,25 @@ impl Index {
         prefix: u64,
         order: impl Fn(FactPosition) -> Ordering,
     ) -> impl Iterator<Item = FactPosition> + '_ {
-        let begin = self.find(prefix, order).unwrap_or_else(|insert_position| insert_position);
+        self.slots_from(self.find(prefix, order)).map(|slot| slot.fact)
+    }
+
+    /// As [`Index::range`], but ends with the entries that have this prefix.
+    pub(crate) fn range_of_prefix(
+        &self,
+        prefix: u64,
+        order: &dyn Fn(FactPosition) -> Ordering,
+    ) -> impl Iterator<Item = FactPosition> + use<'_> {
+        self.slots_from(self.find(prefix, order))
+            .take_while(move |slot| slot.prefix == prefix)
+            .map(|slot| slot.fact)
+    }
+
+    fn slots_from(&self, found: Result<SlotPosition, SlotPosition>) -> impl Iterator<Item = &Slot> {
+        let begin = found.unwrap_or_else(|insert_position| insert_position);
         let first_slots = self.blocks.get(begin.block).and_then(|block| block.slots.get(begin.slot..));
         let later_blocks = self.blocks.get(begin.block + 1..).unwrap_or_default();
-        first_slots
-            .unwrap_or_default()
-            .iter()
-            .chain(later_blocks.iter().flat_map(|block| &block.slots))
-            .map(|slot| slot.fact)
+        first_slots.unwrap_or_default().iter().chain(later_blocks.iter().flat_map(|block| &block.slots))
     }
 
     /// Where an entry stands, or as an error where it would be inserted.

@@ -24,7 +24,7 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`history`], [`story`], [`purge`], `held`, `since`, `inspect` |
+//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `held`, `since`, `inspect` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -43,6 +43,7 @@ pub mod keys;
 pub mod limits;
 mod live;
 pub mod name;
+pub mod note;
 pub mod op;
 mod packed;
 pub mod purge;
@@ -69,7 +70,7 @@ pub use checkpoint::CheckpointError;
 pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
-pub use view::{ChatLine, Element, Found, ImageView, MemberView, RatingView};
+pub use view::{ChatLine, Element, Found, Glance, ImageView, MemberView, RatingView};
 
 /// Returns `error` if a rule is broken. Checks can then stand one below the other: `fail_if(broken, error)?`.
 fn fail_if<E>(broken: bool, error: E) -> Result<(), E> {

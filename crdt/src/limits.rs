@@ -60,6 +60,10 @@ pub const CHECKPOINT_BYTES_MAX: usize = 1024 * 1024 * 1024;
 
 /// Longest chat line, in bytes.
 pub const CHAT_BYTES_MAX: usize = 2_000;
+/// Longest caption, comment or description, in bytes. IPTC allows a caption as many.
+pub const WORDS_BYTES_MAX: usize = 2_000;
+/// Longest tag, in bytes.
+pub const TAG_BYTES_MAX: usize = 200;
 /// Longest name of an image, in bytes.
 pub const IMAGE_NAME_BYTES_MAX: usize = 255;
 /// Longest name of a user or an album, in bytes.

@@ -1,7 +1,7 @@
 //! The compact form in which an album keeps its *facts* (an image, a rating, a line of chat …) in memory. [`write()`]
 //! makes it, and [`Packed`] reads it, single values without the others.
 //!
-//! Facts travel as signed JSON, so the album must be able to give each back byte for byte. An image or a rating whose
+//! Facts travel as signed JSON, so the album must be able to give each back byte for byte. An image, a rating or a note whose
 //! JSON is in the *canonical* spelling, the one that this program writes, is kept as its values alone: writing them
 //! gives the same text. Any other fact keeps its text.
 //!
@@ -9,9 +9,12 @@
 //! image, canonical     class ‖ keys ‖ size ‖ at ‖ shape? ‖ taken? ‖ preview's size? ‖ version?
 //! image, otherwise     class ‖ keys ‖ text
 //! rating, canonical    class ‖ file hash ‖ stars ‖ at
+//! note, canonical      class ‖ note's keys ‖ at
+//! note, otherwise      class ‖ note's keys ‖ text
 //! anything else        class ‖ text
 //!
 //! keys                 flags ‖ file hash ‖ preview's hash? ‖ name
+//! note's keys          file hash ‖ field ‖ key ‖ value, empty where there is none
 //! ```
 //! The class is a byte: a [`Class`], and the bit [`HAS_TEXT`]. The flags say which of the parts with `?` are there.
 //! `at` is the author's clock. Numbers take as few bytes as they need, and a string has its length in front.
@@ -23,6 +26,8 @@ use std::borrow::Cow;
 
 use crate::fact::{Fact, Image, Preview, Role, Shape, Version};
 use crate::id::{BlobHash, Digest};
+use crate::note::table::THE_ALBUM;
+use crate::note::{Field, Note};
 
 /// The kind of a fact, as far as lookup tables and rights tell kinds apart. The numbers stand in checkpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +40,7 @@ pub(crate) enum Class {
     Album = 4,
     /// Decides who may do what.
     Member = 5,
+    Note = 6,
 }
 
 /// Bit of the first byte: the fact's text is kept.
@@ -76,6 +82,17 @@ pub(crate) fn write(out: &mut Vec<u8>, fact: &Fact, canonical: bool, text: &str)
             write_number(out, *at);
             return;
         }
+        Fact::Note(note) => {
+            out.push(Class::Note as u8 | if canonical { 0 } else { HAS_TEXT });
+            out.extend(note.image.unwrap_or(THE_ALBUM).0);
+            out.push(note.field as u8);
+            write_text(out, &note.key);
+            write_text(out, note.value.as_deref().unwrap_or_default());
+            if canonical {
+                write_number(out, note.at);
+                return;
+            }
+        }
         _ => {
             // The class follows from the kind's name, so a rating that cannot be read is removed like any other
             // rating.
@@ -94,7 +111,7 @@ pub(crate) fn write(out: &mut Vec<u8>, fact: &Fact, canonical: bool, text: &str)
 
 /// Whether [`write`] keeps a fact of this kind without its text.
 pub(crate) fn is_kept_without_text(fact: &Fact) -> bool {
-    matches!(fact, Fact::Image(_) | Fact::Rating { .. })
+    matches!(fact, Fact::Image(_) | Fact::Rating { .. } | Fact::Note(_))
 }
 
 fn write_image_keys(out: &mut Vec<u8>, image: &Image) {
@@ -204,6 +221,22 @@ pub(crate) struct ImageKeys<'a> {
     pub(crate) preview: Option<BlobHash>,
 }
 
+/// A note without its time.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct NoteKeys<'a> {
+    pub(crate) file: BlobHash,
+    pub(crate) field: Field,
+    pub(crate) key: &'a str,
+    pub(crate) value: Option<&'a str>,
+}
+
+impl<'a> NoteKeys<'a> {
+    /// What competing notes have in common.
+    pub(crate) fn slot(self) -> (BlobHash, Field, &'a str) {
+        (self.file, self.field, self.key)
+    }
+}
+
 /// An image of which the keys have been read.
 struct ImageStart<'a> {
     flags: u8,
@@ -220,6 +253,7 @@ impl<'a> Packed<'a> {
             3 => Class::Chat,
             4 => Class::Album,
             5 => Class::Member,
+            6 => Class::Note,
             _ => Class::Other,
         }
     }
@@ -234,6 +268,7 @@ impl<'a> Packed<'a> {
             Class::Album => Role::Owner,
             _ if !is_own => Role::Curator,
             Class::Rating | Class::Chat => Role::Viewer,
+            Class::Note if self.read_note_start().0.field == Field::Comment => Role::Viewer,
             _ => Role::Contributor,
         }
     }
@@ -249,6 +284,32 @@ impl<'a> Packed<'a> {
 
     pub(crate) fn image_keys(self) -> Option<ImageKeys<'a>> {
         (self.class() == Class::Image).then(|| self.read_image_start().keys)
+    }
+
+    pub(crate) fn note_keys(self) -> Option<NoteKeys<'a>> {
+        (self.class() == Class::Note).then(|| self.read_note_start().0)
+    }
+
+    fn read_note_start(self) -> (NoteKeys<'a>, Cursor<'a>) {
+        let mut from = Cursor(self.0.get(1..).unwrap_or_default());
+        let file = BlobHash(from.hash());
+        let field = Field::ALL.get(usize::from(from.byte())).copied().unwrap_or(Field::Caption);
+        let (key, value) = (from.text(), from.text());
+        (NoteKeys { file, field, key, value: Some(value).filter(|value| !value.is_empty()) }, from)
+    }
+
+    /// When an image was taken, as its entry says.
+    pub(crate) fn taken(self) -> Option<Cow<'a, str>> {
+        if self.has_text() {
+            let Fact::Image(image) = self.fact() else { return None };
+            return image.taken.map(Cow::Owned);
+        }
+        let ImageStart { flags, rest: mut from, .. } = self.read_image_start();
+        let _size_and_time = (from.number(), from.number());
+        if flags & SHAPE != 0 {
+            let _shape = ((from.byte() == 0).then(|| from.text()), from.number(), from.number());
+        }
+        (flags & TAKEN != 0).then(|| Cow::Borrowed(from.text()))
     }
 
     /// Whether an image may be a version. Of an image that is kept as text this is only known once the text is read.
@@ -285,7 +346,18 @@ impl<'a> Packed<'a> {
         }
         match self.class() {
             Class::Image => Fact::Image(self.image()),
-            // Besides images only ratings are kept without their text.
+            Class::Note => {
+                let (NoteKeys { file, field, key, value }, mut from) = self.read_note_start();
+                let image = (!field.is_of_album()).then_some(file);
+                Fact::Note(Note {
+                    image,
+                    field,
+                    key: key.into(),
+                    value: value.map(Into::into),
+                    at: from.number(),
+                })
+            }
+            // Besides these only ratings are kept without their text.
             _ => {
                 let mut from = Cursor(self.0.get(1..).unwrap_or_default());
                 Fact::Rating { image: BlobHash(from.hash()), stars: from.byte(), at: from.number() }
@@ -332,6 +404,7 @@ impl<'a> Packed<'a> {
         }
         let rest = match self.class() {
             Class::Image => self.read_image_start().rest.0,
+            Class::Note => self.read_note_start().1.0,
             _ => self.0.get(1..).unwrap_or_default(),
         };
         Cow::Borrowed(std::str::from_utf8(rest).unwrap_or_default())

@@ -292,14 +292,18 @@ impl Model {
             Fact::Grant { .. } | Fact::Role { .. } | Fact::Accept { .. } => Role::Curator,
             Fact::Genesis { .. } | Fact::Album { .. } => Role::Owner,
             Fact::Rating { .. } | Fact::Chat { .. } | Fact::Revoke { .. } => Role::Viewer,
-            Fact::Image(_) | Fact::Purge { .. } | Fact::Expiry { .. } | Fact::Opaque { .. } => {
-                Role::Contributor
-            }
+            Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
+            Fact::Image(_)
+            | Fact::Note(_)
+            | Fact::Purge { .. }
+            | Fact::Expiry { .. }
+            | Fact::Opaque { .. } => Role::Contributor,
         });
         let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id) {
             Fact::Album { .. } => Role::Owner,
             _ if self.user(&id.header) != self.user(&op.hash) => Role::Curator,
             Fact::Rating { .. } | Fact::Chat { .. } => Role::Viewer,
+            Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
             _ => Role::Contributor,
         });
         facts.chain(removes).max().unwrap_or(Role::Viewer)

@@ -1,5 +1,5 @@
 //! The part of an album's self-check that concerns its lookup tables (`live`): images by name, by file and by preview,
-//! ratings, chat lines and settings.
+//! ratings, notes, chat lines and settings.
 //!
 //! The album keeps each table sorted while *facts*, its single statements, come and go. Here each table is built from
 //! scratch: collect the facts of its kind, then sort them.
@@ -10,6 +10,7 @@ use super::check_equal;
 use crate::album::Album;
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph};
+use crate::note::{Field, table};
 
 impl Album {
     /// `live_facts` are the facts that the album consists of now. Each table must hold those of its kind, in its order.
@@ -18,10 +19,17 @@ impl Album {
         // Each list gets pairs of a sort key and a fact. Chat lines and settings have no key.
         let (mut by_name, mut by_file, mut by_preview) = (Vec::new(), Vec::new(), Vec::new());
         let (mut ratings, mut chat, mut settings) = (Vec::new(), Vec::new(), Vec::new());
+        let is_note = |fact: &FactPosition| {
+            graph.packed(*fact).note_keys().is_some() && table::is_honoured(graph, *fact)
+        };
+        let mut notes: Vec<FactPosition> = live_facts.iter().copied().filter(is_note).collect();
+        notes.sort_unstable_by(|note, other| table::compare(graph, *note, *other));
+        check_equal("notes", &self.live.notes.index.iter().collect(), &notes)?;
         for &fact in live_facts {
             match graph.read_fact(fact) {
                 Fact::Image(image) if !self.purges.covers(fact) => {
-                    by_name.push((image.name, fact));
+                    let new_name = self.live.notes.value(graph, image.hash, Field::Name, &image.name);
+                    by_name.push((new_name.map_or(image.name, str::to_owned), fact));
                     by_file.push((image.hash, fact));
                     if let Some(preview) = image.preview {
                         by_preview.push((preview.hash, fact));

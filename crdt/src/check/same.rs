@@ -42,6 +42,12 @@ fn check_same_tables(ours: &Live, theirs: &Live) -> Result<(), String> {
         let our_slots: Vec<_> = our_index.slots().collect();
         check_equal("index of images", &our_slots, &their_index.slots().collect())?;
     }
+    check_equal("new names", &ours.images.new_names, &theirs.images.new_names)?;
+    check_equal(
+        "notes",
+        &ours.notes.index.slots().collect::<Vec<_>>(),
+        &theirs.notes.index.slots().collect(),
+    )?;
     check_equal("ratings", &ours.ratings, &theirs.ratings)?;
     check_equal("chat", &ours.chat, &theirs.chat)?;
     check_equal("settings", &ours.settings, &theirs.settings)

@@ -117,7 +117,7 @@ impl Album {
             && tree.all().all(is_fact_live)
             && images.by_file.len() == image_count
             && images.by_preview.len() <= image_count
-            && image_count + facts.listed.len() <= tree.len()
+            && image_count + self.live.notes.index.len() + facts.listed.len() <= tree.len()
             && facts.listed.iter().copied().all(is_fact_live)
     }
 }

@@ -54,6 +54,7 @@ impl Album {
         album.live.images.by_name = read_index(&mut from, &ops)?;
         album.live.images.by_file = read_index(&mut from, &ops)?;
         album.live.images.by_preview = read_index(&mut from, &ops)?;
+        album.live.notes.index = read_index(&mut from, &ops)?;
         let live_facts = read_live_facts(&mut from, &ops)?;
         fail_if(!from.0.is_empty(), Form("end"))?;
 
@@ -63,6 +64,7 @@ impl Album {
         album.graph.base = Arc::new(bytes);
         album.derive_rights(&rare_ops)?;
         album.fill_lists(&live_facts)?;
+        album.live.derive_new_names(&album.graph);
         album.derive_purges();
         Ok(album)
     }
@@ -177,7 +179,7 @@ fn read_digest(from: &mut Reader<'_>, ops: &OpColumns<'_>) -> Read<Tree<FactPosi
     Ok(tree)
 }
 
-/// Reads a sorted index of images. Each of its slots is the first 8 bytes of a key (`prefix`), and the position of the
+/// Reads a sorted index of images or notes. Each of its slots is the first 8 bytes of a key (`prefix`), and the position of the
 /// image.
 fn read_index(from: &mut Reader<'_>, ops: &OpColumns<'_>) -> Read<Index> {
     let count = from.count()?;

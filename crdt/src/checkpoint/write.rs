@@ -41,6 +41,7 @@ impl Album {
         for index in self.indices_with_hidden().each() {
             write_index(&mut out, index);
         }
+        write_index(&mut out, &self.live.notes.index);
         write_positions(&mut out, &self.live.listed());
         if out.len() > CHECKPOINT_BYTES_MAX {
             return None;

@@ -11,6 +11,7 @@ use super::{AcceptRun, Fact, FactError, Image, MEMBER_KINDS, Preview, Role, Shap
 use crate::id::{ActorId, AlbumSeed, BlobHash, Digest, HeaderRef, InviteId, PublicKey, UserId};
 use crate::limits::{ACCEPT_ENTRIES_MAX, ACCEPT_RUN_MAX, CHAT_BYTES_MAX, NAME_BYTES_MAX, STARS_MAX};
 use crate::name;
+use crate::note::{Field, Note};
 use crate::text::{self, Object};
 
 #[derive(Deserialize, Serialize)]
@@ -48,6 +49,11 @@ json_forms! {
     ChatJson { text: String, at: u64 }
     PurgeJson { image: BlobHash, at: u64; expired: bool = "text::non_null" }
     ExpiryJson { after: u64, at: u64 }
+    NoteJson {
+        field: Field, at: u64;
+        image: BlobHash = "text::non_null", key: String = "text::non_null", value: String = "text::non_null"
+    }
+    CommentJson { image: BlobHash, comment: String, at: u64 }
     ImageJson {
         name: String, hash: BlobHash, size: u64, at: u64;
         media: String = "text::non_null", width: u32 = "text::non_null", height: u32 = "text::non_null",
@@ -77,7 +83,8 @@ fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
         "album" => read_album(json),
         "image" => read_image(json),
         "rating" => read_rating(json),
-        "chat" => read_chat(json),
+        "chat" => read_chat(json).or_else(|_| read_comment(json)),
+        "note" => read_note(json),
         "purge" => read_json(json).map(|PurgeJson { image, at, expired, .. }| Fact::Purge {
             image,
             at,
@@ -146,6 +153,25 @@ fn read_chat(json: &str) -> Result<Fact, String> {
     }
 }
 
+/// A comment has no key `text`. So older programs do not take it for a line of chat, which they would prune in time.
+fn read_comment(json: &str) -> Result<Fact, String> {
+    let CommentJson { image, comment, at, .. } = read_json(json)?;
+    checked_note(Note::of_file(image, Field::Comment, Some(comment), at))
+}
+
+fn read_note(json: &str) -> Result<Fact, String> {
+    match read_json(json)? {
+        NoteJson { field: Field::Comment, .. } => Err("a comment is of the kind chat".to_owned()),
+        NoteJson { image, field, key, value, at, .. } => {
+            checked_note(Note { image, field, key: key.unwrap_or_default(), value, at })
+        }
+    }
+}
+
+fn checked_note(note: Note) -> Result<Fact, String> {
+    note.is_well_formed().then_some(Fact::Note(note)).ok_or_else(|| "a malformed note".to_owned())
+}
+
 /// In JSON the keys of a [`Shape`] and of a [`Version`] stand flat among the others. Each group is there whole or not
 /// at all.
 fn read_image(json: &str) -> Result<Fact, String> {
@@ -193,6 +219,13 @@ pub(super) fn write_fact(fact: &Fact) -> String {
             text::write(&PurgeJson { kind: "purge", image, at, expired: expired.then_some(true) })
         }
         Fact::Expiry { after, at } => text::write(&ExpiryJson { kind: "expiry", after, at }),
+        Fact::Note(Note { image: Some(image), field: Field::Comment, value: Some(comment), at, .. }) => {
+            text::write(&CommentJson { kind: "chat", image, comment, at })
+        }
+        Fact::Note(Note { image, field, key, value, at }) => {
+            let key = Some(key).filter(|key| !key.is_empty());
+            text::write(&NoteJson { kind: "note", field, at, image, key, value })
+        }
         Fact::Opaque { kind } => text::write(&Kind { kind }),
         Fact::Image(image) => text::write(&ImageJson::from(image)),
     }
@@ -282,7 +315,7 @@ pub(crate) fn checked_image(image: Image) -> Result<Image, String> {
 }
 
 /// Whether a text has the shape `YYYY-MM-DDTHH:MM:SS`. The numbers themselves are not checked.
-fn is_camera_time(text: &str) -> bool {
+pub(crate) fn is_camera_time(text: &str) -> bool {
     const SHAPE: &[u8; 19] = b"0000-00-00T00:00:00";
     text.len() == SHAPE.len()
         && text.bytes().zip(SHAPE).all(|(byte, wanted)| match wanted {

@@ -10,7 +10,8 @@ mod json;
 use serde::{Deserialize, Serialize};
 
 use crate::id::{ActorId, AlbumSeed, BlobHash, Digest, HeaderRef, InviteId, PublicKey, UserId};
-pub(crate) use json::checked_image;
+use crate::note::{Field, Note};
+pub(crate) use json::{checked_image, is_camera_time};
 use json::{read_fact, write_fact};
 
 /// One statement of an op.
@@ -105,6 +106,8 @@ pub enum Fact {
         /// Author's clock, ms since 1970.
         at: u64,
     },
+    /// A caption, a tag, a comment or the like ([`crate::note`]).
+    Note(Note),
     /// Content that this program cannot read: a kind that a later version added, or keys that do not fit their kind.
     Opaque {
         /// The kind it names.
@@ -262,6 +265,9 @@ impl Fact {
             Fact::Chat { .. } => "chat",
             Fact::Purge { .. } => "purge",
             Fact::Expiry { .. } => "expiry",
+            // Older programs let a viewer write no other kind than `chat` and `rating`.
+            Fact::Note(Note { field: Field::Comment, .. }) => "chat",
+            Fact::Note(_) => "note",
             Fact::Opaque { kind } => kind,
         }
     }

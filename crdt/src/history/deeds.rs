@@ -13,6 +13,7 @@ use crate::fact::{Fact, Role};
 use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, PublicKey, UserId};
 use crate::limits::HISTORY_NAMES_MAX;
+use crate::note::{Field, Note};
 use crate::packed::Class;
 
 /// One thing that a command did. Lists have at most [`HISTORY_NAMES_MAX`] entries; `count` is the number of all.
@@ -71,6 +72,17 @@ pub enum Deed {
         stars: Option<u8>,
         /// The user's rating before the command.
         before: Option<u8>,
+    },
+    /// Wrote notes of one field, or took them back.
+    Noted {
+        /// Their field.
+        field: Field,
+        /// The first ones.
+        notes: Vec<Note>,
+        /// How many in all.
+        count: usize,
+        /// Whether the command removed them.
+        is_taken_back: bool,
     },
     /// Named the album, or took a name back.
     Renamed {
@@ -141,7 +153,7 @@ impl Album {
         tally.into_deeds(command)
     }
 
-    /// Whether a command added, removed or rated one of these files.
+    /// Whether a command added, removed, rated or noted something of these files.
     pub fn concerns(&self, command: &Command, files: &[BlobHash]) -> bool {
         let concerns_file = |fact: FactPosition| self.file_of(fact).is_some_and(|file| files.contains(&file));
         command.ops.iter().any(|op| {
@@ -150,12 +162,13 @@ impl Album {
         })
     }
 
-    /// The file that an image, a rating or a purge speaks of.
+    /// The file that an image, a rating, a note or a purge speaks of.
     pub(crate) fn file_of(&self, fact: FactPosition) -> Option<BlobHash> {
         let packed = self.graph.packed(fact);
         match packed.class() {
             Class::Image => packed.image_keys().map(|keys| keys.hash),
             Class::Rating => packed.rated(),
+            Class::Note => packed.note_keys().filter(|keys| !keys.field.is_of_album()).map(|keys| keys.file),
             Class::Other => match packed.fact() {
                 Fact::Purge { image, .. } => Some(image),
                 _ => None,
@@ -190,6 +203,8 @@ struct Tally {
     added: ImageList,
     removed: ImageList,
     ratings: BTreeMap<BlobHash, RatingChange>,
+    /// By whether they were removed and by their field: the first notes, and how many in all.
+    notes: BTreeMap<(bool, Field), (Vec<Note>, usize)>,
     /// The name that the command gave to the album.
     new_name: Option<String>,
     /// Whether it removed a name of the album.
@@ -214,7 +229,8 @@ impl Tally {
             },
             Class::Album => self.has_removed_name = true,
             Class::Chat => {}
-            Class::Member | Class::Other => match album.graph.read_fact(fact) {
+            Class::Member | Class::Note | Class::Other => match album.graph.read_fact(fact) {
+                Fact::Note(note) => self.count_note(note, true),
                 Fact::Purge { image, .. } => self.called_back.push(image),
                 Fact::Expiry { .. } => self.expiry = self.expiry.or(Some(None)),
                 _ => self.other_facts += 1,
@@ -243,8 +259,17 @@ impl Tally {
             }
             Fact::Purge { image, .. } => self.purged.push(image),
             Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
+            Fact::Note(note) => self.count_note(note, false),
             Fact::Chat { .. } => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
+        }
+    }
+
+    fn count_note(&mut self, note: Note, is_taken_back: bool) {
+        let (notes, count) = self.notes.entry((is_taken_back, note.field)).or_default();
+        *count += 1;
+        if notes.len() < HISTORY_NAMES_MAX {
+            notes.push(note);
         }
     }
 
@@ -276,6 +301,9 @@ impl Tally {
         }
         for (image, RatingChange { before, after }) in self.ratings {
             deeds.push(Deed::Rated { image, stars: after, before });
+        }
+        for ((is_taken_back, field), (notes, count)) in self.notes {
+            deeds.push(Deed::Noted { field, notes, count, is_taken_back });
         }
         if self.other_facts > 0 {
             deeds.push(Deed::Other { count: self.other_facts });

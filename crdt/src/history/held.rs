@@ -74,7 +74,7 @@ impl HeldSums {
             Class::Rating => &mut self.ratings,
             Class::Chat => &mut self.chat,
             Class::Member => &mut self.members,
-            Class::Album | Class::Other => &mut self.other,
+            Class::Album | Class::Note | Class::Other => &mut self.other,
         };
         *sum += 1;
     }

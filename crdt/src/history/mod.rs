@@ -215,6 +215,7 @@ pub(crate) fn author_clock(fact: &Fact) -> Option<u64> {
         | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => Some(*at),
         Fact::Image(image) => Some(image.at),
+        Fact::Note(note) => Some(note.at),
         Fact::Opaque { .. } => None,
     }
 }

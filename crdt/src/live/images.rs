@@ -10,25 +10,30 @@
 //! ([`Graph::order`]).
 
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
 use crate::index::{Index, key_prefix};
 use crate::packed::ImageKeys;
 
+type NewNames = BTreeMap<BlobHash, BTreeMap<String, String>>;
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ImageIndices {
+    /// By the names that the images have now.
     pub(crate) by_name: Index,
     pub(crate) by_file: Index,
     /// Images without a preview are not in it.
     pub(crate) by_preview: Index,
+    /// The names that notes gave, by the file and the name as added. It does not matter whether the entries are live.
+    pub(crate) new_names: NewNames,
 }
 
 impl ImageIndices {
     pub(crate) fn insert(&mut self, graph: &Graph, image: FactPosition) {
-        let ImageKeys { name, hash, preview } = image_keys(graph, image);
-        let by_name = then_by_order(graph, image, |other| compare_name(graph, other, name));
-        self.by_name.insert(key_prefix(name.as_bytes()), image, by_name);
+        let ImageKeys { hash, preview, .. } = image_keys(graph, image);
+        self.insert_name(graph, image);
         let by_file = then_by_order(graph, image, |other| compare_file(graph, other, &hash));
         self.by_file.insert(key_prefix(&hash.0), image, by_file);
         if let Some(preview) = preview {
@@ -38,9 +43,8 @@ impl ImageIndices {
     }
 
     pub(crate) fn remove(&mut self, graph: &Graph, image: FactPosition) {
-        let ImageKeys { name, hash, preview } = image_keys(graph, image);
-        let by_name = then_by_order(graph, image, |other| compare_name(graph, other, name));
-        self.by_name.remove(key_prefix(name.as_bytes()), by_name);
+        let ImageKeys { hash, preview, .. } = image_keys(graph, image);
+        self.remove_name(graph, image);
         let by_file = then_by_order(graph, image, |other| compare_file(graph, other, &hash));
         self.by_file.remove(key_prefix(&hash.0), by_file);
         if let Some(preview) = preview {
@@ -49,11 +53,48 @@ impl ImageIndices {
         }
     }
 
+    fn insert_name(&mut self, graph: &Graph, image: FactPosition) {
+        let name = name_now(&self.new_names, graph, image);
+        let by_name = then_by_order(graph, image, |other| name_now(&self.new_names, graph, other).cmp(name));
+        self.by_name.insert(key_prefix(name.as_bytes()), image, by_name);
+    }
+
+    fn remove_name(&mut self, graph: &Graph, image: FactPosition) {
+        let name = name_now(&self.new_names, graph, image);
+        let by_name = then_by_order(graph, image, |other| name_now(&self.new_names, graph, other).cmp(name));
+        self.by_name.remove(key_prefix(name.as_bytes()), by_name);
+    }
+
+    /// Gives the entries of a file that were added as `added_name` a new name, or with `None` that one again.
+    pub(crate) fn rename(&mut self, graph: &Graph, file: BlobHash, added_name: &str, new_name: Option<&str>) {
+        let mut entries = self.of_file(graph, &file);
+        entries.retain(|entry| image_keys(graph, *entry).name == added_name);
+        entries.iter().for_each(|entry| self.remove_name(graph, *entry));
+        self.set_new_name(file, added_name, new_name);
+        entries.iter().for_each(|entry| self.insert_name(graph, *entry));
+    }
+
+    pub(super) fn set_new_name(&mut self, file: BlobHash, added_name: &str, new_name: Option<&str>) {
+        let names = self.new_names.entry(file).or_default();
+        match new_name {
+            Some(new_name) => names.insert(added_name.to_owned(), new_name.to_owned()),
+            None => names.remove(added_name),
+        };
+        if names.is_empty() {
+            self.new_names.remove(&file);
+        }
+    }
+
+    /// The name that an entry has now, live or not.
+    pub(crate) fn name<'a>(&'a self, graph: &'a Graph, image: FactPosition) -> &'a str {
+        name_now(&self.new_names, graph, image)
+    }
+
     /// The images with this name.
     pub(crate) fn named(&self, graph: &Graph, name: &str) -> Vec<FactPosition> {
-        let order = before_first_with_key(|image| compare_name(graph, image, name));
+        let order = before_first_with_key(|image| self.name(graph, image).cmp(name));
         let images = self.by_name.range(key_prefix(name.as_bytes()), order);
-        images.take_while(|image| image_keys(graph, *image).name == name).collect()
+        images.take_while(|image| self.name(graph, *image) == name).collect()
     }
 
     /// The images with this file.
@@ -89,8 +130,9 @@ pub(crate) fn image_keys(graph: &Graph, image: FactPosition) -> ImageKeys<'_> {
     keys.unwrap_or(ImageKeys { name: "", hash: BlobHash([0; 32]), preview: None })
 }
 
-fn compare_name(graph: &Graph, image: FactPosition, name: &str) -> Ordering {
-    image_keys(graph, image).name.cmp(name)
+fn name_now<'a>(new_names: &'a NewNames, graph: &'a Graph, image: FactPosition) -> &'a str {
+    let ImageKeys { name, hash, .. } = image_keys(graph, image);
+    new_names.get(&hash).and_then(|names| names.get(name)).map_or(name, String::as_str)
 }
 
 fn compare_file(graph: &Graph, image: FactPosition, hash: &BlobHash) -> Ordering {

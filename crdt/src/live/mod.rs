@@ -17,6 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, UserNumber};
 use crate::id::{BlobHash, FactHash};
+use crate::note::Field;
+use crate::note::table::{NoteTable, note_keys};
 use crate::packed::Class;
 use crate::tree::Tree;
 use digest::digest_bucket;
@@ -31,6 +33,7 @@ pub(crate) struct Live {
     /// Ratings by the rated file and the user. A user has several if two of their devices rated without knowing of each
     /// other.
     pub(crate) ratings: BTreeMap<BlobHash, BTreeMap<UserNumber, Vec<FactPosition>>>,
+    pub(crate) notes: NoteTable,
     pub(crate) chat: Vec<FactPosition>,
     /// Facts that set the album's name.
     pub(crate) settings: Vec<FactPosition>,
@@ -42,6 +45,10 @@ impl Live {
         self.tree.insert(digest_bucket(graph, fact), fact);
         match graph.packed(fact).class() {
             Class::Image => self.images.insert(graph, fact),
+            Class::Note => {
+                self.notes.insert(graph, fact);
+                self.follow_new_name(graph, fact);
+            }
             Class::Rating | Class::Chat | Class::Album => self.insert_listed(graph, fact),
             Class::Member | Class::Other => {}
         }
@@ -52,8 +59,30 @@ impl Live {
         self.tree.remove(digest_bucket(graph, fact), fact);
         match graph.packed(fact).class() {
             Class::Image => self.images.remove(graph, fact),
+            Class::Note => {
+                self.notes.remove(graph, fact);
+                self.follow_new_name(graph, fact);
+            }
             Class::Rating | Class::Chat | Class::Album => self.remove_listed(graph, fact),
             Class::Member | Class::Other => {}
+        }
+    }
+
+    /// Moves entries in the index of names after a note that renames them came or went.
+    fn follow_new_name(&mut self, graph: &Graph, note: FactPosition) {
+        let (file, field, added_name) = note_keys(graph, note).slot();
+        if field == Field::Name {
+            self.images.rename(graph, file, added_name, self.notes.value(graph, file, field, added_name));
+        }
+    }
+
+    /// Finds the new names of an album that was read from a checkpoint, whose index of names is sorted by them already.
+    pub(crate) fn derive_new_names(&mut self, graph: &Graph) {
+        let mut last_slot = None;
+        for keys in self.notes.index.iter().map(|note| note_keys(graph, note)) {
+            if keys.field == Field::Name && last_slot.replace(keys.slot()) != Some(keys.slot()) {
+                self.images.set_new_name(keys.file, keys.key, keys.value);
+            }
         }
     }
 
@@ -124,7 +153,11 @@ impl Live {
         let ratings = rating_lists.map(|list| size_of::<(BlobHash, u32)>() + list.capacity() * POSITION);
         let lists = (self.chat.capacity() + self.settings.capacity()) * POSITION;
         let indices: usize = self.images.each().iter().map(|index| index.heap_bytes()).sum();
-        facts.chain(ratings).sum::<usize>() + lists + indices + self.tree.heap_bytes()
+        facts.chain(ratings).sum::<usize>()
+            + lists
+            + indices
+            + self.notes.index.heap_bytes()
+            + self.tree.heap_bytes()
     }
 }
 

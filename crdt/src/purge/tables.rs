@@ -112,7 +112,7 @@ impl Album {
         was_hidden
     }
 
-    /// The indices of all live entries. A checkpoint has these, so that it is the same for programs that know no purges.
+    /// The indices of all live entries. A checkpoint has these; the hidden ones are taken out again when it is read.
     pub(crate) fn indices_with_hidden(&self) -> Cow<'_, ImageIndices> {
         let mut indices = Cow::Borrowed(&self.live.images);
         self.purges.hidden.iter().for_each(|entry| indices.to_mut().insert(&self.graph, *entry));

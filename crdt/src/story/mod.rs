@@ -15,6 +15,7 @@ use crate::graph::{FactPosition, OpNumber};
 use crate::history::{HeldReason, author_clock};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live;
+use crate::note::{Note, NoteStanding};
 use crate::packed::Class;
 pub(crate) use origin::RemovedEntries;
 pub use trash::{GoneView, Undos, gone_named};
@@ -90,6 +91,15 @@ pub enum SceneAct {
     },
     /// Called a purge of it back.
     CalledBack,
+    /// Wrote a note about it.
+    Noted {
+        /// The note's identity.
+        id: FactId,
+        /// What it says.
+        note: Note,
+        /// What has become of it.
+        standing: NoteStanding,
+    },
     /// Made an edited version of it.
     Versioned {
         /// The version's entry.
@@ -126,7 +136,7 @@ impl Album {
         Story { file: *file, scenes: scenes.collect() }
     }
 
-    /// What a fact says of a file, if it is an entry of it, a version, a rating or a purge of it.
+    /// What a fact says of a file, if it is an entry of it, a version, a rating, a note or a purge of it.
     fn adding_act(&self, fact: FactPosition, file: &BlobHash) -> Option<SceneAct> {
         let packed = self.graph.packed(fact);
         let (id, live) = (self.fact_id(fact), self.is_live(fact));
@@ -144,6 +154,10 @@ impl Album {
             Class::Rating if packed.rated() == Some(*file) => {
                 let Fact::Rating { stars, .. } = packed.fact() else { return None };
                 Some(SceneAct::Rated { id, stars, live })
+            }
+            Class::Note if self.file_of(fact) == Some(*file) => {
+                let Fact::Note(note) = packed.fact() else { return None };
+                Some(SceneAct::Noted { id, note, standing: self.note_standing(fact) })
             }
             Class::Other if self.file_of(fact) == Some(*file) => Some(SceneAct::Purged { id, live }),
             _ => None,
@@ -201,6 +215,7 @@ impl Album {
             SceneAct::Added { id, again: false, .. }
             | SceneAct::Rated { id, .. }
             | SceneAct::Purged { id, .. }
+            | SceneAct::Noted { id, .. }
             | SceneAct::Versioned { id, .. } => Some(id),
             _ => None,
         };

@@ -17,8 +17,10 @@ impl Album {
     /// The files whose entries ever had this name: in the album, in the trash, or held.
     pub fn files_named(&self, name: &str) -> BTreeSet<BlobHash> {
         let images = self.all_facts().filter(|fact| self.graph.packed(*fact).class() == Class::Image);
-        let keys = images.map(|image| live::image_keys(&self.graph, image));
-        keys.filter(|keys| keys.name == name).map(|keys| keys.hash).collect()
+        let keys = images.map(|image| (self.name_now(image), live::image_keys(&self.graph, image)));
+        keys.filter(|(name_now, keys)| *name_now == name || keys.name == name)
+            .map(|(_, keys)| keys.hash)
+            .collect()
     }
 
     /// A name for each of these files that ever had an entry: from the newest live one, or else from the newest of the
@@ -35,7 +37,7 @@ impl Album {
                 *newest = fact;
             }
         }
-        let name_of = |entry| live::image_keys(&self.graph, entry).name.to_owned();
+        let name_of = |entry| self.name_now(entry).to_owned();
         entries.into_iter().map(|(file, entry)| (file, name_of(entry))).collect()
     }
 }

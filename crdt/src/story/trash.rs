@@ -12,7 +12,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::album::{Album, FactId};
-use crate::fact::{Fact, Image};
+use crate::fact::Image;
 use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, HeaderHash, UserId};
 use crate::limits::HASH_DIGITS_MIN;
@@ -27,7 +27,7 @@ pub struct GoneView {
     pub id: FactId,
     /// The name it is shown under in the trash: `NAME~6hex` where another image there has the same name.
     pub name: String,
-    /// What it said.
+    /// What it said, with the name and the date that it has now.
     pub image: Image,
     /// Who wrote that entry.
     pub user: UserId,
@@ -105,8 +105,7 @@ impl Album {
         let mut by_name: BTreeMap<&str, Vec<TrashItem>> = BTreeMap::new();
         for GoneImage { newest, removal } in self.gone_images() {
             if let Some(removal) = removal.filter(|_| !self.is_in_album_again(newest)) {
-                let name = live::image_keys(&self.graph, newest).name;
-                by_name.entry(name).or_default().push(TrashItem { entry: newest, removal });
+                by_name.entry(self.name_now(newest)).or_default().push(TrashItem { entry: newest, removal });
             }
         }
         by_name
@@ -160,7 +159,7 @@ impl Album {
     }
 
     fn gone_view(&self, entry: FactPosition, removal: OpNumber, name: String) -> Option<GoneView> {
-        let Fact::Image(image) = self.graph.read_fact(entry) else { return None };
+        let image = self.image_now(entry)?;
         Some(GoneView {
             id: self.fact_id(entry),
             name,

@@ -1,4 +1,4 @@
-//! Plans the undo of one command: which *facts* (images, ratings, the album's name) to remove, and which to write
+//! Plans the undo of one command: which *facts* (images, ratings, notes, the album's name) to remove, and which to write
 //! again. Nothing is erased; the undo is a new edit. The rules are those of docs/internals/protocol.md §2, Commands:
 //!
 //! 1. What the command added is removed, if it is still *live* (in the album).
@@ -18,6 +18,8 @@ use crate::graph::{FactPosition, OpNumber};
 use crate::history::{Command, Entry, Mark};
 use crate::id::{BlobHash, FactHash, HeaderHash};
 use crate::live;
+use crate::note::Field;
+use crate::note::table::note_keys;
 use crate::packed::Class;
 
 /// What is known while the undo of `command` is planned.
@@ -41,6 +43,7 @@ impl Album {
         planner.remove_what_was_added();
         let mut again = planner.images_to_bring_back();
         again.extend(planner.ratings_to_bring_back());
+        again.extend(planner.notes_to_bring_back());
         again.extend(planner.name_to_bring_back());
         let Planner { removes, left, .. } = planner;
         let revision = Revision {
@@ -138,6 +141,20 @@ impl Planner<'_> {
         }
         last_ratings.retain(|file, _| !self.any_is_newer(&album.rating_ids(user, file)));
         last_ratings.into_values().collect()
+    }
+
+    /// Rule 2 for the user's own notes. A comment takes the place of no other.
+    fn notes_to_bring_back(&self) -> Vec<FactPosition> {
+        let album = self.album;
+        let mut notes: Vec<FactPosition> = self.removed_facts(Class::Note).into_iter().collect();
+        notes.retain(|note| {
+            let is_comment = note_keys(&album.graph, *note).field == Field::Comment;
+            album.graph.author(note.op) == self.command.user
+                && !self.others_removed(*note)
+                && (is_comment || !album.slot_of(*note).any(|other| self.is_newer(other)))
+        });
+        notes.sort_unstable_by_key(|note| album.graph.order(*note));
+        notes
     }
 
     /// Rule 2 for the album's name: the last one that the command removed.

@@ -5,12 +5,15 @@
 //! are shown with digits behind it, such as `cat~1a2b3c` (`shown_names`). The *total order* is the order of edits on
 //! which all devices agree; it puts older ones first.
 
+use std::borrow::Cow;
+
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image};
 use crate::graph::FactPosition;
 use crate::id::{BlobHash, UserId};
 use crate::limits::HASH_DIGITS_MIN;
 use crate::live;
+use crate::note::Field;
 
 /// A live entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,7 +22,7 @@ pub struct ImageView {
     pub id: FactId,
     /// The name it is shown under: `NAME~6hex` where another entry has the same name.
     pub name: String,
-    /// The entry as it was written.
+    /// The entry, with the name and the date that it has now. [`Album::fact`] has it as it was written.
     pub image: Image,
     /// Who wrote this entry, by adding the image or by bringing it back. Rights go by this.
     pub user: UserId,
@@ -27,6 +30,15 @@ pub struct ImageView {
     pub added_by: UserId,
     /// The Lamport clock of the edit that added it.
     pub lamport: u64,
+}
+
+/// What is known of a live entry without reading all of it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Glance<'a> {
+    /// Its file.
+    pub file: BlobHash,
+    /// When it was taken, mended or as its entry says.
+    pub taken: Option<Cow<'a, str>>,
 }
 
 /// Outcome of a search for one entry.
@@ -46,11 +58,9 @@ impl Album {
         let mut entries = self.live.images.by_name.iter().peekable();
         let groups_by_name = std::iter::from_fn(move || {
             let first = entries.next()?;
-            let name = live::image_keys(&self.graph, first).name;
+            let name = self.name_now(first);
             let mut same_name = vec![first];
-            while let Some(entry) =
-                entries.next_if(|entry| live::image_keys(&self.graph, *entry).name == name)
-            {
+            while let Some(entry) = entries.next_if(|entry| self.name_now(*entry) == name) {
                 same_name.push(entry);
             }
             Some(same_name)
@@ -71,10 +81,45 @@ impl Album {
     /// `offset` entries and has at most `limit`. Only the entries of the page are read in full, and only those up to
     /// its end are sorted.
     pub fn images_page(&self, reverse: bool, offset: usize, limit: usize) -> Vec<ImageView> {
+        self.page_of(self.live.images.by_name.iter().collect(), reverse, offset, limit)
+    }
+
+    /// As [`Album::images_page`], of the entries that are wanted. Also tells how many these are.
+    pub fn images_where(
+        &self,
+        is_wanted: &dyn Fn(&Glance<'_>) -> bool,
+        reverse: bool,
+        offset: usize,
+        limit: usize,
+    ) -> (Vec<ImageView>, usize) {
+        let entries: Vec<_> =
+            self.live.images.by_file.iter().filter(|entry| is_wanted(&self.glance(*entry))).collect();
+        let count = entries.len();
+        (self.page_of(entries, reverse, offset, limit), count)
+    }
+
+    /// A glance at each live entry, in the order of the files' hashes.
+    pub fn glances(&self) -> impl Iterator<Item = Glance<'_>> {
+        self.live.images.by_file.iter().map(|entry| self.glance(entry))
+    }
+
+    fn glance(&self, entry: FactPosition) -> Glance<'_> {
+        let file = live::image_keys(&self.graph, entry).hash;
+        let mended = self.noted(&file, Field::Taken).map(Cow::Borrowed);
+        Glance { file, taken: mended.or_else(|| self.graph.packed(entry).taken()) }
+    }
+
+    fn page_of(
+        &self,
+        entries: Vec<FactPosition>,
+        reverse: bool,
+        offset: usize,
+        limit: usize,
+    ) -> Vec<ImageView> {
         // The total order begins with the Lamport clock. With that at hand, most comparisons need no look into the graph.
         type Keyed = (u64, FactPosition);
         let with_lamport = |entry: FactPosition| (self.graph.node(entry.op).lamport, entry);
-        let mut entries: Vec<Keyed> = self.live.images.by_name.iter().map(with_lamport).collect();
+        let mut entries: Vec<Keyed> = entries.into_iter().map(with_lamport).collect();
         let compare = |(lamport, entry): &Keyed, (other_lamport, other): &Keyed| {
             let in_full = || self.graph.order(*entry).cmp(&self.graph.order(*other));
             let order = lamport.cmp(other_lamport).then_with(in_full);
@@ -169,14 +214,24 @@ impl Album {
 
     /// An entry under the name that it is shown under.
     fn view_of(&self, entry: FactPosition) -> Option<ImageView> {
-        let same_name = self.live.images.named(&self.graph, live::image_keys(&self.graph, entry).name);
+        let same_name = self.live.images.named(&self.graph, self.name_now(entry));
         let index = same_name.iter().position(|other| *other == entry)?;
         let shown_name = self.shown_names(&same_name).into_iter().nth(index)?;
         self.image_view(entry, shown_name)
     }
 
+    /// An entry with the name and the date that it has now.
+    pub(crate) fn image_now(&self, entry: FactPosition) -> Option<Image> {
+        let Fact::Image(mut image) = self.graph.read_fact(entry) else { return None };
+        if self.live.notes.index.len() > 0 {
+            self.name_now(entry).clone_into(&mut image.name);
+            image.taken = self.noted(&image.hash, Field::Taken).map(str::to_owned).or(image.taken);
+        }
+        Some(image)
+    }
+
     fn image_view(&self, entry: FactPosition, shown_name: String) -> Option<ImageView> {
-        let Fact::Image(image) = self.graph.read_fact(entry) else { return None };
+        let image = self.image_now(entry)?;
         Some(ImageView {
             id: self.fact_id(entry),
             name: shown_name,

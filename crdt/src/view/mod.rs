@@ -15,7 +15,7 @@ use crate::album::{Album, FactId};
 use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::{ActorId, HeaderHash, UserId};
-pub use images::{Found, ImageView};
+pub use images::{Found, Glance, ImageView};
 pub use members::MemberView;
 pub use ratings::RatingView;
 

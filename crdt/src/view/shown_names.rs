@@ -21,7 +21,7 @@ impl Album {
     /// The names under which these entries are shown, in their order. All of them must have the same name.
     pub(crate) fn shown_names(&self, entries: &[FactPosition]) -> Vec<String> {
         let Some((first, others)) = entries.split_first() else { return Vec::new() };
-        let mut names = vec![live::image_keys(&self.graph, *first).name.to_owned()];
+        let mut names = vec![self.name_now(*first).to_owned()];
         let long_names: Vec<String> = others.iter().map(|entry| self.name_with_file_digits(*entry)).collect();
         let mut ops_by_name: BTreeMap<&str, Vec<HeaderHash>> = BTreeMap::new();
         for (entry, name) in others.iter().zip(&long_names) {
@@ -40,8 +40,13 @@ impl Album {
     }
 
     fn name_with_file_digits(&self, entry: FactPosition) -> String {
-        let keys = live::image_keys(&self.graph, entry);
-        format!("{}~{}", keys.name, &keys.hash.hex()[..HASH_DIGITS_MIN])
+        let file = live::image_keys(&self.graph, entry).hash;
+        format!("{}~{}", self.name_now(entry), &file.hex()[..HASH_DIGITS_MIN])
+    }
+
+    /// The name that a note gave to an entry, or else the one it was added under.
+    pub(crate) fn name_now(&self, entry: FactPosition) -> &str {
+        self.live.images.name(&self.graph, entry)
     }
 }
 

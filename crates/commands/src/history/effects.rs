@@ -4,6 +4,7 @@
 //! A command is what one user did at one go, in one or several signed edits (ops). An op is on hold if its author had no
 //! right to it: it is kept, but has no effect.
 
+use crate::history::notes::Notes;
 use crate::prelude::*;
 use crate::purge::period;
 use crate::remove_image::RemovedEntry;
@@ -59,6 +60,10 @@ pub enum Effect {
         /// The stars of the user's rating before.
         before: Option<u8>,
     },
+    /// Wrote captions, tags, comments or the like.
+    Noted(Notes),
+    /// Took such notes back.
+    Unnoted(Notes),
     /// Gave the album another name; without one: took the name back.
     Renamed {
         name: Option<String>,
@@ -152,6 +157,8 @@ fn effect_text(effect: &Effect) -> String {
             };
             rating_text + &before.map(|before| format!(" (was {before})")).unwrap_or_default()
         }
+        Effect::Noted(notes) => notes.text(),
+        Effect::Unnoted(notes) => notes.taken_back_text(),
         Effect::Renamed { name: Some(album) } => format!("named the album {}", short_name(album)),
         Effect::Renamed { name: None } => "took back the album's name".to_owned(),
         Effect::MemberAdded { user, role } => format!("let {} in as {}", short_name(user), short_name(role)),
@@ -180,7 +187,7 @@ fn purged_names_text(verb: &str, names: &PurgedNames) -> String {
     names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
 }
 
-fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
+pub(super) fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
     match (first_names, count) {
         ([one], 1) => format!("{verb} {}", short_name(one)),
         (all, 2 | 3) => format!("{verb} {}", human::list_names(all, 3)),

@@ -10,6 +10,7 @@ use crdt::{FactId, Found};
 use node::view::ambiguous_name_failure;
 
 use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
+use crate::history::notes::Notes;
 use crate::image_choice::removed_image_named;
 use crate::prelude::*;
 use crate::remove_image::RemovedEntry;
@@ -73,6 +74,11 @@ impl<'a> HistoryReader<'a> {
             Deed::Rated { image, stars, before } => {
                 Effect::Rated { name: String::new(), hash: image.hex(), stars, before }
             }
+            Deed::Noted { field, notes, count, is_taken_back } => {
+                let notes =
+                    Notes { field, count: count as u64, notes: notes.into_iter().map(Into::into).collect() };
+                if is_taken_back { Effect::Unnoted(notes) } else { Effect::Noted(notes) }
+            }
             Deed::Renamed { name } => Effect::Renamed { name },
             Deed::Granted { user, role, .. } => {
                 Effect::MemberAdded { user: self.name(&user), role: role.to_string() }
@@ -86,7 +92,7 @@ impl<'a> HistoryReader<'a> {
         }
     }
 
-    /// Fills in the names of rated and purged images, since such facts have only the file's hash. It reads the whole album, so call
+    /// Fills in the names of rated, noted and purged images, since such facts have only the file's hash. It reads the whole album, so call
     /// it once for all entries.
     pub fn fill_rated_names(&self, entries: &mut [LogEntry]) {
         // The hash of each rated file, and where its name belongs.
@@ -100,6 +106,11 @@ impl<'a> HistoryReader<'a> {
                     let images = names.images.iter_mut();
                     rated_files
                         .extend(images.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
+                }
+                Effect::Noted(notes) | Effect::Unnoted(notes) => {
+                    let notes = notes.notes.iter_mut();
+                    rated_files
+                        .extend(notes.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
                 }
                 _ => {}
             }

@@ -5,6 +5,7 @@ pub(crate) mod effects;
 pub(crate) mod get_or_set;
 pub(crate) mod history_reader;
 pub(crate) mod log;
+pub(crate) mod notes;
 pub(crate) mod restore;
 pub(crate) mod seen;
 pub(crate) mod trash;

@@ -9,6 +9,7 @@
 mod page;
 
 use crdt::FactId;
+use crdt::note::{Field, NoteStanding};
 use crdt::story::{Scene, SceneAct};
 
 use crate::history::arrivals::fill_arrival_times;
@@ -17,8 +18,9 @@ use crate::prelude::*;
 
 /// Tell why an image is here, or why it is gone
 ///
-/// Who added it and on which device, who rated it, what was made of it, who removed it. If somebody added an image
-/// while another member removed it, it stays; this tells so. The dots are the numbers of /getOrSet.
+/// Who added it and on which device, who rated, captioned or tagged it, what was made of it, who removed it. If
+/// somebody added an image while another member removed it, it stays; of two captions written apart, one counts. This
+/// tells so. The dots are the numbers of /getOrSet.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype why sunset.jpg --json
@@ -49,7 +51,7 @@ pub struct Story {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoryEvent {
-    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`, `purged`, `called-back`.
+    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`, `purged`, `called-back`, `noted`.
     pub kind: String,
     /// Hash of the header of the op that did it, hex.
     pub header: String,
@@ -78,6 +80,17 @@ pub struct StoryEvent {
     pub saw: Vec<Dot>,
     /// For a removal: adds that happened at the same time without being seen, and so stayed.
     pub missed: Vec<Dot>,
+    /// For `noted`: the caption, tag, comment or the like.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<StoryNote>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StoryNote {
+    pub field: Field,
+    pub key: String,
+    pub value: Option<String>,
+    pub standing: NoteStanding,
 }
 
 /// An add or a rating that a removal saw or missed.
@@ -164,6 +177,13 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
         SceneAct::Purged { id, live } => {
             StoryEvent { kind: "purged".into(), dot: Some(dot_of_fact(&id)), live: Some(live), ..event }
         }
+        SceneAct::Noted { id, note, standing } => StoryEvent {
+            kind: "noted".into(),
+            dot: Some(dot_of_fact(&id)),
+            live: Some(standing == NoteStanding::Counts),
+            note: Some(StoryNote { field: note.field, key: note.key, value: note.value, standing }),
+            ..event
+        },
         SceneAct::CalledBack => StoryEvent { kind: "called-back".into(), ..event },
         SceneAct::Unrated { saw } => {
             StoryEvent { kind: "unrated".into(), saw: describe_dots(reader, saw), ..event }

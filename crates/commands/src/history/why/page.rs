@@ -4,9 +4,12 @@
 //! A dot identifies one add or rating. A removal lists the dots that its author `saw`, and so removed, and those that it `missed`
 //! because they were added at the same moment. An event that is `held` has no effect, as its author had no right to it.
 
-use super::{Dot, Story, StoryEvent};
+use crdt::note::NoteStanding;
+
+use super::{Dot, Story, StoryEvent, StoryNote};
 use crate::history::arrivals::time_text;
 use crate::history::effects::short_name;
+use crate::history::notes::{NamedNote, note_text};
 use crate::prelude::*;
 
 impl Show for Story {
@@ -89,6 +92,22 @@ impl Story {
     }
 }
 
+fn noted_text(note: &StoryNote, event: &StoryEvent) -> String {
+    let named = NamedNote {
+        name: String::new(),
+        hash: String::new(),
+        key: note.key.clone(),
+        value: note.value.clone(),
+    };
+    let fate = match note.standing {
+        NoteStanding::Replaced => ", changed since",
+        NoteStanding::Lost => ", but what another wrote meanwhile counts",
+        NoteStanding::Void if event.held.is_none() => ", taken back",
+        NoteStanding::Void | NoteStanding::Counts => "",
+    };
+    note_text(note.field, &named, "it") + fate
+}
+
 /// What somebody did, in words. `shown_name` is the image's name now; if it was added under another one, the text says so.
 fn event_text(event: &StoryEvent, shown_name: &str) -> String {
     let user = shorten(&event.user, USER_NAME_COLUMNS);
@@ -133,6 +152,9 @@ fn event_text(event: &StoryEvent, shown_name: &str) -> String {
                 "{user} rated it {}{change_note}",
                 human::count(event.stars.unwrap_or_default().into(), "star", "stars")
             )
+        }
+        "noted" => {
+            format!("{user} {}", event.note.as_ref().map(|note| noted_text(note, event)).unwrap_or_default())
         }
         "purged" => format!("{user} purged it"),
         "called-back" => format!("{user} called the purge back"),

@@ -1,0 +1,111 @@
+//! Puts notes into words, for `/log`, `/undo` and `/why`: captions, tags, comments, new names, dates and the like.
+
+use crdt::note::{Field, Note};
+
+use super::effects::{names_text, short_name};
+use crate::prelude::*;
+
+/// The notes of one field that a command wrote or took back.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Notes {
+    pub field: Field,
+    pub count: u64,
+    /// The first hundred.
+    pub notes: Vec<NamedNote>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct NamedNote {
+    /// The name of its image; empty for a note about the album.
+    pub name: String,
+    /// The hash of that image. For a cover, of the cover.
+    pub hash: String,
+    /// A tag, or the name under which a renamed image was added.
+    pub key: String,
+    /// `null` if it clears the field, or takes the tag off.
+    pub value: Option<String>,
+}
+
+impl From<Note> for NamedNote {
+    fn from(Note { image, field, key, value, .. }: Note) -> Self {
+        let cover = value.clone().filter(|_| field == Field::Cover);
+        NamedNote {
+            name: String::new(),
+            hash: image.map(|file| file.hex()).or(cover).unwrap_or_default(),
+            key,
+            value,
+        }
+    }
+}
+
+impl Notes {
+    /// `tagged a.jpg and b.jpg: beach`. Values are given where all notes have the same.
+    pub fn text(&self) -> String {
+        let Some(first) = self.notes.first() else { return String::new() };
+        let is_alike = |note: &NamedNote| (&note.key, &note.value) == (&first.key, &first.value);
+        if self.notes.iter().all(is_alike) {
+            let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
+            return note_text(self.field, first, names_text("", &names, self.count).trim_start());
+        }
+        let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
+        format!("{verb} {}", self.counted())
+    }
+
+    /// `took back 3 tags`, `took back the caption of a.jpg`.
+    pub fn taken_back_text(&self) -> String {
+        match &self.notes[..] {
+            [note] if !self.field.is_of_album() => {
+                format!("took back the change to the {} of {}", nouns(self.field).0, short_name(&note.name))
+            }
+            [_] => format!("took back the album's {}", nouns(self.field).0),
+            _ => format!("took back the changes to {}", self.counted()),
+        }
+    }
+
+    fn counted(&self) -> String {
+        let (one, many) = nouns(self.field);
+        human::count(self.count, one, many)
+    }
+}
+
+fn nouns(field: Field) -> (&'static str, &'static str) {
+    match field {
+        Field::Caption => ("caption", "captions"),
+        Field::Tag => ("tag", "tags"),
+        Field::Comment => ("comment", "comments"),
+        Field::Name => ("name", "names"),
+        Field::Taken => ("date", "dates"),
+        Field::Turn => ("turn", "turns"),
+        Field::Stack => ("stack", "stacks"),
+        Field::Description => ("description", "descriptions"),
+        Field::Cover => ("cover", "covers"),
+        Field::Deleted => ("deletion", "deletions"),
+    }
+}
+
+/// What writing a note did, without who did it. `image` stands for its image or images in the sentence.
+pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
+    let key = short_name(&note.key);
+    let value = note.value.as_deref().map(|value| shorten(&value.replace(['\n', '\t'], " "), 60));
+    match (field, value) {
+        (Field::Caption, Some(text)) => format!("captioned {image} \"{text}\""),
+        (Field::Caption, None) => format!("cleared the caption of {image}"),
+        (Field::Tag, Some(_)) => format!("put the tag {key} on {image}"),
+        (Field::Tag, None) => format!("took the tag {key} off {image}"),
+        (Field::Comment, text) => format!("commented on {image}: \"{}\"", text.unwrap_or_default()),
+        (Field::Name, Some(name)) => format!("renamed {key} to {name}"),
+        (Field::Name, None) => format!("gave {key} its first name again"),
+        (Field::Taken, Some(time)) => format!("dated {image} {}", time.replace('T', " ")),
+        (Field::Taken, None) => format!("gave {image} the date of the file again"),
+        (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
+        (Field::Turn, None) => format!("turned {image} back"),
+        (Field::Stack, Some(_)) => format!("stacked {image}"),
+        (Field::Stack, None) => format!("unstacked {image}"),
+        (Field::Description, Some(text)) => format!("described the album: \"{text}\""),
+        (Field::Description, None) => "cleared the album's description".to_owned(),
+        (Field::Cover, Some(_)) => format!("made {image} the cover"),
+        (Field::Cover, None) => "cleared the album's cover".to_owned(),
+        (Field::Deleted, Some(_)) => "deleted the album".to_owned(),
+        (Field::Deleted, None) => "took back the album's deletion".to_owned(),
+    }
+}

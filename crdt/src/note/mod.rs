@@ -1,0 +1,173 @@
+//! *Notes*: what members say about a file or about the album, such as a caption, a tag or a mended date
+//! (docs/internals/protocol.md §22).
+//!
+//! A new note removes no older one, since a contributor may not remove what others wrote. It stands above it instead. So
+//! when a note is undone, the one before shows again. Notes that compete are in one *slot*: the same file, field and key.
+//!
+//! | field | what counts |
+//! |---|---|
+//! | tag | a tag stands unless a note that takes it off had seen it |
+//! | comment | all |
+//! | any other | the last of its slot in the total order |
+
+pub(crate) mod table;
+mod view;
+
+use serde::{Deserialize, Serialize};
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::fact::{Fact, is_camera_time};
+use crate::id::BlobHash;
+use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
+use crate::name::{self, NameError};
+pub use view::{NoteStanding, NoteView};
+
+/// What a note is about. The numbers stand in checkpoints.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Field {
+    /// A text about a file.
+    Caption = 0,
+    /// A keyword of a file, which is the note's key.
+    Tag = 1,
+    /// What a member says about a file. Viewers may write it too.
+    Comment = 2,
+    /// A new name for the entries of a file that were added under the name in the note's key.
+    Name = 3,
+    /// When a photo was taken, `YYYY-MM-DDTHH:MM:SS`.
+    Taken = 4,
+    /// How far a file is shown turned, clockwise: `90`, `180` or `270`.
+    Turn = 5,
+    /// The hash of the file with which this one belongs together.
+    Stack = 6,
+    /// A text about the album.
+    Description = 7,
+    /// The hash of the file that stands for the album.
+    Cover = 8,
+    /// The album is deleted.
+    Deleted = 9,
+}
+
+impl Field {
+    /// All fields, by their numbers.
+    pub const ALL: [Field; 10] = [
+        Field::Caption,
+        Field::Tag,
+        Field::Comment,
+        Field::Name,
+        Field::Taken,
+        Field::Turn,
+        Field::Stack,
+        Field::Description,
+        Field::Cover,
+        Field::Deleted,
+    ];
+
+    /// Whether it is about the album. Only the owner's such notes count.
+    pub fn is_of_album(self) -> bool {
+        self >= Field::Description
+    }
+}
+
+/// The value of a note that puts a tag on, or deletes the album.
+pub const YES: &str = "yes";
+
+/// One statement about a file or the album.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Note {
+    /// The file; `None` for the album.
+    pub image: Option<BlobHash>,
+    /// What it is about.
+    pub field: Field,
+    /// For a tag the tag, for a name the name as added; else empty.
+    pub key: String,
+    /// `None` clears the field, or takes the tag off. Texts must be cleaned before they are shown.
+    pub value: Option<String>,
+    /// Author's clock, ms since 1970.
+    pub at: u64,
+}
+
+impl Note {
+    /// A note about a file, of a field that has no key.
+    pub fn of_file(file: BlobHash, field: Field, value: Option<String>, at: u64) -> Note {
+        Note { image: Some(file), field, key: String::new(), value, at }
+    }
+
+    /// A note about the album.
+    pub fn of_album(field: Field, value: Option<String>, at: u64) -> Note {
+        Note { image: None, field, key: String::new(), value, at }
+    }
+
+    /// Puts a tag on a file, or takes it off.
+    pub fn tag(file: BlobHash, tag: &str, is_on: bool, at: u64) -> Note {
+        let value = is_on.then(|| YES.to_owned());
+        Note { image: Some(file), field: Field::Tag, key: tag.to_owned(), value, at }
+    }
+
+    /// Whether key and value fit the field. A note that does not is kept like any unknown fact, and not shown.
+    pub(crate) fn is_well_formed(&self) -> bool {
+        let fits_key = match self.field {
+            Field::Tag => (1..=TAG_BYTES_MAX).contains(&self.key.len()),
+            Field::Name => !self.key.is_empty(),
+            _ => self.key.is_empty(),
+        };
+        let fits_value = |value: &str| match self.field {
+            Field::Caption | Field::Comment | Field::Description => {
+                (1..=WORDS_BYTES_MAX).contains(&value.len())
+            }
+            Field::Tag | Field::Deleted => value == YES,
+            Field::Name => name::image_name(value).is_ok_and(|name| name == value),
+            Field::Taken => is_camera_time(value),
+            Field::Turn => matches!(value, "90" | "180" | "270"),
+            Field::Stack | Field::Cover => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
+        };
+        self.image.is_none() == self.field.is_of_album()
+            && fits_key
+            && self.value.as_deref().map_or(self.field != Field::Comment, fits_value)
+    }
+}
+
+impl From<Note> for Fact {
+    fn from(note: Note) -> Fact {
+        Fact::Note(note)
+    }
+}
+
+/// A caption, a comment or a description in normal form: NFC, lines that end in LF, no white space around it.
+pub fn words(text: &str) -> Result<String, NameError> {
+    let text = text.trim().replace("\r\n", "\n").replace('\r', "\n");
+    let words = normal_form(&text, WORDS_BYTES_MAX, &['\n', '\t'])?;
+    // In JSON these take two bytes, and a whole fact has to stay within its limit.
+    let escaped = words.bytes().filter(|byte| matches!(byte, b'"' | b'\\' | b'\n' | b'\t')).count();
+    let limit = (FACT_BYTES_MAX - NOTE_FRAME_BYTES).saturating_sub(escaped).min(WORDS_BYTES_MAX);
+    crate::fail_if(words.len() > limit, NameError::TooLong { bytes: words.len(), limit })?;
+    Ok(words)
+}
+
+/// More than the JSON of a note takes besides its value.
+const NOTE_FRAME_BYTES: usize = 160;
+
+/// A tag in normal form: NFC, with single spaces between its words.
+pub fn tag(text: &str) -> Result<String, NameError> {
+    normal_form(&text.split_whitespace().collect::<Vec<_>>().join(" "), TAG_BYTES_MAX, &[])
+}
+
+/// Whether two tags differ at most in letter case.
+pub fn is_same_tag(one: &str, other: &str) -> bool {
+    match one.is_ascii() && other.is_ascii() {
+        true => one.eq_ignore_ascii_case(other),
+        false => one.to_lowercase() == other.to_lowercase(),
+    }
+}
+
+fn normal_form(text: &str, limit: usize, allowed_controls: &[char]) -> Result<String, NameError> {
+    // The normal form is never 4 times shorter.
+    crate::fail_if(text.len() > limit * 4, NameError::TooLong { bytes: text.len(), limit })?;
+    let text: String = text.nfc().collect();
+    crate::fail_if(text.is_empty(), NameError::Empty)?;
+    crate::fail_if(text.len() > limit, NameError::TooLong { bytes: text.len(), limit })?;
+    match text.chars().find(|c| c.is_control() && !allowed_controls.contains(c)) {
+        Some(control) => Err(NameError::Character(control)),
+        None => Ok(text),
+    }
+}

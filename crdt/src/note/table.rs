@@ -1,0 +1,78 @@
+//! The live notes of an album in one sorted index: by file, field and key, and within such a slot the newest first.
+
+use std::cmp::Ordering;
+
+use super::Field;
+use crate::graph::{FactPosition, Graph};
+use crate::id::BlobHash;
+use crate::index::{Index, key_prefix};
+use crate::packed::NoteKeys;
+
+/// Stands for the album where notes are sorted by their files.
+pub(crate) const THE_ALBUM: BlobHash = BlobHash([0; 32]);
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct NoteTable {
+    pub(crate) index: Index,
+}
+
+impl NoteTable {
+    pub(crate) fn insert(&mut self, graph: &Graph, note: FactPosition) {
+        if is_honoured(graph, note) {
+            let prefix = key_prefix(&note_keys(graph, note).file.0);
+            self.index.insert(prefix, note, |other| compare(graph, other, note));
+        }
+    }
+
+    pub(crate) fn remove(&mut self, graph: &Graph, note: FactPosition) {
+        self.index.remove(key_prefix(&note_keys(graph, note).file.0), |other| compare(graph, other, note));
+    }
+
+    /// The notes of one field of a file, from the slot of `key` on.
+    pub(crate) fn starting_at<'a>(
+        &'a self,
+        graph: &'a Graph,
+        file: BlobHash,
+        field: Field,
+        key: &str,
+    ) -> impl Iterator<Item = (FactPosition, NoteKeys<'a>)> + use<'a> {
+        let order = |other| note_keys(graph, other).slot().cmp(&(file, field, key)).then(Ordering::Greater);
+        let prefix = key_prefix(&file.0);
+        // Most files have no note, which the prefixes tell without a look at any fact.
+        let notes = self.index.range_of_prefix(prefix, &order).map(|note| (note, note_keys(graph, note)));
+        notes.take_while(move |(_, keys)| (keys.file, keys.field) == (file, field))
+    }
+
+    /// The value of the newest note of a slot.
+    pub(crate) fn value<'a>(
+        &'a self,
+        graph: &'a Graph,
+        file: BlobHash,
+        field: Field,
+        key: &str,
+    ) -> Option<&'a str> {
+        if self.index.len() == 0 {
+            return None;
+        }
+        self.starting_at(graph, file, field, key).next().filter(|(_, keys)| keys.key == key)?.1.value
+    }
+}
+
+/// Older programs let any contributor write a fact that they do not know. So whose notes about the album count is not a
+/// matter of rights, but decided here.
+pub(crate) fn is_honoured(graph: &Graph, note: FactPosition) -> bool {
+    let genesis = 0;
+    !note_keys(graph, note).field.is_of_album() || graph.user_of(note.op) == graph.user_of(genesis)
+}
+
+/// The order of the index.
+pub(crate) fn compare(graph: &Graph, note: FactPosition, other: FactPosition) -> Ordering {
+    let by_slot = note_keys(graph, note).slot().cmp(&note_keys(graph, other).slot());
+    by_slot.then_with(|| graph.order(other).cmp(&graph.order(note)))
+}
+
+/// Any fact but a note would give empty keys.
+pub(crate) fn note_keys(graph: &Graph, note: FactPosition) -> NoteKeys<'_> {
+    let keys = graph.packed(note).note_keys();
+    keys.unwrap_or(NoteKeys { file: THE_ALBUM, field: Field::Caption, key: "", value: None })
+}

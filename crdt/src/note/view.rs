@@ -1,0 +1,148 @@
+//! What the notes of an album amount to. New names and mended dates need no call of their own: an [`crate::ImageView`] has
+//! them. The texts are as their authors wrote them, and must be cleaned before they are shown.
+
+use serde::{Deserialize, Serialize};
+
+use super::table::{THE_ALBUM, is_honoured, note_keys};
+use super::{Field, Note};
+use crate::album::{Album, FactId};
+use crate::fact::Fact;
+use crate::graph::FactPosition;
+use crate::id::{BlobHash, UserId};
+
+/// How many notes of a slot are weighed against each other, the newest first. Honest members need one for each who wrote
+/// apart from the others; the limit keeps a cheat from making lists slow.
+const RIVALS_MAX: usize = 64;
+
+/// A live note with its author.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NoteView {
+    /// Its identity.
+    pub id: FactId,
+    /// Who wrote it.
+    pub user: UserId,
+    /// What it says.
+    pub note: Note,
+}
+
+/// What has become of a note.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum NoteStanding {
+    /// It is what people see.
+    Counts,
+    /// Somebody who had seen it wrote another.
+    Replaced,
+    /// Another, which was written without knowing of it, counts instead.
+    Lost,
+    /// It was removed, or its author lacked the right.
+    Void,
+}
+
+impl Album {
+    /// The value of a field of a file that has one value and no key.
+    pub fn noted(&self, file: &BlobHash, field: Field) -> Option<&str> {
+        self.live.notes.value(&self.graph, *file, field, "")
+    }
+
+    /// A file's caption.
+    pub fn caption(&self, file: &BlobHash) -> Option<&str> {
+        self.noted(file, Field::Caption)
+    }
+
+    /// By how many degrees a file is shown turned, clockwise: 0, 90, 180 or 270.
+    pub fn turn(&self, file: &BlobHash) -> u16 {
+        self.noted(file, Field::Turn).and_then(|degrees| degrees.parse().ok()).unwrap_or(0)
+    }
+
+    /// A file's tags, sorted by their bytes.
+    pub fn tags(&self, file: &BlobHash) -> impl Iterator<Item = &str> + use<'_> {
+        let mut notes = self.live.notes.starting_at(&self.graph, *file, Field::Tag, "").peekable();
+        std::iter::from_fn(move || {
+            loop {
+                let (newest, keys) = notes.next()?;
+                let mut older = std::iter::from_fn(|| notes.next_if(|(_, other)| other.key == keys.key));
+                let is_on = keys.value.is_some()
+                    || self
+                        .has_unseen_tag(std::iter::once(newest).chain(older.by_ref().map(|(note, _)| note)));
+                older.for_each(drop);
+                if is_on {
+                    return Some(keys.key);
+                }
+            }
+        })
+    }
+
+    /// A file's comments, the oldest first, in the same order on all devices.
+    pub fn comments(&self, file: &BlobHash) -> Vec<NoteView> {
+        let notes = self.live.notes.starting_at(&self.graph, *file, Field::Comment, "");
+        let view = |(fact, _)| match self.graph.read_fact(fact) {
+            Fact::Note(note) => Some(NoteView { id: self.fact_id(fact), user: self.user_of(fact), note }),
+            _ => None,
+        };
+        let mut comments: Vec<NoteView> = notes.filter_map(view).collect();
+        comments.reverse();
+        comments
+    }
+
+    /// The album's description.
+    pub fn description(&self) -> Option<&str> {
+        self.noted(&THE_ALBUM, Field::Description)
+    }
+
+    /// The file that the owner chose as the album's cover, while it is in the album.
+    pub fn cover(&self) -> Option<BlobHash> {
+        let file = BlobHash::from_hex(self.noted(&THE_ALBUM, Field::Cover)?)?;
+        self.live.images.has_file(&self.graph, &file).then_some(file)
+    }
+
+    /// Whether the owner has deleted the album.
+    pub fn is_deleted(&self) -> bool {
+        self.noted(&THE_ALBUM, Field::Deleted).is_some()
+    }
+
+    /// Whether one of these notes of a slot, the newest first, puts the tag on and was seen by none that takes it off.
+    fn has_unseen_tag(&self, slot: impl Iterator<Item = FactPosition>) -> bool {
+        let mut removals = Vec::new();
+        for note in slot.take(RIVALS_MAX) {
+            match note_keys(&self.graph, note).value {
+                None => removals.push(note),
+                Some(_) if removals.iter().any(|removal| self.follows(*removal, note)) => {}
+                Some(_) => return true,
+            }
+        }
+        false
+    }
+
+    /// Whether the author of a note knew of another.
+    fn follows(&self, later: FactPosition, earlier: FactPosition) -> bool {
+        (later.op == earlier.op && later.index > earlier.index) || self.graph.sees(later.op, earlier.op)
+    }
+
+    /// The live notes that compete with this one, the newest first. It is among them if it is live.
+    pub(crate) fn slot_of(&self, note: FactPosition) -> impl Iterator<Item = FactPosition> + '_ {
+        let keys = note_keys(&self.graph, note);
+        let notes = self.live.notes.starting_at(&self.graph, keys.file, keys.field, keys.key);
+        notes.take_while(move |(_, other)| other.key == keys.key).map(|(other, _)| other)
+    }
+
+    pub(crate) fn note_standing(&self, note: FactPosition) -> NoteStanding {
+        let keys = note_keys(&self.graph, note);
+        if !self.is_live(note) || !is_honoured(&self.graph, note) {
+            return NoteStanding::Void;
+        }
+        if keys.field == Field::Comment {
+            return NoteStanding::Counts;
+        }
+        if self.slot_of(note).take(RIVALS_MAX).any(|other| self.follows(other, note)) {
+            return NoteStanding::Replaced;
+        }
+        let counts = match keys.field {
+            Field::Tag => self.has_unseen_tag(self.slot_of(note)) == keys.value.is_some(),
+            _ => {
+                self.slot_of(note).next().is_some_and(|last| note_keys(&self.graph, last).value == keys.value)
+            }
+        };
+        if counts { NoteStanding::Counts } else { NoteStanding::Lost }
+    }
+}
