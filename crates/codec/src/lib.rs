@@ -64,6 +64,7 @@ pub use encode::{
     encode_version, encode_version_by,
 };
 pub use error::CodecError;
+pub use exif::Camera;
 pub use location::{Stripped, strip_location, without_location};
 pub use media::{Media, file_name_endings, refused_media_name};
 pub use moment::Moment;

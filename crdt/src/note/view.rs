@@ -85,6 +85,13 @@ impl Album {
         comments
     }
 
+    /// A received note, live or not. `None` for other facts, and for a note about the album that is not the owner's.
+    pub fn note(&self, id: &FactId) -> Option<Note> {
+        let is_note = |fact: &FactPosition| self.graph.packed(*fact).note_keys().is_some();
+        let note = self.find_fact(id).filter(|fact| is_note(fact) && is_honoured(&self.graph, *fact))?;
+        if let Fact::Note(note) = self.graph.read_fact(note) { Some(note) } else { None }
+    }
+
     /// The album's description.
     pub fn description(&self) -> Option<&str> {
         self.noted(&THE_ALBUM, Field::Description)

@@ -10,10 +10,13 @@
 //! The file may be hostile, so every position is checked before it is followed. On top of this, `fields` reads orientation and
 //! date, `patch` adapts a block for a filtered picture, and [`crate::location`] removes where a photo was taken.
 
+mod camera;
 mod fields;
 mod patch;
 
 use std::ops::Range;
+
+pub use camera::Camera;
 
 // Tags: the numbers by which entries are known.
 const ORIENTATION: u16 = 0x0112;
