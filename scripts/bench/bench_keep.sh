@@ -2,7 +2,7 @@
 # Measures homes that keep less than everything. CALOTYPE is the program; it needs namespaces.
 #
 #   bench_keep.sh small [PHOTOS]   an album of 2 GB (680 photos) on a disk of 200 MB, with a limit of 150 MB
-#   bench_keep.sh lists [IMAGES]   /storage and /holders with 100,000 images that two machines have
+#   bench_keep.sh lists [IMAGES]   /storage, /holders, --taken and --tag with 100,000 images that two machines have
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=/dev/null
@@ -69,6 +69,17 @@ END
   does bob sync --timeout 20min
   held "storage: $(best_ms storage) ms"
   held "holders --limit 40: $(best_ms holders --limit 40) ms"
+  does alice set-date '*' --to 2024-07-14
+  does alice caption '*' "A caption of the usual length, for each"
+  does alice tag beach '*'
+  does alice tag rome '1*'
+  does bob sync --timeout 20min
+  local flags
+  for flags in "--taken 2024" "--taken none" "--tag beach" "--tag rome" "--taken 2024-07 --tag rome"; do
+    # shellcheck disable=SC2086 # several words
+    held "get-images $flags --limit 40: $(best_ms get-images $flags --limit 40) ms"
+  done
+  held "timeline: $(best_ms timeline) ms; tags: $(best_ms tags) ms"
 }
 
 case "${1:-}" in

@@ -32,6 +32,27 @@ meet() {
   [ "$("$1" digest "$2")" = "$("$3" digest "$4")" ] || fail "their digests differ"
 }
 
+# notes USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+notes() {
+  new does "$1" caption blue.bmp "The sea"
+  new does "$1" tag beach '*.bmp' '*.jpg'
+  new does "$1" untag beach blue.bmp
+  new does "$1" set-date blue.bmp --to 1974-08-17
+  new does "$1" turn blue.bmp 90
+  new does "$1" undo
+  new does "$1" rename-image blue.bmp sea
+  # The guest may be a viewer for this.
+  [ "$1" = "$owner" ] || { old does "$2" set-role "$1" viewer && meet new "$1" old "$2"; }
+  new does "$1" comment sea.bmp "Who took this?"
+  new does "$1" comment sea.bmp "Never mind"
+  new does "$1" undo
+  old does "$2" rate-image blue.bmp 3
+  meet new "$1" old "$2"
+  old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
+  new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
+  held "with captions, tags, comments, dates, turns and names the digests are equal"
+}
+
 # share OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST
 share() {
   local a="$1" owner="$2" b="$3" guest="$4"
@@ -69,6 +90,7 @@ share() {
     grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "a new filter is doubted: $(cat "$WORLD/answer.json")"
     held "the old program keeps a version with another background, and does not call it false"
   fi
+  if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   down "$owner"
   down "$guest"
   down central

@@ -13,7 +13,7 @@ pub use node::reach::Network;
 pub use node::refused::RefusedFrom;
 pub use node::traffic_counters::Published;
 pub use node::version_audit::VersionCounts;
-pub use node::view::{ImageEntry, Rating};
+pub use node::view::{CommentEntry, ImageEntry, Rating};
 
 // The requests and replies of all commands (those of a new command too, once `registry/mod.rs` lists it), and the parts
 // that several of them share.
@@ -21,8 +21,11 @@ pub use crate::account::Session;
 pub use crate::account::new_device::RecoveredAccount;
 pub use crate::account::returning::AlbumSearch;
 pub use crate::albums::entering::EnteredAlbum;
+pub use crate::dates::typed::TakenChoice;
 pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
+pub use crate::history::notes::{NamedNote, Notes};
 pub use crate::image_choice::ImageChoice;
+pub use crate::notes::writing::NotedImages;
 pub use crate::people::membership::{GivenRole, Membership};
 pub use crate::registry::types::*;
 pub use crate::registry::{Reply, Request};

@@ -25,12 +25,14 @@ pub mod backup;
 mod cli;
 mod command;
 pub mod control;
+mod dates;
 mod editing;
 pub mod edits;
 mod history;
 pub mod host;
 mod images;
 mod keep;
+mod notes;
 mod people;
 mod prelude;
 mod progress;
@@ -50,6 +52,7 @@ use account::{
 use albums::{create_album, enter_album, leave_album, list};
 pub use cli::{bare, command_line, names, paths, usage};
 use cli::{check, door_task, parse, when};
+use dates::{set_date, timeline};
 pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
 use history::{get_or_set, log, restore, seen, trash, undo, why};
@@ -59,6 +62,7 @@ use images::{
     show, watch_folder,
 };
 use keep::{borrow, free_space, holders, pin, storage, unpin};
+use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};
 use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
 use purge::{empty_trash, expiry, purge_images, purges};
 use system::{

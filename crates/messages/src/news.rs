@@ -102,6 +102,18 @@ pub enum News {
     },
     /// Somebody rated an image, or took their rating back (`stars` is `null`).
     Rated { name: String, hash: String, author: String, by: String, stars: Option<u8>, mean: Option<f64> },
+    /// Somebody wrote `count` captions, tags, comments or the like, which `field` says, or took them back. The other fields
+    /// are those of the first.
+    Noted {
+        by: String,
+        field: String,
+        count: u64,
+        name: String,
+        hash: String,
+        key: String,
+        value: Option<String>,
+        taken_back: bool,
+    },
     /// Somebody became a member.
     MemberAdded { user: String, role: String, by: String },
     /// A member's role changed. `mine` says whether that member is this home's user.

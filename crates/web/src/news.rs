@@ -81,6 +81,7 @@ fn changes_page(notice: &Notice) -> bool {
             | News::ImageRemoved { .. }
             | News::BytesReady { .. }
             | News::Rated { .. }
+            | News::Noted { .. }
             | News::MemberAdded { .. }
             | News::MemberRemoved { .. }
             | News::RoleChanged { .. }

@@ -13,6 +13,7 @@ mod heal;
 mod history;
 mod imaging;
 mod many;
+mod notes;
 mod open;
 mod purging;
 pub mod read_back;

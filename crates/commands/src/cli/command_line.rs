@@ -34,11 +34,37 @@ pub fn read(line: &str) -> Result<TypedLine> {
     if let Some(text) = command.strip_prefix("say ").map(str::trim).filter(|text| !text.starts_with('-')) {
         return Ok(TypedLine::Command(vec!["say".to_owned(), "--".to_owned(), text.to_owned()]));
     }
-    let words = split(command)?;
+    let words = split_before_text(command).map_or_else(|| split(command), Ok)?;
     match words.first() {
         Some(name) if !name.is_empty() => Ok(TypedLine::Command(words)),
         _ => Err(Failure::new(Code::Usage, "a slash needs a command", "/help lists them")),
     }
+}
+
+/// `/caption NAME TEXT` and `/comment NAME TEXT` take their text as it is too, unless the line has flags, or ends in a quoted text
+/// that follows nothing but names.
+fn split_before_text(command: &str) -> Option<Vec<String>> {
+    let is_for_text = matches!(command.split_whitespace().next()?, "caption" | "comment");
+    let is_flag =
+        |word: &str| word.strip_prefix("--").is_some_and(|name| name.starts_with(char::is_alphabetic));
+    if !is_for_text || command.split_whitespace().any(is_flag) {
+        return None;
+    }
+    let is_name = |word: &String| word.contains(['.', '*', '?']) && !word.ends_with(['.', '?']);
+    let mut words = match split(command).as_deref() {
+        Ok([name, image, images @ .., text])
+            if command.ends_with(['"', '\'']) && images.iter().all(is_name) =>
+        {
+            [name, image].into_iter().chain(images).chain([text]).cloned().collect()
+        }
+        _ => command.match_indices(' ').find_map(|(space, _)| {
+            let (start, text) = command.split_at(space);
+            let start = split(start).ok().filter(|words| words.len() == 2 && !start.ends_with('\\'))?;
+            Some([start, vec![text.trim().to_owned()]].concat())
+        })?,
+    };
+    words.insert(1, "--".to_owned());
+    Some(words)
 }
 
 /// Removes what is invisible at both ends of a line: white space, a byte-order mark, and other marks without width that
@@ -109,6 +135,19 @@ pub fn command_for_dropped_files(line: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_caption_keeps_its_apostrophes_and_quotes() {
+        let check = |line: &str, words: &[&str]| {
+            assert_eq!(read(line), Ok(TypedLine::Command(words.iter().map(ToString::to_string).collect())));
+        };
+        check("/caption a.jpg Anna's and Bob's", &["caption", "--", "a.jpg", "Anna's and Bob's"]);
+        check("/comment 'a b.jpg' he said \"hi\"", &["comment", "--", "a b.jpg", "he said \"hi\""]);
+        check("/caption a\\ b.jpg -5 degrees -- cold", &["caption", "--", "a b.jpg", "-5 degrees -- cold"]);
+        check("/caption a.jpg b.jpg \"two of them\"", &["caption", "--", "a.jpg", "b.jpg", "two of them"]);
+        check("/caption a.jpg --clear", &["caption", "a.jpg", "--clear"]);
+        check("/caption a.jpg", &["caption", "a.jpg"]);
+    }
 
     #[test]
     fn words_are_cut_as_in_a_shell() {

@@ -43,21 +43,24 @@ impl Notes {
     pub fn text(&self) -> String {
         let Some(first) = self.notes.first() else { return String::new() };
         let is_alike = |note: &NamedNote| (&note.key, &note.value) == (&first.key, &first.value);
-        if self.notes.iter().all(is_alike) {
+        // News has only the first of many.
+        let is_told = self.notes.len() > 1 || self.count == 1;
+        if is_told && self.notes.iter().all(is_alike) {
             let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
             return note_text(self.field, first, names_text("", &names, self.count).trim_start());
         }
         let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
-        format!("{verb} {}", self.counted())
+        let example = note_text(self.field, first, &short_name(&first.name));
+        format!("{verb} {}: {example}, and so on", self.counted())
     }
 
     /// `took back 3 tags`, `took back the caption of a.jpg`.
     pub fn taken_back_text(&self) -> String {
         match &self.notes[..] {
-            [note] if !self.field.is_of_album() => {
+            [note] if self.count == 1 && !self.field.is_of_album() => {
                 format!("took back the change to the {} of {}", nouns(self.field).0, short_name(&note.name))
             }
-            [_] => format!("took back the album's {}", nouns(self.field).0),
+            [_] if self.count == 1 => format!("took back the album's {}", nouns(self.field).0),
             _ => format!("took back the changes to {}", self.counted()),
         }
     }
@@ -93,7 +96,9 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         (Field::Tag, Some(_)) => format!("put the tag {key} on {image}"),
         (Field::Tag, None) => format!("took the tag {key} off {image}"),
         (Field::Comment, text) => format!("commented on {image}: \"{}\"", text.unwrap_or_default()),
-        (Field::Name, Some(name)) => format!("renamed {key} to {name}"),
+        (Field::Name, Some(name)) => {
+            format!("renamed {} to {name}", if image == name { &key } else { image })
+        }
         (Field::Name, None) => format!("gave {key} its first name again"),
         (Field::Taken, Some(time)) => format!("dated {image} {}", time.replace('T', " ")),
         (Field::Taken, None) => format!("gave {image} the date of the file again"),

@@ -24,6 +24,8 @@ pub struct MissedChanges {
     pub removed_by: Vec<String>,
     pub ratings: u64,
     pub chat: u64,
+    #[serde(default)]
+    pub comments: u64,
     /// Who was let in.
     pub members: Vec<String>,
 }
@@ -59,6 +61,7 @@ fn changes_since(node: &Node, album: &crdt::Album, seen_op_count: u64) -> Missed
             }
             Fact::Rating { .. } => changes.ratings += 1,
             Fact::Chat { .. } => changes.chat += 1,
+            Fact::Note(note) if note.field == crdt::note::Field::Comment => changes.comments += 1,
             Fact::Grant { user, .. } if Some(user) != me => changes.members.push(node.name_of(&user)),
             _ => {}
         }
@@ -94,6 +97,7 @@ impl Show for MissedChanges {
             added.map(|images| images + &authors_text(&self.images_by)),
             removed.map(|images| format!("{images} removed{}", authors_text(&self.removed_by))),
             count_text(self.ratings, "rating", "ratings"),
+            count_text(self.comments, "comment", "comments"),
             count_text(self.chat, "chat line", "chat lines"),
             match self.members.len() {
                 0 => None,

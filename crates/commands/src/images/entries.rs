@@ -1,6 +1,18 @@
 //! Texts about images in lists: their rating, what is special about them, and which part of a list is shown.
 
+use terminal::table::Cell;
+
 use crate::prelude::*;
+
+/// The first row of a table, which says what its columns are.
+pub fn heads(paint: Paint, cells: impl IntoIterator<Item = Cell>) -> Vec<Cell> {
+    cells.into_iter().map(|cell| cell.paint(|t| paint.dim(t))).collect()
+}
+
+/// The day on which an image was taken, or `-`.
+pub fn day_text(taken: Option<&str>) -> &str {
+    taken.map_or("-", |taken| taken.get(..10).unwrap_or(taken))
+}
 
 /// The mean and the number of ratings: `4.50 (2)`, or `-` if nobody has rated the image.
 pub fn rating_text(rating: &Rating) -> String {
@@ -40,7 +52,7 @@ impl ListPart<'_> {
         }
         if total == 0 {
             let note = format!("none of {} in {album} matches\n", human::count(in_album, "image", "images"));
-            let next = "/getImages shows all; --name has to match the whole name, as in --name '*set*'";
+            let next = "/getImages shows all, /tags the tags; --name has to match the whole name, as in --name '*set*'";
             return (note, Some(next.to_owned()));
         }
         let next_offset = offset.saturating_add(shown_count);
@@ -70,6 +82,9 @@ pub fn remarks(image: &ImageEntry) -> String {
         Some(true) => remarks.push("verified".to_owned()),
         Some(false) => remarks.push("NOT what its recipe gives".to_owned()),
         None => {}
+    }
+    if image.turn > 0 {
+        remarks.push(format!("turned {}°", image.turn));
     }
     if image.damaged {
         remarks.push("damaged".to_owned());

@@ -1,10 +1,10 @@
 //! `get-images`: lists the images of an album with their ratings.
 
-use crate::images::entries::{ListPart, hold_note, rating_text, remarks};
+use crate::images::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
 use crate::prelude::*;
 use crate::select::SelectFlags;
 
-/// List the images with their average rating
+/// List the images with their day and average rating
 ///
 /// Oldest first. If two images have the same name, the second one shows as NAME~1a2b3c. At the prompt you see a page at
 /// a time: /more shows the next one.
@@ -17,7 +17,7 @@ use crate::select::SelectFlags;
 #[command(after_help = "Example:
   calotype get-images --album trip
   calotype get-images --sort rating --min-rating 4 --limit 20
-  /getImages
+  /getImages --taken 2024-07..2024-08 --tag beach
   /getImages --by bob --name 'IMG*' --since 2026-01-01")]
 pub struct GetImages {
     #[arg(skip)]
@@ -90,13 +90,20 @@ impl Show for Images {
 /// A table of images with their ratings.
 pub fn image_table<'a>(images: impl IntoIterator<Item = &'a ImageEntry>, paint: Paint) -> String {
     let row = |image: &ImageEntry| {
+        let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
+        let remarks: Vec<String> = caption.chain(Some(remarks(image)).filter(|it| !it.is_empty())).collect();
         vec![
             left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
             left(rating_text(&image.rating)).paint(|t| paint.good(t)),
             right(human::bytes(image.size)),
             left(shorten(&image.author, USER_NAME_COLUMNS)).paint(|t| paint.dim(t)),
-            left(remarks(image)).paint(|t| paint.dim(t)),
+            left(day_text(image.taken.as_deref())),
+            left(remarks.join(", ")).paint(|t| paint.dim(t)),
         ]
     };
-    lay_out_rows("", &images.into_iter().map(row).collect::<Vec<_>>())
+    let mut rows: Vec<_> = images.into_iter().map(row).collect();
+    if !rows.is_empty() {
+        rows.insert(0, heads(paint, [left("name"), left("stars"), right("size"), left("by"), left("taken")]));
+    }
+    lay_out_rows("", &rows)
 }

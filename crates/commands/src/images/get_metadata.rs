@@ -1,5 +1,7 @@
 //! `get-metadata`: shows members and images with everything that is known about them.
 
+use node::view::describe;
+
 use crate::images::entries::{ListPart, hold_note, rating_text, remarks};
 use crate::prelude::*;
 use crate::select::SelectFlags;
@@ -9,8 +11,8 @@ const LINES_PER_IMAGE: usize = 6;
 
 /// Show the members, and all that is known about each image
 ///
-/// Size, kind, who added it and when, when it was taken, rating, and what a version was made of. /help getImages
-/// explains the flags that select images.
+/// Size, kind, who added it and when, when it was taken, rating, caption, tags, comments, and what a version was made of.
+/// /help getImages explains the flags that select images.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype get-metadata --json
@@ -70,6 +72,8 @@ impl Command for GetMetadata {
         let read_metadata = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let mut selected = self.select.find(node, album)?;
+            let mut images = selected.take_entries(node, album);
+            images.iter_mut().for_each(|image| describe(node, album, image));
             let me = node.user();
             let members = album.members().filter(|member| member.role > Role::None);
             let members = members.map(|member| MemberEntry {
@@ -83,7 +87,7 @@ impl Command for GetMetadata {
                 album_id: album.id().hex(),
                 owner: owner.unwrap_or_default(),
                 members: members.collect(),
-                images: selected.take_entries(node, album),
+                images,
                 total: selected.total,
                 offset: selected.offset,
                 in_album: album.image_count() as u64,
@@ -143,6 +147,13 @@ fn image_block(image: &ImageEntry, paint: Paint) -> String {
     let mut lines = vec![properties.join("  "), format!("added by {author} {added}")];
     if let Some(taken) = &image.taken {
         lines.push(format!("taken {}", shorten(&taken.replacen('T', " ", 1), 30)));
+    }
+    lines.extend(image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 200))));
+    if let Some(tags @ [_, ..]) = image.tags.as_deref() {
+        lines.push(format!("tags {}", human::list_names(tags, 10)));
+    }
+    if let Some(comments @ [_, ..]) = image.comments.as_deref() {
+        lines.push(human::count(comments.len() as u64, "comment", "comments"));
     }
     lines.extend(Some(remarks(image)).filter(|remarks| !remarks.is_empty()));
     lines.push(format!("blake3 {}", clean(&image.hash)));

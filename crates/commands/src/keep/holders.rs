@@ -3,7 +3,7 @@
 use engine::KnownHolder;
 
 use crate::image_choice::ImageChoice;
-use crate::images::entries::ListPart;
+use crate::images::entries::{ListPart, heads};
 use crate::prelude::*;
 use crate::select::SelectFlags;
 
@@ -187,6 +187,9 @@ impl Show for HolderList {
         let shown_count = self.images.len() as u64;
         let (notes, next) =
             ListPart { album: &self.album, shown_count, offset, total, in_album }.note_and_next();
-        Page { out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()), notes, next }
+        let head =
+            (!self.images.is_empty()).then(|| heads(paint, [left("name"), left("copies"), left("where")]));
+        let rows: Vec<_> = head.into_iter().chain(self.images.iter().map(row)).collect();
+        Page { out: lay_out_rows("", &rows), notes, next }
     }
 }

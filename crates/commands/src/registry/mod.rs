@@ -59,7 +59,7 @@ use crate::{Context, DoorTask};
 // The help lists the commands in this order.
 commands! {
     // Replies that several commands give.
-    several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership);
+    several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership) Noted(NotedImages);
 
     // The account and its devices.
     register: typed Register(Register) asks Register;
@@ -99,6 +99,19 @@ commands! {
     open: typed Open(Locate) asks Locate;
     save: typed Save(Arguments) asks Save asks SaveImages answers Saved(SavedFile);
     export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
+
+    // Dates, words and order.
+    info: in_album Info asks Info answers Info(Box<ImageInfo>);
+    timeline: in_album Timeline asks Timeline answers Timeline(ImageCounts);
+    set_date: in_album SetDate changes SetDate;
+    caption: in_album Caption changes Caption;
+    tag: in_album Tag changes Tag;
+    untag: in_album Untag changes Untag;
+    tags: in_album Tags asks Tags answers Tags(TagList);
+    comment: in_album Comment changes Comment;
+    comments: in_album Comments asks Comments answers Comments(CommentList);
+    rename_image: typed RenameImage(Arguments) changes RenameImage;
+    turn: typed Turn(Arguments) changes Turn;
 
     // The history of an album.
     undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);

@@ -24,6 +24,7 @@ pub enum NameKind {
     Gone,
     Album,
     Member,
+    Tag,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,6 +50,7 @@ impl Names {
             NameKind::Image => album()?.images().map(|image| image.name).collect(),
             NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),
+            NameKind::Tag => crate::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect(),
             NameKind::Member => album()?.members().map(|member| node.name_of(&member.user)).collect(),
         };
         Ok(names.into_iter().filter(begins_as_typed).collect())

@@ -5,7 +5,7 @@
 use terminal::as_argument;
 
 use super::{clean, human, shorten};
-use crate::api::{News, Notice};
+use crate::api::{NamedNote, News, Notes, Notice};
 use crate::ui::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
 /// Width to which names and recipes are cut, in columns.
@@ -55,6 +55,18 @@ pub fn text(notice: &Notice) -> String {
                 }
                 None => format!("{} took back the rating of {}{mean}", short(by), short(image)),
             }
+        }
+        News::Noted { by, field, count, name, hash, key, value, taken_back } => {
+            let first =
+                NamedNote { name: name.clone(), hash: hash.clone(), key: key.clone(), value: value.clone() };
+            let did = match serde_json::from_value(field.as_str().into()) {
+                Ok(field) if *taken_back => {
+                    Notes { field, count: *count, notes: vec![first] }.taken_back_text()
+                }
+                Ok(field) => Notes { field, count: *count, notes: vec![first] }.text(),
+                Err(_) => "changed something".to_owned(),
+            };
+            format!("{} in {album}: {did}", short(by))
         }
         News::MemberAdded { user, role, by } => {
             format!("{} let {} into {album} as {}", short(by), short(user), short(role))

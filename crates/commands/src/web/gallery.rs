@@ -132,27 +132,31 @@ impl Command for Details {
         let read_details = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
-            let entry_of = |view: &ImageView| node.image_entry(album, view);
-            let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
-            let source = source_of(&view).and_then(|source| album.images_of_blob(&source).into_iter().next());
-            let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
-            let mut versions: Vec<ImageView> = album.images().filter(is_version_of_this).collect();
-            // The oldest first: by Lamport time, and then by id, so that every device has the same order.
-            versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
-            versions.truncate(VERSIONS_MAX);
-            let votes = album.ratings(&view.image.hash);
-            let mut ratings: Vec<UserRating> =
-                votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
-            ratings.sort_by(|a, b| a.user.cmp(&b.user));
-            Ok(Reply::Details(Box::new(ImageDetails {
-                album: album.name().to_owned(),
-                image: entry_of(&view),
-                source: source.as_ref().map(entry_of),
-                versions: versions.iter().map(entry_of).collect(),
-                ratings,
-            })))
+            Ok(Reply::Details(Box::new(details_of(node, album, &view))))
         };
         node.with(read_details).await?
+    }
+}
+
+pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageDetails {
+    let entry_of = |view: &ImageView| node.image_entry(album, view);
+    let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
+    let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
+    let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
+    let mut versions: Vec<ImageView> = album.images().filter(is_version_of_this).collect();
+    // The oldest first: by Lamport time, and then by id, so that every device has the same order.
+    versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
+    versions.truncate(VERSIONS_MAX);
+    let votes = album.ratings(&view.image.hash);
+    let mut ratings: Vec<UserRating> =
+        votes.map(|(user, stars)| UserRating { user: node.name_of(&user), stars }).collect();
+    ratings.sort_by(|a, b| a.user.cmp(&b.user));
+    ImageDetails {
+        album: album.name().to_owned(),
+        image: entry_of(view),
+        source: source.as_ref().map(entry_of),
+        versions: versions.iter().map(entry_of).collect(),
+        ratings,
     }
 }
 
@@ -198,9 +202,8 @@ fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
 
 impl Show for ImageDetails {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        // Each image on its own, so that their columns are not lined up with each other.
         let images = self.source.iter().chain([&self.image]).chain(&self.versions);
-        let mut out: String = images.map(|image| image_table([image], paint)).collect();
+        let mut out = image_table(images, paint);
         for rating in &self.ratings {
             out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
         }

@@ -12,6 +12,7 @@ use crdt::{Album, Change, FactId};
 use messages::News;
 
 use super::held::report_held;
+use super::notes::news_of_notes;
 use super::report;
 use super::roles::{OwnMembership, RoleChange, ToldMembership};
 use crate::code::answer;
@@ -69,6 +70,9 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
             reported_count += 1;
             report(node, Some(album_name.clone()), news);
         }
+    }
+    for news in news_of_notes(node, album, changes, &authors) {
+        report(node, Some(album_name.clone()), news);
     }
     if unreported_count > 0 {
         report(node, Some(album_name), News::MoreChanges { count: unreported_count, by: authors });

@@ -5,6 +5,7 @@
 
 mod album_changes;
 mod held;
+mod notes;
 mod roles;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};

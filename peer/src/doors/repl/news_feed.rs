@@ -87,6 +87,7 @@ fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
         api::News::ImageAdded { author, .. } | api::News::BytesReady { author, .. } => author == own_user,
         api::News::ImageRemoved { by, .. } | api::News::Rated { by, .. } => by == own_user,
         api::News::MemberAdded { by, .. }
+        | api::News::Noted { by, .. }
         | api::News::MemberRemoved { by, .. }
         | api::News::RoleChanged { by, .. }
         | api::News::MoreChanges { by, .. } => by == own_user,

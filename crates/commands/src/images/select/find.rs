@@ -6,7 +6,8 @@
 use std::cmp::Reverse;
 
 use crdt::fact::Image;
-use crdt::{ImageView, RatingView};
+use crdt::note::is_same_tag;
+use crdt::{Glance, ImageView, RatingView};
 use node::pattern::Pattern;
 
 use super::{FilterChoice, SelectFlags, Sort};
@@ -40,12 +41,37 @@ impl SelectFlags {
             let views = album.images_page(reverse, offset, limit);
             return Ok(SelectedImages { views, total: album.image_count() as u64, offset: offset as u64 });
         }
+        // So it does for dates and tags.
+        let (taken, tags) = (self.taken.clone(), self.tags.clone());
+        if self.asks_date_or_tags()
+            && *self == (Self { reverse, limit, offset, taken, tags, ..Self::default() })
+        {
+            let is_wanted =
+                |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
+            let (views, total) = album.images_where(&is_wanted, reverse, offset, limit.unwrap_or(usize::MAX));
+            return Ok(SelectedImages { views, total: total as u64, offset: offset as u64 });
+        }
         self.select_from(node, album, self.possible_images(album))
     }
 
-    /// The images of an album among which these flags select: those with the hashes in `ids`, or all.
+    fn asks_date_or_tags(&self) -> bool {
+        self.taken.is_some() || !self.tags.is_empty()
+    }
+
+    fn has_date_and_tags(&self, album: &Album, file: &BlobHash, taken: Option<&str>) -> bool {
+        self.taken.as_ref().is_none_or(|choice| choice.selects(taken))
+            && self.tags.iter().all(|wanted| album.tags(file).any(|tag| is_same_tag(tag, wanted)))
+    }
+
+    /// The images of an album among which these flags select: those with the hashes in `ids`, or with the date and the tags, or all.
     pub fn possible_images(&self, album: &Album) -> Vec<ImageView> {
         match &self.ids {
+            None if self.asks_date_or_tags() => {
+                let is_wanted =
+                    |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
+                let (reverse, offset) = (false, 0);
+                album.images_where(&is_wanted, reverse, offset, usize::MAX).0
+            }
             None => album.images().collect(),
             Some(ids) => {
                 let hashes: BTreeSet<&BlobHash> = ids.iter().map(|(hash, _)| hash).collect();
@@ -84,6 +110,7 @@ impl SelectFlags {
             self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
                 && authors.as_ref().is_none_or(|authors| authors.contains(&view.added_by))
                 && self.since.is_none_or(|since| view.image.at >= since)
+                && self.has_date_and_tags(album, &view.image.hash, view.image.taken.as_deref())
                 && self.filter.as_ref().is_none_or(|filter| filter.selects(&view.image))
                 && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
                 && self.copies.is_none_or(|most| copies.count(&view.image.hash) as usize <= most)

@@ -10,6 +10,7 @@ use crdt::FactId;
 use node::pattern::Pattern;
 
 pub use self::find::{name_matches, users_named};
+use crate::dates::typed::{TakenChoice, parse_taken};
 use crate::prelude::*;
 use crate::when;
 
@@ -36,6 +37,14 @@ pub struct SelectFlags {
     /// Only those added since then: 2026-01-31, today, yesterday, 3d
     #[arg(long, value_name = "WHEN", value_parser = when::parse_since)]
     pub since: Option<u64>,
+    /// Only those taken then: 2024, 2024-07-14, 2024-07..2024-08, ..1999; none: those without a date
+    #[arg(long, value_name = "DATES", value_parser = parse_taken)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub taken: Option<TakenChoice>,
+    /// Only those with this tag; given several times, with all of them
+    #[arg(long = "tag", value_name = "TAG", value_parser = parse_tag)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
     /// Only versions made with this filter; any: all versions; none: only originals
     #[arg(long, value_name = "FILTER", value_parser = parse_version_filter)]
     pub filter: Option<FilterChoice>,
@@ -105,6 +114,10 @@ fn parse_rating(text: &str) -> Result<f64, String> {
         Ok(stars) if (0.0..=5.0).contains(&stars) => Ok(stars),
         _ => Err("a rating is a number from 0 to 5, such as 4 or 4.5".to_owned()),
     }
+}
+
+fn parse_tag(text: &str) -> Result<String, String> {
+    crate::notes::writing::checked_tag(text).map_err(|failure| failure.message)
 }
 
 fn parse_name_pattern(text: &str) -> Result<String, String> {

@@ -11,6 +11,7 @@ mod inside;
 mod keep;
 mod look;
 mod meet;
+mod notes;
 mod people;
 mod purge;
 mod stage;
@@ -50,6 +51,10 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         copies: 2,
         preview_only: false,
         state: "ready".into(),
+        turn: 0,
+        caption: None,
+        tags: None,
+        comments: None,
     }
 }
 
@@ -351,6 +356,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 images_by: vec!["bob".into()],
                 ratings: 3,
                 chat: 2,
+                comments: 1,
                 ..MissedChanges::default()
             }),
         ),
@@ -364,6 +370,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 removed_by: vec![evil()],
                 ratings: 1,
                 chat: 1,
+                comments: 0,
                 members: vec!["carol".into(), evil()],
             }),
         ),
@@ -560,6 +567,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());
+    all.extend(notes::replies());
     all.extend(purge::replies());
     all.extend(codes::replies());
     all
@@ -638,6 +646,16 @@ pub(super) fn notices() -> Vec<Notice> {
             mean: Some(4.5),
         },
         News::Rated { name: name(), hash: hash(), author: s("alice"), by: s("bob"), stars: None, mean: None },
+        News::Noted {
+            by: s("bob"),
+            field: s("comment"),
+            count: 1,
+            name: name(),
+            hash: hash(),
+            key: s(""),
+            value: Some(s(HOSTILE_TEXT)),
+            taken_back: false,
+        },
         News::Chat { user: s("bob"), text: s(HOSTILE_TEXT) },
         News::PeerJoined { user: s("bob"), device: s(OTHER_HASH), label: None },
         News::PeerJoined { user: s("bob"), device: s(OTHER_HASH), label: Some(s(HOSTILE_TEXT)) },

@@ -3,6 +3,7 @@
 //! are the JSON of replies. `lookup` finds albums and images by what the user typed.
 
 mod lookup;
+mod words;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::run::{Node, rfc3339};
 
 pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album};
+pub use words::{CommentEntry, comment_entries, describe};
 
 /// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -38,7 +40,7 @@ pub struct ImageEntry {
     pub restored_by: Option<String>,
     /// When it was added, RFC 3339 UTC, by the author's clock.
     pub added: String,
-    /// When the photo was taken, by the camera's clock, without a time zone.
+    /// When the photo was taken, by the camera's clock or as a member mended it, without a time zone.
     pub taken: Option<String>,
     pub rating: Rating,
     /// For a version: hash of its original, hex.
@@ -61,6 +63,20 @@ pub struct ImageEntry {
     pub preview_only: bool,
     /// `ready`, `fetching` or `missing`.
     pub state: Cow<'static, str>,
+    /// By how many degrees it is shown turned, clockwise. `width` and `height` are those of the file.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub turn: u16,
+    /// Lists have this key and the next only where there is something; see [`describe`].
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "words::present")]
+    pub caption: Option<Option<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tags: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub comments: Option<Vec<CommentEntry>>,
+}
+
+fn is_zero(degrees: &u16) -> bool {
+    *degrees == 0
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -127,6 +143,7 @@ impl Node {
         let (shape, version) = (image.shape.as_ref(), image.version.as_deref());
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
         let restorer = (view.user != view.added_by).then_some(view.user);
+        let tags: Vec<String> = album.tags(&image.hash).map(str::to_owned).collect();
         ImageEntry {
             name: view.name,
             hash: image.hash.hex(),
@@ -148,6 +165,10 @@ impl Node {
             copies: u32::from(local) + holdings.copies.count_elsewhere(&image.hash),
             preview_only: !local && holdings.leaves_out_any && self.engine.is_left_out(&image.hash),
             state: state.into(),
+            turn: album.turn(&image.hash),
+            caption: album.caption(&image.hash).map(|caption| Some(caption.to_owned())),
+            tags: Some(tags).filter(|tags| !tags.is_empty()),
+            comments: None,
         }
     }
 

@@ -1,0 +1,91 @@
+//! `set-date`: mends when images were taken.
+
+use crdt::note::Field;
+use jiff::Span;
+use jiff::civil::DateTime;
+
+use super::typed::{first_moment, parse_date};
+use crate::image_choice::ImageChoice;
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Length of `YYYY-MM-DD`.
+const DAY_LENGTH: usize = 10;
+
+/// Mend when images were taken
+///
+/// --to dates a scan; with a day alone, each image keeps its time of day, and so they keep their order. --shift mends a
+/// camera's clock. The files stay as they are; export --sidecars writes the dates beside them.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "clear"]))]
+#[command(after_help = "Example:
+  calotype set-date --by bob --taken 2024-07 --shift -7h
+  /setDate 'scan_*' --to 1974-08-17")]
+pub struct SetDate {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    /// The date: 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30'
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
+    pub to: Option<String>,
+    /// Move the dates by this much: -7h, 30m, '1d 2h', 2mo, -1y
+    #[arg(long, value_name = "TIME", value_parser = check_shift, allow_hyphen_values = true)]
+    pub shift: Option<String>,
+    /// Go back to the dates that the files have
+    #[arg(long)]
+    pub clear: bool,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+fn parse_shift(text: &str) -> Result<Span, String> {
+    text.trim()
+        .parse()
+        .map_err(|_| "write a time with its unit, such as -7h, 30m, '1d 2h', 2mo or -1y".to_owned())
+}
+
+fn check_shift(text: &str) -> Result<String, String> {
+    parse_shift(text).map(|_| text.to_owned())
+}
+
+impl Command for SetDate {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        // clap has checked these, but anything can be written to the socket.
+        let refusal = |hint| Failure::new(Code::Usage, "the date cannot be read", hint);
+        let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
+        let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
+        let which = ImageChoice { names: self.names, select: self.select };
+        let which = which.refuse_if_empty("/setDate scan.jpg --to 1974-08-17")?;
+        write_notes(node, self.album, Field::Taken, move |node, album, plan| {
+            for view in which.find(node, album)? {
+                let taken = view.image.taken.as_deref();
+                let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {
+                    (Some(day), _, Some(was)) if day.len() == DAY_LENGTH => {
+                        Some(format!("{day}T{}", was.time()))
+                    }
+                    (Some(beginning), ..) => Some(first_moment(beginning)),
+                    (None, Some(shift), Some(was)) => Some(shifted(was, shift, &view.name)?),
+                    (None, Some(_), None) => {
+                        plan.leave_undated(&view);
+                        continue;
+                    }
+                    (None, None, _) => None,
+                };
+                plan.set(album, &view, time);
+            }
+            Ok(())
+        })
+        .await
+    }
+}
+
+fn shifted(time: DateTime, shift: Span, name: &str) -> Result<String> {
+    let time = time.checked_add(shift).ok().filter(|time| time.year() >= 1000).ok_or_else(|| {
+        let message = format!("the shift takes {name:?} out of the years 1000 to 9999");
+        Failure::new(Code::Usage, message, "m are minutes, mo months and y years")
+    })?;
+    Ok(time.strftime("%Y-%m-%dT%H:%M:%S").to_string())
+}

@@ -1,0 +1,53 @@
+//! `caption`: gives images a caption, or clears it.
+
+use crdt::note::Field;
+
+use super::writing::{checked_words, images_and_text, write_notes};
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Give images a caption
+///
+/// An image has one caption, of at most 2,000 bytes, and every contributor may change it. If two members write one apart,
+/// the same one counts on all machines, and /why shows the other. NAME may be a pattern such as 'IMG*'.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(override_usage = "calotype caption [OPTIONS] <NAME> <TEXT>...")]
+#[command(after_help = "Example:
+  calotype caption sunset.jpg \"The last evening\"
+  calotype caption 'IMG_00*' --clear
+  /caption sunset.jpg Anna's last evening")]
+pub struct Caption {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of an image, or a pattern; then the caption
+    #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required_unless_present = "clear")]
+    pub words: Vec<String>,
+    /// Take the captions away
+    #[arg(long)]
+    pub clear: bool,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Command for Caption {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, words, clear, select } = self;
+        write_notes(node, album, Field::Caption, move |node, album, plan| {
+            let (views, caption) = if clear {
+                let which =
+                    ImageChoice { names: words, select }.refuse_if_empty("/caption sunset.jpg --clear")?;
+                (which.find(node, album)?, None)
+            } else {
+                let example = "/caption sunset.jpg The last evening; /info sunset.jpg shows its caption";
+                let (views, text) = images_and_text(node, album, words, select, example)?;
+                let with_hint = |failure| Failure { hint: "--clear takes a caption away".into(), ..failure };
+                let caption = checked_words("caption", &text);
+                (views, Some(if text.trim().is_empty() { caption.map_err(with_hint)? } else { caption? }))
+            };
+            views.iter().for_each(|view| plan.set(album, view, caption.clone()));
+            Ok(())
+        })
+        .await
+    }
+}

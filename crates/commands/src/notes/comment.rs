@@ -1,0 +1,39 @@
+//! `comment`: says something about an image.
+
+use crdt::note::Field;
+
+use super::writing::{checked_words, images_and_text, write_notes};
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Say something about an image
+///
+/// Every member may, viewers too. A comment has at most 2,000 bytes and stays with its image; /comments NAME shows them.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(override_usage = "calotype comment [OPTIONS] <NAME> <TEXT>...")]
+#[command(after_help = "Example:
+  calotype comment sunset.jpg \"Who took this?\"
+  /comment sunset.jpg That's my favourite")]
+pub struct Comment {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of an image, or a pattern; then the comment
+    #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required = true)]
+    pub words: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Command for Comment {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, words, select } = self;
+        write_notes(node, album, Field::Comment, move |node, album, plan| {
+            let example = "/comment sunset.jpg Who took this?; /comments sunset.jpg shows the comments";
+            let (views, text) = images_and_text(node, album, words, select, example)?;
+            let comment = checked_words("comment", &text)?;
+            views.iter().for_each(|view| plan.write(view, "", Some(comment.clone())));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,177 @@
+//! `info`: shows all that is known about one image.
+
+use std::io::{Read as _, Seek as _, SeekFrom};
+use std::path::Path;
+
+use node::view::describe;
+use terminal::clean::clean_uncut;
+
+use super::comments::comment_lines;
+use crate::gallery::{ImageDetails, details_of};
+use crate::images::entries::{rating_text, remarks};
+use crate::prelude::*;
+
+/// How much of the beginning and of the end of a file is searched for EXIF, in bytes. WebP and some PNG have it last.
+const SEARCHED_BYTES: u64 = 1 << 20;
+
+/// Show one image: camera, date, words, stars, versions
+///
+/// Camera, lens and exposure are read from the original, if that is on this machine.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype info sunset.jpg --json
+  /info sunset.jpg")]
+pub struct Info {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of the image
+    pub name: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ImageInfo {
+    #[serde(flatten)]
+    pub details: ImageDetails,
+    /// The name under which it was added.
+    pub added_as: String,
+    /// When the file says that it was taken, whatever was mended since.
+    pub taken_by_file: Option<String>,
+    /// Maker and model.
+    pub camera: Option<String>,
+    pub lens: Option<String>,
+    pub exposure: Exposure,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Exposure {
+    pub seconds: Option<f64>,
+    /// The f-number.
+    pub aperture: Option<f64>,
+    pub iso: Option<u32>,
+    /// In millimetres.
+    pub focal_length: Option<f64>,
+}
+
+impl Command for Info {
+    const ONLY_LOOKS: bool = true;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read_details = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            let view = image_named(album, &self.name)?;
+            let mut details = details_of(node, album, &view);
+            describe(node, album, &mut details.image);
+            let added = match album.fact(&view.id).map(|element| element.fact) {
+                Some(Fact::Image(added)) => added,
+                _ => view.image,
+            };
+            Ok::<_, Failure>((details, added))
+        };
+        let (details, added) = node.with(read_details).await??;
+        let (blobs, file) = (node.blobs.clone(), added.hash);
+        let read_camera = move || Some(codec::Camera::read(&read_ends(&blobs.path(&file.0)?).ok()?));
+        let codec::Camera { make, model, lens, seconds, aperture, iso, focal_length } =
+            blocking(read_camera).await.unwrap_or_default();
+        Ok(Reply::Info(Box::new(ImageInfo {
+            details,
+            added_as: added.name,
+            taken_by_file: added.taken,
+            camera: camera_name(make, model),
+            lens,
+            exposure: Exposure { seconds, aperture, iso, focal_length },
+        })))
+    }
+}
+
+/// The beginning and the end of a file.
+fn read_ends(path: &Path) -> std::io::Result<Vec<u8>> {
+    let (mut file, mut bytes) = (std::fs::File::open(path)?, Vec::new());
+    file.by_ref().take(SEARCHED_BYTES).read_to_end(&mut bytes)?;
+    let end_start = file.metadata()?.len().saturating_sub(SEARCHED_BYTES).max(SEARCHED_BYTES);
+    file.seek(SeekFrom::Start(end_start))?;
+    file.take(SEARCHED_BYTES).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// The model, with its maker unless it names that already: `NIKON CORPORATION` and `NIKON D750` are `NIKON D750`.
+fn camera_name(make: Option<String>, model: Option<String>) -> Option<String> {
+    let (Some(make), Some(model)) = (&make, &model) else { return make.or(model) };
+    let brand = make.split(' ').next().unwrap_or_default().to_lowercase();
+    Some(if model.to_lowercase().starts_with(&brand) { model.clone() } else { format!("{make} {model}") })
+}
+
+impl Exposure {
+    /// `1/250 s, f/2.8, ISO 100, 35 mm`.
+    fn text(&self) -> String {
+        let tenths = |number: f64| (number * 10.0).round() / 10.0;
+        let time = |seconds: f64| match seconds < 0.3 {
+            true => format!("1/{:.0} s", 1.0 / seconds),
+            false => format!("{} s", tenths(seconds)),
+        };
+        let parts = [
+            self.seconds.map(time),
+            self.aperture.map(|number| format!("f/{}", tenths(number))),
+            self.iso.map(|iso| format!("ISO {iso}")),
+            self.focal_length.map(|length| format!("{} mm", tenths(length))),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl Show for ImageInfo {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let ImageDetails { album, image, versions, ratings, .. } = &self.details;
+        let time = |time: &String| time.replacen('T', " ", 1);
+        let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
+        if image.taken != self.taken_by_file {
+            taken += &format!(
+                " (mended; the file says {})",
+                self.taken_by_file.as_ref().map_or("nothing".into(), time)
+            );
+        }
+        let mut file = vec![human::bytes(image.size)];
+        file.extend(image.width.zip(image.height).map(|(width, height)| format!("{width}×{height}")));
+        file.extend(image.media.clone());
+        let was_renamed = !image.name.starts_with(&self.added_as);
+        let as_name = if was_renamed { format!(" as {}", self.added_as) } else { String::new() };
+        let votes: Vec<String> = ratings.iter().map(|vote| format!("{} {}", vote.user, vote.stars)).collect();
+        let stars =
+            (!votes.is_empty()).then(|| format!("{}: {}", rating_text(&image.rating), votes.join(", ")));
+        let version = |it: &ImageEntry| format!("{} ({})", it.name, it.recipe.as_deref().unwrap_or_default());
+        let fields: [(&str, Vec<String>); 11] = [
+            (
+                "caption",
+                image.caption.iter().flatten().flat_map(|it| it.lines()).map(str::to_owned).collect(),
+            ),
+            ("tags", vec![image.tags.clone().unwrap_or_default().join(", ")]),
+            ("taken", vec![taken]),
+            ("camera", self.camera.iter().cloned().collect()),
+            ("lens", self.lens.iter().cloned().collect()),
+            ("exposure", vec![self.exposure.text()]),
+            ("file", vec![file.join(", "), remarks(image)]),
+            (
+                "added",
+                vec![format!("{} by {}{as_name}", terminal::time::date_and_time(&image.added), image.author)],
+            ),
+            ("stars", stars.into_iter().collect()),
+            ("versions", versions.iter().map(version).collect()),
+            ("blake3", vec![image.hash.clone()]),
+        ];
+        let mut out = format!("{}  in {}\n", paint.bold(&clean(&image.name)), clean(album));
+        for (label, lines) in fields {
+            let labels = std::iter::once(label).chain(std::iter::repeat(""));
+            for (label, line) in labels.zip(lines.iter().filter(|line| !line.is_empty())) {
+                out += &format!("  {} {}\n", paint.dim(&format!("{label:<9}")), clean_uncut(line));
+            }
+        }
+        if let Some(comments @ [_, ..]) = image.comments.as_deref() {
+            out += &format!("  {}\n{}", paint.dim("comments"), comment_lines(comments, "    ", paint));
+        }
+        let notes = match image.local {
+            true => String::new(),
+            false => "the original is not on this machine, so its camera is not known; /pin fetches it\n"
+                .to_owned(),
+        };
+        Page { out, notes, next: None }
+    }
+}

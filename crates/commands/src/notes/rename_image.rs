@@ -1,0 +1,120 @@
+//! `rename-image`: gives images new names.
+
+use crdt::note::Field;
+use crdt::{Found, ImageView};
+
+use super::writing::write_notes;
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Rename images
+///
+/// An image keeps its ending, its author, its stars and its words. Several images get numbers, in the order of their
+/// dates: rome makes rome-1.jpg, rome-2.jpg; or put # where the number belongs, as in 2024-###. Members with an older
+/// calotype go on seeing the old name.
+#[derive(Debug, Args)]
+#[command(override_usage = "calotype rename-image [OPTIONS] <NAME>... <NEW>")]
+#[command(after_help = "Example:
+  calotype rename-image --taken 2024-07 rome
+  /renameImage IMG_0042.jpg sunset")]
+pub struct Arguments {
+    /// Names of images, or patterns; then the new name
+    // One argument: clap cannot tell the last of several words where a flag stands between them.
+    #[arg(id = "words", value_names = ["NAME", "NEW"], num_args = 1.., required = true)]
+    pub words: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let new_name = self.words.pop().unwrap_or_default();
+        if self.words.is_empty() && !self.select.narrows() {
+            let hint = "the new name comes last: /renameImage IMG_0042.jpg sunset";
+            return Err(Failure::new(Code::Usage, "an image and its new name are needed", hint));
+        }
+        let which = ImageChoice { names: self.words, select: self.select };
+        Ok(DoorTask::Ask(RenameImage { album: context.album(), which, new_name }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RenameImage {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub new_name: String,
+}
+
+impl Command for RenameImage {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, which, new_name } = self;
+        let typed = check::image_name(&new_name)?;
+        write_notes(node, album, Field::Name, move |node, album, plan| {
+            let mut views = which.find(node, album)?;
+            if which.select.sort.is_none() {
+                views.sort_by_cached_key(|view| (view.image.taken.is_none(), view.image.taken.clone()));
+            }
+            let renamed: BTreeSet<_> = views.iter().map(|view| view.id).collect();
+            let (stem, ending) = split_typed(&typed, &views);
+            for (index, view) in views.iter().enumerate() {
+                let stem =
+                    if views.len() == 1 { stem.to_owned() } else { numbered(stem, index + 1, views.len()) };
+                let own_ending = ending_of(&view.image.name);
+                let ending =
+                    Some(ending).filter(|typed| is_same_ending(typed, own_ending)).unwrap_or(own_ending);
+                let name = check::image_name(&format!("{stem}{ending}"))?;
+                if let Found::One(other) = album.image_named(&name)
+                    && other.name == name
+                    && !renamed.contains(&other.id)
+                {
+                    let message = format!("{} has an image {name:?} already", album.name());
+                    return Err(Failure::new(
+                        Code::Exists,
+                        message,
+                        "choose another name, or rename that one first",
+                    ));
+                }
+                match album.fact(&view.id).map(|element| element.fact) {
+                    Some(Fact::Image(added)) if name != view.image.name => {
+                        plan.write(view, &added.name, Some(name))
+                    }
+                    _ => plan.leave(view),
+                }
+            }
+            Ok(())
+        })
+        .await
+    }
+}
+
+/// The ending of a file's name, with its dot; empty if it has none.
+fn ending_of(name: &str) -> &str {
+    let ending = name.rfind('.').filter(|dot| *dot > 0).map_or("", |dot| &name[dot..]);
+    let is_ending =
+        (2..=6).contains(&ending.len()) && ending.bytes().skip(1).all(|byte| byte.is_ascii_alphanumeric());
+    if is_ending { ending } else { "" }
+}
+
+fn is_same_ending(one: &str, other: &str) -> bool {
+    let short = |ending: &str| ending.to_ascii_lowercase().replace("jpeg", "jpg").replace("tiff", "tif");
+    short(one) == short(other)
+}
+
+/// The typed name as stem and ending. Only what one of the images ends in is an ending: `St.Peter` has none.
+fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> (&'a str, &'a str) {
+    let ending = ending_of(typed);
+    let is_ending = views.iter().any(|view| is_same_ending(ending, ending_of(&view.image.name)));
+    typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 })
+}
+
+/// A stem with a number: in the place of its last run of `#`, or else behind it. All `count` numbers have the same width, so that
+/// the names sort as they do.
+fn numbered(stem: &str, number: usize, count: usize) -> String {
+    let digits = count.to_string().len();
+    let Some((before, after)) = stem.rsplit_once('#') else {
+        return format!("{stem}-{number:0digits$}");
+    };
+    let start = before.trim_end_matches('#');
+    format!("{start}{number:0width$}{after}", width = digits.max(before.len() - start.len() + 1))
+}

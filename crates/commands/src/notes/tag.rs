@@ -1,0 +1,48 @@
+//! `tag`: puts a tag on images.
+
+use crdt::note::{Field, YES, is_same_tag};
+
+use super::writing::{checked_tag, write_notes};
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Put a tag on images
+///
+/// A tag has at most 200 bytes; one with spaces needs quotes. Capital and small letters are the same. /tags lists the
+/// tags, --tag TAG selects by one, /untag takes one off.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype tag \"Summer in Rome\" --taken 2024-07
+  /tag beach sunset.jpg 'IMG_00*'")]
+pub struct Tag {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The tag
+    #[arg(value_name = "TAG")]
+    pub word: String,
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Command for Tag {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let typed = checked_tag(&self.word)?;
+        let which = ImageChoice { names: self.names, select: self.select }
+            .refuse_if_empty("/tag beach sunset.jpg")?;
+        write_notes(node, self.album, Field::Tag, move |node, album, plan| {
+            // The album keeps one spelling.
+            let mut known = album.glances().flat_map(|image| album.tags(&image.file));
+            let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
+            for view in which.find(node, album)? {
+                // Also an image that has the tag gets it again, so that it stays if somebody takes it off meanwhile.
+                plan.write(&view, tag, Some(YES.to_owned()));
+            }
+            Ok(())
+        })
+        .await
+    }
+}

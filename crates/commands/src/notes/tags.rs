@@ -1,0 +1,66 @@
+//! `tags`: lists the tags of an album.
+
+use crate::images::entries::heads;
+use crate::prelude::*;
+
+/// List the tags, and how many images have each
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype tags --json
+  /tags")]
+pub struct Tags {
+    #[arg(skip)]
+    pub album: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TagList {
+    pub album: String,
+    /// A to Z.
+    pub tags: Vec<TagCount>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TagCount {
+    pub tag: String,
+    pub images: u64,
+}
+
+impl Command for Tags {
+    const ONLY_LOOKS: bool = true;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read_tags = move |node: &mut Node| {
+            let album = node.album(self.album.as_deref())?;
+            Ok(Reply::Tags(TagList { album: album.name().to_owned(), tags: count_tags(album) }))
+        };
+        node.with(read_tags).await?
+    }
+}
+
+/// The tags of the album's images, A to Z. Spellings that differ in letter case count as one.
+pub(crate) fn count_tags(album: &Album) -> Vec<TagCount> {
+    let mut counts: BTreeMap<String, TagCount> = BTreeMap::new();
+    for image in album.glances() {
+        let tags: BTreeMap<String, &str> =
+            album.tags(&image.file).map(|tag| (tag.to_lowercase(), tag)).collect();
+        for (lowercase, tag) in tags {
+            counts.entry(lowercase).or_insert_with(|| TagCount { tag: tag.to_owned(), images: 0 }).images +=
+                1;
+        }
+    }
+    counts.into_values().collect()
+}
+
+impl Show for TagList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let Some(first) = self.tags.first() else {
+            let notes = format!("{} has no tags yet\n", clean(&self.album));
+            return Page { notes, next: Some("/tag TAG NAMES".to_owned()), ..Page::default() };
+        };
+        let mut rows = vec![heads(paint, [left("tag"), right("images")])];
+        rows.extend(self.tags.iter().map(|it| vec![left(&it.tag), right(human::group_digits(it.images))]));
+        let next = format!("/getImages --tag={}", quote_if_needed(&first.tag));
+        Page { out: lay_out_rows("", &rows), next: Some(next), ..Page::default() }
+    }
+}

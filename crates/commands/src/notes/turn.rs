@@ -1,0 +1,67 @@
+//! `turn`: has images shown turned.
+
+use crdt::note::Field;
+
+use super::writing::write_notes;
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Turn images, without changing their files
+///
+/// 90 or right turns clockwise, -90 or left the other way, from where the image stands now. No second image is made:
+/// all members see it turned, and export --sidecars writes the turn beside the file.
+#[derive(Debug, Args)]
+#[command(override_usage = "calotype turn [OPTIONS] <NAME>... <DEGREES>")]
+#[command(after_help = "Example:
+  calotype turn 'scan_*' left
+  /turn sunset.jpg 90")]
+pub struct Arguments {
+    /// Names of images, or patterns; then 90, 180, 270, -90, left or right
+    // One argument: clap cannot tell the last of several words where a flag stands between them.
+    #[arg(id = "words", value_names = ["NAME", "DEGREES"], num_args = 1.., required = true)]
+    #[arg(allow_negative_numbers = true)]
+    pub words: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        let typed = self.words.pop().unwrap_or_default();
+        let quarters = match typed.to_lowercase().trim_start_matches('+').trim_end_matches('°') {
+            "90" | "-270" | "right" => 1,
+            "180" | "-180" => 2,
+            "270" | "-90" | "left" => 3,
+            _ => {
+                let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
+                return Err(Failure::new(Code::Usage, message, "the turn comes last: /turn sunset.jpg 90"));
+            }
+        };
+        let which =
+            ImageChoice { names: self.words, select: self.select }.refuse_if_empty("/turn sunset.jpg 90")?;
+        Ok(DoorTask::Ask(Turn { album: context.album(), which, quarters }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Turn {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    /// Quarter turns, clockwise.
+    pub quarters: u8,
+}
+
+impl Command for Turn {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, which, quarters } = self;
+        write_notes(node, album, Field::Turn, move |node, album, plan| {
+            for view in which.find(node, album)? {
+                let degrees = (album.turn(&view.image.hash) + u16::from(quarters) * 90) % 360;
+                plan.set(album, &view, (degrees > 0).then(|| degrees.to_string()));
+            }
+            Ok(())
+        })
+        .await
+    }
+}

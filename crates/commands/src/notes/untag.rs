@@ -1,0 +1,58 @@
+//! `untag`: takes a tag off images.
+
+use crdt::note::{Field, is_same_tag};
+
+use super::tags::count_tags;
+use super::writing::{checked_tag, write_notes};
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Take a tag off images
+///
+/// If another member puts the tag on meanwhile, it stays.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype untag beach '*'
+  /untag beach sunset.jpg")]
+pub struct Untag {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The tag
+    #[arg(value_name = "TAG")]
+    pub word: String,
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Command for Untag {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let typed = checked_tag(&self.word)?;
+        let which = ImageChoice { names: self.names, select: self.select }
+            .refuse_if_empty("/untag beach sunset.jpg")?;
+        write_notes(node, self.album, Field::Tag, move |node, album, plan| {
+            let known: Vec<String> = count_tags(album).into_iter().map(|tag| tag.tag).collect();
+            if !known.iter().any(|tag| is_same_tag(tag, &typed)) {
+                let message = format!("no image in {} has the tag {typed:?}", album.name());
+                return Err(Failure::new(
+                    Code::NotFound,
+                    message,
+                    did_you_mean(&typed, &known, "/tags lists them"),
+                ));
+            }
+            for view in which.find(node, album)? {
+                let mut spellings =
+                    album.tags(&view.image.hash).filter(|tag| is_same_tag(tag, &typed)).peekable();
+                if spellings.peek().is_none() {
+                    plan.leave(&view);
+                }
+                spellings.for_each(|tag| plan.write(&view, tag, None));
+            }
+            Ok(())
+        })
+        .await
+    }
+}

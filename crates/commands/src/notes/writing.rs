@@ -1,0 +1,162 @@
+//! What all commands that write notes share: they choose images, plan notes for them, write these as one command, and give the
+//! same reply.
+
+use crdt::ImageView;
+use crdt::name::NameError;
+use crdt::note::{self, Field, Note};
+
+use crate::history::notes::{NamedNote, Notes};
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// The reply of a command that writes notes.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct NotedImages {
+    pub album: String,
+    pub field: Field,
+    /// What was written.
+    pub changed: Vec<NamedNote>,
+    /// Names of the chosen images that were so already.
+    pub unchanged: Vec<String>,
+    /// Names of the chosen images that have no date to shift.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undated: Vec<String>,
+}
+
+/// The notes that a command is about to write.
+pub(crate) struct Plan {
+    reply: NotedImages,
+    notes: Vec<Note>,
+    /// The files and keys of `notes`.
+    slots: BTreeSet<(BlobHash, String)>,
+    at: u64,
+}
+
+impl Plan {
+    /// Plans a note about an image. A second one for the same file and key is passed over.
+    pub(crate) fn write(&mut self, view: &ImageView, key: &str, value: Option<String>) {
+        if self.slots.insert((view.image.hash, key.to_owned())) {
+            let (image, field) = (Some(view.image.hash), self.reply.field);
+            let note = Note { image, field, key: key.to_owned(), value, at: self.at };
+            self.reply.changed.push(NamedNote { name: view.name.clone(), ..note.clone().into() });
+            self.notes.push(note);
+        }
+    }
+
+    /// Plans to give a field without a key this value, unless it has it.
+    pub(crate) fn set(&mut self, album: &Album, view: &ImageView, value: Option<String>) {
+        match album.noted(&view.image.hash, self.reply.field) == value.as_deref() {
+            true => self.leave(view),
+            false => self.write(view, "", value),
+        }
+    }
+
+    /// Notes that an image is as it should be.
+    pub(crate) fn leave(&mut self, view: &ImageView) {
+        self.reply.unchanged.push(view.name.clone());
+    }
+
+    pub(crate) fn leave_undated(&mut self, view: &ImageView) {
+        self.reply.undated.push(view.name.clone());
+    }
+}
+
+/// Writes what `make_plan` plans, as one command, and waits until it is on disk.
+pub(crate) async fn write_notes(
+    node: &Handle,
+    album_label: Option<String>,
+    field: Field,
+    make_plan: impl FnOnce(&Node, &Album, &mut Plan) -> Result<()> + Send + 'static,
+) -> Result<Reply> {
+    let write = move |node: &mut Node| {
+        let album = node.album(album_label.as_deref())?;
+        rights::require_role(
+            node,
+            album,
+            if field == Field::Comment { Role::Viewer } else { Role::Contributor },
+        )?;
+        let (changed, unchanged, undated) = Default::default();
+        let reply = NotedImages { album: album.name().to_owned(), field, changed, unchanged, undated };
+        let mut plan = Plan { reply, notes: Vec::new(), slots: BTreeSet::new(), at: clock_ms() };
+        make_plan(node, album, &mut plan)?;
+        let (id, facts) = (album.id(), plan.notes.into_iter().map(Fact::Note).collect());
+        Ok::<_, Failure>((plan.reply, edit(node, id, facts, Vec::new())?))
+    };
+    let (reply, durable) = node.with(write).await??;
+    wait_until_stored(durable).await?;
+    Ok(Reply::Noted(reply))
+}
+
+/// Tells the images from the text in `NAME TEXT…`. A shell makes many names of `*.jpg`, so if all words but the last are names of
+/// images, the last alone is the text. Where flags choose the images, a single word is the text.
+pub(crate) fn images_and_text(
+    node: &Node,
+    album: &Album,
+    mut words: Vec<String>,
+    select: SelectFlags,
+    example: &str,
+) -> Result<(Vec<ImageView>, String)> {
+    let is_name = |word: &String| matches!(album.image_named(word), crdt::Found::One(_));
+    let name_count = match words.split_last() {
+        Some((_, [])) if select.narrows() => 0,
+        Some((_, names @ [_, ..])) if names.iter().all(is_name) => names.len(),
+        Some((_, [_, ..])) => 1,
+        _ => {
+            return Err(Failure::new(
+                Code::Usage,
+                "an image and a text are needed",
+                format!("for example: {example}"),
+            ));
+        }
+    };
+    let text = words.split_off(name_count).join(" ");
+    Ok((ImageChoice { names: words, select }.find(node, album)?, text))
+}
+
+/// Checks a caption, a comment or a description, which `what` says; returns it in normal form.
+pub(crate) fn checked_words(what: &str, text: &str) -> Result<String> {
+    note::words(text).map_err(|error| refusal(what, &error))
+}
+
+/// Checks a tag; returns it in normal form.
+pub(crate) fn checked_tag(text: &str) -> Result<String> {
+    note::tag(text).map_err(|error| refusal("tag", &error))
+}
+
+fn refusal(what: &str, error: &NameError) -> Failure {
+    match error {
+        NameError::TooLong { bytes, limit } => Failure::new(
+            Code::TooLarge,
+            format!("the {what} is too long: {bytes} bytes, at most {limit} are allowed"),
+            "write less; a letter with an accent takes two bytes",
+        ),
+        NameError::Character(control) => Failure::new(
+            Code::Usage,
+            format!("the {what} has the control character {}", control.escape_unicode()),
+            "leave it out",
+        ),
+        _ => Failure::new(Code::Usage, format!("the {what} is empty"), "write something"),
+    }
+}
+
+impl Show for NotedImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let list = |names: &[String], why: &str| match names {
+            [] => String::new(),
+            names => format!("{why}: {}\n", human::list_names(names, 5)),
+        };
+        let notes = list(&self.unchanged, "so already")
+            + &list(&self.undated, "without a date to shift, which /setDate --to gives");
+        let album = clean(&self.album);
+        if self.changed.is_empty() {
+            return Page { out: format!("{album}: nothing changed\n"), notes, next: None };
+        }
+        let done = Notes { field: self.field, count: self.changed.len() as u64, notes: self.changed.clone() };
+        Page {
+            out: format!("{album}: {}\n", done.text()),
+            notes,
+            next: Some("/undo takes it back".to_owned()),
+        }
+    }
+}

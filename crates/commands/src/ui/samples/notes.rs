@@ -1,0 +1,63 @@
+//! Sample replies about captions, tags, comments and dates.
+
+use crdt::note::Field;
+
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
+use crate::api::*;
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let (evil, at) = (|| HOSTILE_TEXT.to_owned(), "2026-11-21T08:30:00Z");
+    let comment =
+        |user: &str, text: &str| CommentEntry { user: user.into(), at: at.into(), text: text.into() };
+    let comments = vec![comment("bob", "Who took this?\nNot me."), comment(HOSTILE_TEXT, HOSTILE_TEXT)];
+    let noted = |field, key: &str, value: &str| {
+        let note = |name| NamedNote { name, hash: HASH.into(), key: key.into(), value: Some(value.into()) };
+        let changed = vec![note("sunset.jpg".into()), note(evil())];
+        Reply::Noted(NotedImages {
+            album: evil(),
+            field,
+            changed,
+            unchanged: vec![evil()],
+            undated: Vec::new(),
+        })
+    };
+    let described = ImageEntry {
+        caption: Some(Some(format!("The last evening\n{HOSTILE_TEXT}"))),
+        tags: Some(vec!["beach".into(), evil()]),
+        comments: Some(comments.clone()),
+        turn: 90,
+        ..image("sunset.jpg", HASH)
+    };
+    let details = ImageDetails {
+        album: "trip".into(),
+        image: described,
+        source: None,
+        versions: vec![ImageEntry { recipe: Some("sepia".into()), ..image(HOSTILE_TEXT, OTHER_HASH) }],
+        ratings: vec![UserRating { user: "alice".into(), stars: 5 }, UserRating { user: evil(), stars: 4 }],
+    };
+    let info = ImageInfo {
+        details,
+        added_as: evil(),
+        taken_by_file: Some("2026-11-21T01:12:44".into()),
+        camera: Some("Canon EOS R6".into()),
+        lens: Some(evil()),
+        exposure: Exposure {
+            seconds: Some(0.004),
+            aperture: Some(2.8),
+            iso: Some(100),
+            focal_length: Some(35.0),
+        },
+    };
+    let tags = vec![TagCount { tag: evil(), images: 1 }, TagCount { tag: "beach".into(), images: 1_204 }];
+    let years =
+        vec![YearCount { year: 2024, images: 1_207, months: [3, 0, 0, 0, 0, 0, 1_200, 4, 0, 0, 0, 0] }];
+    let list = CommentList { album: "trip".into(), name: evil(), hash: HASH.into(), comments, removed: None };
+    vec![
+        ("caption", noted(Field::Caption, "", HOSTILE_TEXT)),
+        ("tag", noted(Field::Tag, HOSTILE_TEXT, "yes")),
+        ("tags", Reply::Tags(TagList { album: "trip".into(), tags })),
+        ("comments", Reply::Comments(list)),
+        ("info", Reply::Info(Box::new(info))),
+        ("timeline", Reply::Timeline(ImageCounts { album: "trip".into(), total: 1_209, undated: 2, years })),
+    ]
+}

@@ -1,0 +1,39 @@
+//! The words of an image in a reply: its caption, its tags and its comments.
+
+use crdt::Album;
+use crdt::id::BlobHash;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::ImageEntry;
+use crate::run::{Node, rfc3339};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CommentEntry {
+    pub user: String,
+    /// When, RFC 3339 UTC, by the author's clock.
+    pub at: String,
+    pub text: String,
+}
+
+/// The comments on a file, the oldest first.
+pub fn comment_entries(node: &Node, album: &Album, file: &BlobHash) -> Vec<CommentEntry> {
+    let entry = |comment: crdt::note::NoteView| CommentEntry {
+        user: node.name_of(&comment.user),
+        at: rfc3339(comment.note.at),
+        text: comment.note.value.unwrap_or_default(),
+    };
+    album.comments(file).into_iter().map(entry).collect()
+}
+
+/// Gives an entry its comments, and the keys `caption` and `tags` also where they are empty. Plain lists leave these out, since
+/// their time grows with their text.
+pub fn describe(node: &Node, album: &Album, entry: &mut ImageEntry) {
+    entry.caption.get_or_insert_default();
+    entry.tags.get_or_insert_default();
+    entry.comments = BlobHash::from_hex(&entry.hash).map(|file| comment_entries(node, album, &file));
+}
+
+/// Reads a key that is there, so that `null` differs from its absence.
+pub(super) fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<String>>, D::Error> {
+    Option::deserialize(from).map(Some)
+}

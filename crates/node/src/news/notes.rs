@@ -1,0 +1,36 @@
+//! Turns notes that came or went into news. A command may tag thousands of images, so all notes of one member and one field
+//! that arrive together are one piece of news.
+
+use std::collections::BTreeMap;
+
+use crdt::note::{Field, Note};
+use crdt::{Album, Change};
+use messages::News;
+
+use crate::run::Node;
+
+/// `removers` are the names of those who made the changes.
+pub(super) fn news_of_notes(node: &Node, album: &Album, changes: &[Change], removers: &str) -> Vec<News> {
+    // By who wrote them, or `None` for those that went: the first note, and how many there are.
+    let mut groups: BTreeMap<_, (Note, u64)> = BTreeMap::new();
+    for change in changes {
+        let (Change::Live { id } | Change::Dead { id }) = change else { continue };
+        let Some(note) = album.note(id).filter(|note| note.field != Field::Stack) else { continue };
+        let author = album.user_of_actor(&id.actor).filter(|_| matches!(change, Change::Live { .. }));
+        groups.entry((author, note.field)).or_insert((note, 0)).1 += 1;
+    }
+    let news = |((author, field), (note, count)): ((Option<_>, Field), (Note, u64))| {
+        let view = album.images_of_blob(&note.image?).into_iter().next()?;
+        Some(News::Noted {
+            by: author.map_or(removers.to_owned(), |user| node.name_of(&user)),
+            field: serde_json::to_value(field).ok()?.as_str()?.to_owned(),
+            count,
+            name: view.name,
+            hash: view.image.hash.hex(),
+            key: note.key,
+            value: note.value,
+            taken_back: author.is_none(),
+        })
+    };
+    groups.into_iter().filter_map(news).collect()
+}
