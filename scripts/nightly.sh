@@ -34,6 +34,7 @@ part stage 20 "equal screens|longest takeover|^SEEDS" \
   "STAGE_SEEDS=20000 cargo test --release -p proptests --test suite stage:: -- $SHOW"
 part exhaustive 120 "parts, .* beginnings" \
   "CRDT_EXHAUSTIVE=5 CRDT_EXHAUSTIVE_PARTS=22 CRDT_EXHAUSTIVE_MINUTES=110 cargo test --release -p crdt --test suite exhaustive -- $SHOW"
+part notes 20 "test result" "PROPTEST_CASES=20000 cargo test -p crdt --test suite notes::"
 part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test suite calls:: -- $SHOW"
 part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test suite torn:: -- $SHOW"
 part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test suite db::a_flipped -- $SHOW"

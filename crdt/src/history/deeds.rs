@@ -127,7 +127,7 @@ pub enum Deed {
 pub struct Entry {
     /// Its identity.
     pub id: FactId,
-    /// The name it was added under.
+    /// The name it has now.
     pub name: String,
     /// Its file.
     pub hash: BlobHash,
@@ -179,7 +179,7 @@ impl Album {
 
     /// `None` if the fact is no image.
     pub(crate) fn entry(&self, fact: FactPosition) -> Option<Entry> {
-        let Fact::Image(image) = self.graph.read_fact(fact) else { return None };
+        let image = self.image_now(fact)?;
         Some(Entry {
             id: self.fact_id(fact),
             name: image.name,

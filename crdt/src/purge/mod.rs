@@ -213,7 +213,7 @@ impl Album {
     }
 
     fn purged_entry(&self, entry: FactPosition) -> Option<PurgedEntry> {
-        let Fact::Image(image) = self.graph.read_fact(entry) else { return None };
+        let image = self.image_now(entry)?;
         Some(PurgedEntry { id: self.fact_id(entry), image, is_live: self.is_live(entry) })
     }
 }

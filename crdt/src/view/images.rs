@@ -220,7 +220,11 @@ impl Album {
         self.image_view(entry, shown_name)
     }
 
-    /// An entry with the name and the date that it has now.
+    /// A received entry, live or not, with the name and the date that it has now.
+    pub fn entry_now(&self, id: &FactId) -> Option<Image> {
+        self.image_now(self.find_fact(id)?)
+    }
+
     pub(crate) fn image_now(&self, entry: FactPosition) -> Option<Image> {
         let Fact::Image(mut image) = self.graph.read_fact(entry) else { return None };
         if self.live.notes.index.len() > 0 {

@@ -203,5 +203,5 @@ fn at_the_prompt_words_need_no_quotes_and_others_hear_of_them() {
     bob.above("alice in trip: commented on a.bmp: \"That's Anna's\"");
     alice.does("/tag beach *", "put the tag beach on 4 images");
     bob.above("alice in trip: changed 4 tags");
-    bob.tab("/getImages --tag be", "/getImages --tag beach");
+    alice.tab("/getImages --tag be", "/getImages --tag beach");
 }

@@ -187,7 +187,7 @@ fn purged_names_text(verb: &str, names: &PurgedNames) -> String {
     names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
 }
 
-pub(super) fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
+fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
     match (first_names, count) {
         ([one], 1) => format!("{verb} {}", short_name(one)),
         (all, 2 | 3) => format!("{verb} {}", human::list_names(all, 3)),

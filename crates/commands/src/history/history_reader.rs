@@ -107,6 +107,10 @@ impl<'a> HistoryReader<'a> {
                     rated_files
                         .extend(images.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
                 }
+                // The name that an image has now may be a later one.
+                Effect::Noted(notes) if notes.field == crdt::note::Field::Name => {
+                    notes.notes.iter_mut().for_each(|note| note.name.clone_from(&note.key));
+                }
                 Effect::Noted(notes) | Effect::Unnoted(notes) => {
                     let notes = notes.notes.iter_mut();
                     rated_files

@@ -2,7 +2,7 @@
 
 use crdt::note::{Field, Note};
 
-use super::effects::{names_text, short_name};
+use super::effects::short_name;
 use crate::prelude::*;
 
 /// The notes of one field that a command wrote or took back.
@@ -47,7 +47,9 @@ impl Notes {
         let is_told = self.notes.len() > 1 || self.count == 1;
         if is_told && self.notes.iter().all(is_alike) {
             let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
-            return note_text(self.field, first, names_text("", &names, self.count).trim_start());
+            let list = human::list_names(&names, 3);
+            let images = if self.count <= 3 { list } else { human::count(self.count, "image", "images") };
+            return note_text(self.field, first, &images);
         }
         let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
         let example = note_text(self.field, first, &short_name(&first.name));
@@ -100,9 +102,9 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
             format!("renamed {} to {name}", if image == name { &key } else { image })
         }
         (Field::Name, None) => format!("gave {key} its first name again"),
-        (Field::Taken, Some(time)) => format!("dated {image} {}", time.replace('T', " ")),
+        (Field::Taken, Some(time)) => format!("set the date of {image} to {}", time.replace('T', " ")),
         (Field::Taken, None) => format!("gave {image} the date of the file again"),
-        (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
+        (Field::Turn, Some(degrees)) => format!("turned {image}, now by {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Stack, Some(_)) => format!("stacked {image}"),
         (Field::Stack, None) => format!("unstacked {image}"),

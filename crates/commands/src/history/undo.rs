@@ -129,8 +129,8 @@ fn leave_out_unrestorable(node: &Node, album: &Album, again: &mut Vec<FactId>) -
     let refused = album.gone().into_iter().filter(|gone| !rights::may_restore(node, album, gone));
     let refused: BTreeSet<(String, BlobHash)> =
         refused.map(|gone| (gone.image.name, gone.image.hash)).collect();
-    again.retain(|id| match album.fact(id).map(|element| element.fact) {
-        Some(Fact::Image(image)) if refused.contains(&(image.name.clone(), image.hash)) => {
+    again.retain(|id| match album.entry_now(id) {
+        Some(image) if refused.contains(&(image.name.clone(), image.hash)) => {
             left_entries.push(LeftEntry { name: image.name, hash: image.hash.hex(), why: "unwanted".into() });
             false
         }

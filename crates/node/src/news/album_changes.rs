@@ -127,9 +127,7 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
 
 /// The news that `by` removed an image; `None` for other facts.
 fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> Option<News> {
-    let Fact::Image(image) = album.fact(id)?.fact else {
-        return None;
-    };
+    let image = album.entry_now(id)?;
     let author = node.name_of(&album.added_by(id)?);
     Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })
 }

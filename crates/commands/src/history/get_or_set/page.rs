@@ -240,20 +240,19 @@ fn value_text(kind: &str, fact: &Value, image_names: &BTreeMap<&str, &str>) -> S
         Some(name) => shorten(name, VALUE_COLUMNS),
         None => format!("#{}", shorten(hash, 9)),
     };
+    let image = || fact.get("image").and_then(Value::as_str).map(image_name);
     let pixel_size = || match (number("width"), number("height")) {
         (Some(width), Some(height)) => Some(format!("{width}×{height}")),
         _ => None,
     };
     let parts = match kind {
         "image" => vec![text("name"), text("recipe"), pixel_size(), number("size").map(human::bytes)],
-        "rating" => vec![
-            fact.get("image").and_then(Value::as_str).map(image_name),
-            number("stars").map(|stars| human::count(stars, "star", "stars")),
-        ],
+        "rating" => vec![image(), number("stars").map(|stars| human::count(stars, "star", "stars"))],
         "genesis" => vec![text("name"), text("by").map(|by| format!("by {by}"))],
         "grant" => vec![text("name"), text("role")],
         "role" => vec![text("user").map(|user| shorten(&user, 9)), text("role")],
-        "chat" => vec![text("text")],
+        "chat" => vec![image(), text("text"), text("comment")],
+        "note" => vec![image(), text("field"), text("key"), text("value")],
         "album" => vec![text("name")],
         _ => vec![],
     };

@@ -110,7 +110,11 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
                 }
             }
             let names: Vec<String> = album.images().map(|view| view.name).collect();
-            let hint = terminal::did_you_mean(name, &names, "/getImages lists what is here");
+            let hint = match album.files_named(name).iter().flat_map(|file| album.images_of_blob(file)).next()
+            {
+                Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)),
+                None => terminal::did_you_mean(name, &names, "/getImages lists what is here"),
+            };
             Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
         }
     }
