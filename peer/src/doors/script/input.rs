@@ -1,6 +1,6 @@
 //! Reads the lines of a script from standard input. They must be UTF-8, and of a limited length.
 
-use std::io::{BufRead, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
 use tokio::sync::mpsc;
 
@@ -24,7 +24,7 @@ pub fn read_lines() -> mpsc::Receiver<Result<String>> {
     // The thread reads ahead by as many lines as can go to the node in one request.
     let (line_sender, lines) = mpsc::channel(GROUP_MAX);
     std::thread::spawn(move || {
-        let mut input = std::io::stdin().lock();
+        let mut input = BufReader::new(LineFeeds { input: io::stdin().lock(), is_after_return: false });
         while let Some(line) = next_line(&mut input).transpose() {
             let ends_script = line.as_ref().is_err_and(|line_error| line_error.ends_script);
             let line = line.map_err(|line_error| line_error.failure);
@@ -34,6 +34,32 @@ pub fn read_lines() -> mpsc::Receiver<Result<String>> {
         }
     });
     lines
+}
+
+/// Makes a line feed of each line end: of CR LF, and of CR alone, as old editors write it.
+struct LineFeeds<R> {
+    input: R,
+    is_after_return: bool,
+}
+
+impl<R: Read> Read for LineFeeds<R> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        loop {
+            let (read, mut kept) = (self.input.read(out)?, 0);
+            for position in 0..read {
+                let byte = out[position];
+                if byte != b'\n' || !self.is_after_return {
+                    out[kept] = if byte == b'\r' { b'\n' } else { byte };
+                    kept += 1;
+                }
+                self.is_after_return = byte == b'\r';
+            }
+            // No bytes would mean the end of the script.
+            if kept > 0 || read == 0 {
+                return Ok(kept);
+            }
+        }
+    }
 }
 
 /// Reads the next line, without its line end. Returns `None` after the last one. If a line is too long, the rest of it is skipped
