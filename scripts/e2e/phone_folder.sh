@@ -32,7 +32,7 @@ for number in range(files):
     folder = target / f"{2015 + number % 10}"
     folder.mkdir(parents=True, exist_ok=True)
     (folder / f"IMG_{number:04}{kind.suffix.upper() if number % 3 else kind.suffix}").write_bytes(another(kind, number))
-(target / "old.avi").write_bytes(b"RIFF\x10\0\0\0AVI LIST" + bytes(64))
+(target / "old.psd").write_bytes(b"8BPS" + bytes(64))
 (target / "Thumbs.db").write_bytes(b"\xd0\xcf\x11\xe0" + bytes(64))
 (target / "notes.txt").write_text("no picture\n")
 PY
@@ -57,5 +57,5 @@ back = hashes(world / "back")
 assert len(brought) == files, len(brought)
 assert back == brought, (len(back - brought), len(brought - back))
 PY
-grep -q old.avi "$WORLD/told" "$WORLD/failure" || fail "old.avi is not named"
-held "$FILES photos and videos came in $took ms and back byte for byte; the AVI is named, exit code 7"
+grep -q old.psd "$WORLD/told" "$WORLD/failure" || fail "old.psd is not named"
+held "$FILES photos and videos came in $took ms and back byte for byte; the PSD is named, exit code 7"

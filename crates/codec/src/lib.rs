@@ -55,9 +55,9 @@ use png_file::{png_late_metadata, png_rows, png_text, quick_png};
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};
 pub use decode::{
-    DECODERS, Decoded, Description, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe,
-    check_for_preview, decode, decode_for_preview, decode_small, describe, open_rows, pixel_engine,
-    pixel_engines, probe, probe_for_preview,
+    DECODERS, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe,
+    check_for_preview, decode, decode_for_preview, decode_small, describe, is_dated_by_last_change,
+    open_rows, pixel_engine, pixel_engines, probe, probe_for_preview, without_hdr_mark,
 };
 pub use encode::{
     ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS, EncodeError, Encoded, encode_as, encode_file,
@@ -66,10 +66,14 @@ pub use encode::{
 pub use error::CodecError;
 pub use exif::Camera;
 pub use location::{Stripped, strip_location, without_location};
-pub use media::{Media, file_name_endings, refused_media_name};
+pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;
 pub use preview::{PREVIEW_SIDE_MAX, preview, preview_with_profile, preview_within};
+pub use raw::{BareRaw, probe_bare_raw};
 pub use row_encoder::RowEncoder;
 pub use selftest::{GOLDEN_FILES, GoldenFile, Inexact, SelfTest};
-pub use undecoded::{FilmChanges, FilmOutline, UndecodedFile, UndecodedMedia, probe_undecoded};
+pub use undecoded::{
+    FilmChanges, FilmOutline, UndecodedFile, UndecodedHeader, UndecodedMedia, probe_undecoded,
+    read_undecoded_header,
+};
 pub use xmp::capture_time as capture_time_in_xmp;

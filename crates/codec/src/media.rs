@@ -11,6 +11,9 @@ use crate::error::CodecError;
 use crate::raw;
 use crate::undecoded::UndecodedMedia;
 
+/// How many bytes at the start of a file tell its type. A transport stream is known only by several of its packets.
+pub const HEAD_BYTES: u64 = 1024;
+
 /// The types of files that can be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Media {
@@ -40,11 +43,23 @@ pub enum Media {
     Arw,
     /// `image/x-fuji-raf`
     Raf,
+    /// `image/x-olympus-orf`
+    Orf,
+    /// `image/x-panasonic-rw2`
+    Rw2,
+    /// `image/x-pentax-pef`
+    Pef,
+    /// `image/x-samsung-srw`
+    Srw,
+    /// `image/x-canon-crw`
+    Crw,
+    /// `image/x-dcraw`: camera RAW of any other maker.
+    OtherRaw,
 }
 
 impl Media {
     /// All types.
-    pub const ALL: [Media; 13] = [
+    pub const ALL: [Media; 19] = [
         Media::Jpeg,
         Media::Png,
         Media::Gif,
@@ -58,6 +73,12 @@ impl Media {
         Media::Nef,
         Media::Arw,
         Media::Raf,
+        Media::Orf,
+        Media::Rw2,
+        Media::Pef,
+        Media::Srw,
+        Media::Crw,
+        Media::OtherRaw,
     ];
 
     /// Media type, usual ending of a file's name, name for people.
@@ -76,6 +97,12 @@ impl Media {
             Media::Nef => ["image/x-nikon-nef", "nef", "camera RAW (NEF)"],
             Media::Arw => ["image/x-sony-arw", "arw", "camera RAW (ARW)"],
             Media::Raf => ["image/x-fuji-raf", "raf", "camera RAW (RAF)"],
+            Media::Orf => ["image/x-olympus-orf", "orf", "camera RAW (ORF)"],
+            Media::Rw2 => ["image/x-panasonic-rw2", "rw2", "camera RAW (RW2)"],
+            Media::Pef => ["image/x-pentax-pef", "pef", "camera RAW (PEF)"],
+            Media::Srw => ["image/x-samsung-srw", "srw", "camera RAW (SRW)"],
+            Media::Crw => ["image/x-canon-crw", "crw", "camera RAW (CRW)"],
+            Media::OtherRaw => ["image/x-dcraw", "raw", "camera RAW"],
         }
     }
 
@@ -86,7 +113,10 @@ impl Media {
 
     /// Whether it is camera RAW: the data of the sensor, and a JPEG of the photo.
     pub(crate) const fn is_raw(self) -> bool {
-        matches!(self, Media::Dng | Media::Cr2 | Media::Cr3 | Media::Nef | Media::Arw | Media::Raf)
+        !matches!(
+            self,
+            Media::Jpeg | Media::Png | Media::Gif | Media::Webp | Media::Bmp | Media::Tiff | Media::Heic
+        )
     }
 
     /// The media type: `image/jpeg`.
@@ -109,7 +139,7 @@ impl Media {
         self.names()[2]
     }
 
-    /// Tells the type of a file. The first 64 bytes are enough, except for camera RAW in a TIFF, which only the directories tell.
+    /// Tells the type of a file. The first [`HEAD_BYTES`] are enough, except for camera RAW in a TIFF, which only the directories tell.
     pub fn sniff(bytes: &[u8]) -> Result<Media, CodecError> {
         let starts = |magic: &[u8]| bytes.starts_with(magic);
         let riff = |kind: &[u8]| starts(b"RIFF") && bytes.get(8..12) == Some(kind);
@@ -130,9 +160,18 @@ impl Media {
         } else if starts(b"BM") && bytes.len() >= 26 {
             Ok(Media::Bmp)
         } else if starts(b"II*\0") || starts(b"MM\0*") || starts(b"II+\0") || starts(b"MM\0+") {
-            Ok(raw::format_of_tiff(bytes)?.unwrap_or(Media::Tiff))
+            Ok(raw::format_of_tiff(bytes).unwrap_or(Media::Tiff))
         } else if starts(b"FUJIFILMCCD-RAW") {
             Ok(Media::Raf)
+        } else if starts(b"IIRO") || starts(b"IIRS") || starts(b"MMOR") {
+            Ok(Media::Orf)
+        } else if starts(b"IIU\0") {
+            Ok(Media::Rw2)
+        } else if bytes.get(6..14) == Some(b"HEAPCCDR") {
+            Ok(Media::Crw)
+        } else if starts(b"\0MRM") || starts(b"FOVb") {
+            // Minolta's and Sigma's.
+            Ok(Media::OtherRaw)
         } else if bytes.get(4..8) == Some(b"ftyp") && bytes.len() >= 12 {
             // The two checks at the top have caught all other brands.
             Ok(if bytes[8..12] == *b"crx " { Media::Cr3 } else { Media::Heic })
@@ -143,7 +182,13 @@ impl Media {
     }
 }
 
-/// The endings that fit the name of a file, the usual one first. `head` has its first 64 bytes. `None` if albums do not take such
+/// The endings of files that have the form of a TIFF.
+const TIFF_ENDINGS: [&str; 19] = [
+    "tif", "tiff", "dng", "nef", "nrw", "arw", "sr2", "srf", "pef", "srw", "erf", "kdc", "dcr", "3fr", "fff",
+    "mef", "mos", "iiq", "gpr",
+];
+
+/// The endings that fit the name of a file, the usual one first. `head` has its first [`HEAD_BYTES`]. `None` if albums do not take such
 /// files.
 pub fn file_name_endings(head: &[u8]) -> Option<&'static [&'static str]> {
     match UndecodedMedia::sniff(head) {
@@ -151,6 +196,13 @@ pub fn file_name_endings(head: &[u8]) -> Option<&'static [&'static str]> {
         Some(UndecodedMedia::JpegXl) => return Some(&["jxl"]),
         Some(UndecodedMedia::Mp4) => return Some(&["mp4", "m4v", "3gp", "3g2"]),
         Some(UndecodedMedia::Mov) => return Some(&["mov", "qt"]),
+        Some(UndecodedMedia::Avi) => return Some(&["avi"]),
+        Some(UndecodedMedia::Matroska | UndecodedMedia::Webm) => return Some(&["mkv", "webm"]),
+        Some(UndecodedMedia::Mts) => return Some(&["mts", "m2ts", "m2t", "ts", "tod"]),
+        Some(UndecodedMedia::Mpeg) => return Some(&["mpg", "mpeg", "vob", "mod"]),
+        Some(UndecodedMedia::Wmv) => return Some(&["wmv", "asf"]),
+        Some(UndecodedMedia::Flv) => return Some(&["flv"]),
+        Some(UndecodedMedia::Dv) => return Some(&["dv"]),
         None => {}
     }
     Some(match Media::sniff(head).ok()? {
@@ -160,7 +212,13 @@ pub fn file_name_endings(head: &[u8]) -> Option<&'static [&'static str]> {
         Media::Webp => &["webp"],
         Media::Bmp => &["bmp", "dib"],
         // The first bytes do not tell camera RAW from a plain TIFF.
-        Media::Tiff | Media::Dng | Media::Nef | Media::Arw => &["tif", "tiff", "dng", "nef", "arw"],
+        Media::Tiff | Media::Dng | Media::Nef | Media::Arw | Media::Pef | Media::Srw => &TIFF_ENDINGS,
+        Media::OtherRaw if head.starts_with(b"FOVb") => &["x3f"],
+        Media::OtherRaw if head.starts_with(b"\0MRM") => &["mrw"],
+        Media::OtherRaw => &TIFF_ENDINGS,
+        Media::Orf => &["orf", "ori"],
+        Media::Rw2 => &["rw2", "rwl", "raw"],
+        Media::Crw => &["crw"],
         Media::Heic => &["heic", "heif", "hif"],
         Media::Cr2 => &["cr2"],
         Media::Cr3 => &["cr3"],
@@ -168,7 +226,7 @@ pub fn file_name_endings(head: &[u8]) -> Option<&'static [&'static str]> {
     })
 }
 
-/// The name of a file type if it is a photo or a film that albums do not take. `head` has the first 64 bytes of the file.
+/// The name of a file type if it is a photo or a film that albums do not take. `head` has the first [`HEAD_BYTES`] of the file.
 pub fn refused_media_name(head: &[u8]) -> Option<&'static str> {
     let is_neither = |name: &&str| ["icon (ICO)", "PDF", "SVG", "QOI", "sound (MP4)"].contains(name);
     unsupported_name(head).filter(|name| !is_neither(name))
@@ -196,17 +254,12 @@ fn unsupported_name(bytes: &[u8]) -> Option<&'static str> {
             _ => None,
         };
     }
-    let known: [(bool, &str); 11] = [
-        (starts(b"IIU\0"), "camera RAW (RW2)"),
-        (starts(b"IIRO") || starts(b"IIRS") || starts(b"MMOR"), "camera RAW (ORF)"),
+    let known: [(bool, &str); 6] = [
         (starts(b"\0\0\0\x0cjP  "), "JPEG 2000"),
         (starts(b"8BPS"), "Photoshop (PSD)"),
         (starts(&[0, 0, 1, 0]) && bytes.len() > 22, "icon (ICO)"),
         (starts(b"%PDF-"), "PDF"),
         (starts(b"<svg") || starts(b"<?xml"), "SVG"),
-        (starts(b"\x1a\x45\xdf\xa3"), "video (Matroska)"),
-        (starts(b"RIFF") && bytes.get(8..12) == Some(b"AVI "), "video (AVI)"),
-        (starts(b"\0\0\x01\xba"), "video (MPEG)"),
         (starts(b"qoif"), "QOI"),
     ];
     known.into_iter().find(|(is_this, _)| *is_this).map(|(_, name)| name)

@@ -39,6 +39,19 @@ impl Moment {
         Moment::new([year, month, day], time, micros)
     }
 
+    /// Also reads a year or a month alone, as people date scans: `1965`, `1965-07`, `1965:00:00`. It means its first day.
+    pub(crate) fn read_rough(text: &[u8]) -> Option<Moment> {
+        /// No photo is older.
+        const YEAR_MIN: u32 = 1800;
+        Moment::read(text).or_else(|| {
+            let mut unread = Unread(text.trim_ascii());
+            let year = unread.read_number(4).filter(|year| *year >= YEAR_MIN)?;
+            let month = unread.read_number_after(b":-/.", 2).unwrap_or(0).max(1);
+            unread.skip(b"0:-/. T\0");
+            Moment::new([year, month, 1], [0; 3], 0).filter(|_| unread.0.is_empty())
+        })
+    }
+
     /// Converts seconds since the beginning of 1970 to a date in UTC.
     pub fn from_unix(seconds: i64) -> Option<Moment> {
         let (day, second) = (seconds.div_euclid(SECONDS_PER_DAY), seconds.rem_euclid(SECONDS_PER_DAY) as u32);
@@ -192,6 +205,20 @@ mod tests {
             "2024:04", "2024", "unknown", "20190721230638999",
         ] {
             assert_eq!(read(text), None, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn a_year_or_a_month_alone_means_its_first_day() {
+        let rough = |text: &str| Moment::read_rough(text.as_bytes()).map(|moment| moment.second);
+        for text in ["1965", "19650000", "1965:00:00 00:00:00\0", "1965:  :     :  :  "] {
+            assert_eq!(rough(text).as_deref(), Some("1965-01-01T00:00:00"), "{text}");
+        }
+        for text in ["1965-07", "196507", "19650700", "1965:07:00 00:00:00"] {
+            assert_eq!(rough(text).as_deref(), Some("1965-07-01T00:00:00"), "{text}");
+        }
+        for text in ["", "65", "0000:00:00 00:00:00", "1965-13", "2023:02:29 00:00:00", "1965 or so"] {
+            assert_eq!(rough(text), None, "{text}");
         }
     }
 

@@ -219,8 +219,8 @@ mod tests {
         for id in [ENCODER_JPEG, "jpeg-encoder-0.7.1/q92-444/meta-2", &pixel_engine(Media::Jpeg)] {
             assert!(other_writer.check(id).is_err(), "{id}");
         }
-        // The pixel engines of JPEG and of the six RAW formats, which have a JPEG in them, and the encoder of JPEG are disabled.
-        assert_eq!(left(&other_writer).len(), Media::ALL.len() + 3 - 8);
+        // The pixel engines of JPEG and of the twelve RAW formats, which have a JPEG in them, and the encoder of JPEG are disabled.
+        assert_eq!(left(&other_writer).len(), Media::ALL.len() + 3 - 14);
         assert_eq!(other_writer.failures()[0], "jpeg-encoder-0.7.1/q92-444: a JPEG is written otherwise");
         let other_reader = file(|file| file.3[1] ^= 1);
         assert_eq!(other_reader.failures(), ["zune-jpeg-0.5.15/calotype-2: a JPEG is read otherwise"]);

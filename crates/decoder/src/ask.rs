@@ -142,7 +142,13 @@ impl PictureAnswer {
 impl From<PictureAnswer> for CheckedPicture {
     fn from(answer: PictureAnswer) -> CheckedPicture {
         let PictureAnswer { probe, content: PictureContent { summary, preview, .. }, .. } = answer;
-        let PictureSummary { damaged, notes, .. } = summary;
-        CheckedPicture { probe, damaged, notes, preview: Some(preview).filter(|preview| !preview.is_empty()) }
+        let PictureSummary { damaged, notes, is_dated_by_last_change, .. } = summary;
+        CheckedPicture {
+            probe,
+            damaged,
+            notes,
+            is_dated_by_last_change,
+            preview: Some(preview).filter(|preview| !preview.is_empty()),
+        }
     }
 }

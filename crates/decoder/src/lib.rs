@@ -38,7 +38,7 @@ mod wire;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use codec::{Decoded, Moment, Probe, UndecodedFile};
+use codec::{Decoded, Moment, Probe, UndecodedHeader};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use ask::MemoryReservation;
@@ -91,6 +91,8 @@ pub struct CheckedPicture {
     pub damaged: Option<String>,
     /// What people should know, in whole sentences without a full stop.
     pub notes: Vec<String>,
+    /// Whether the date in `probe` is only that of the file's last change.
+    pub is_dated_by_last_change: bool,
     /// A small JPEG. [`Decoder::check`] makes none if the file is so small that it serves as its own preview.
     pub preview: Option<Vec<u8>>,
 }
@@ -161,7 +163,7 @@ impl Decoder {
 
     /// Reads size and date of a file that albums store without decoding it, such as a film. Dropping the future ends the
     /// decoder.
-    pub async fn probe_undecoded(&self, file: &[u8]) -> Result<UndecodedFile, DecodeError> {
+    pub async fn probe_undecoded(&self, file: &[u8]) -> Result<UndecodedHeader, DecodeError> {
         let answer: SentUndecodedFile = self.ask_for_frame(file, Question::UndecodedFile).await?;
         answer.check().map_err(DecodeError::Disbelieved)
     }

@@ -45,6 +45,8 @@ pub const AT_ONCE_MAX: usize = 4;
 pub const CLIPS_AT_ONCE: usize = 4;
 /// Processor time that a clip (an animation) may take, as a multiple of that of a picture.
 pub const CLIP_TIMES: u64 = 10;
+/// The same for a HEIC that is imported. It cannot be decoded at a smaller size, and 200 megapixels take longer than a picture may.
+pub const IMPORT_TIMES_HEIC: u32 = 8;
 
 // The parts of a decoder's answer.
 

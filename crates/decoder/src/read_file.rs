@@ -30,9 +30,8 @@ pub fn read_picture_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure
 
 /// The first bytes of a plain file, which tell its type.
 pub fn read_head(path: &Path) -> std::io::Result<Vec<u8>> {
-    const HEAD_BYTES: u64 = 64;
     let mut head = Vec::new();
-    std::fs::File::open(path)?.take(HEAD_BYTES).read_to_end(&mut head)?;
+    std::fs::File::open(path)?.take(codec::HEAD_BYTES).read_to_end(&mut head)?;
     Ok(head)
 }
 

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::ask::MemoryReservation;
 use crate::error::{AnswerFailure, DecodeError};
-use crate::limits::Limits;
+use crate::limits::{IMPORT_TIMES_HEIC, Limits};
 use crate::process::{DecoderProcess, Lifetime, end_process};
 use crate::wire::Question;
 use crate::{CheckedPicture, Decoder};
@@ -39,6 +39,12 @@ impl Series {
     pub async fn check(&self, file: &[u8]) -> Result<CheckedPicture, DecodeError> {
         match self.check_in_shared_process(file).await {
             Some(picture) => Ok(picture),
+            None if codec::Media::sniff(file) == Ok(codec::Media::Heic) => {
+                let mut decoder = self.for_one_file.clone();
+                decoder.limits.cpu_seconds *= u64::from(IMPORT_TIMES_HEIC);
+                decoder.limits.patience *= IMPORT_TIMES_HEIC;
+                decoder.check(file).await
+            }
             None => self.for_one_file.check(file).await,
         }
     }

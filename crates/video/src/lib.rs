@@ -1,12 +1,13 @@
 //! Reads and writes videos for `calotype apply` and the lab, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
 //! decodes no video. [`VideoReader`] gets frames from ffmpeg through a pipe, and [`VideoWriter`] sends frames to it. This file has
-//! what both need: the child process, and safe ways to name a file and its format to it.
+//! what both need: the child process, and safe ways to name a file and its format to it. [`Track`] says how frames get their right look.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod matroska;
 mod reader;
+mod track;
 mod writer;
 
 use std::ffi::OsString;
@@ -19,6 +20,7 @@ use codec::UndecodedMedia;
 use messages::{Code, Failure};
 
 pub use reader::VideoReader;
+pub use track::Track;
 pub use writer::{SoundSource, VideoWriter};
 
 type Result<T> = std::result::Result<T, Failure>;
@@ -39,16 +41,26 @@ pub fn is_installed() -> bool {
 ///
 /// ffmpeg must be told the format. Otherwise it might take the file for a list of other files, and open those.
 pub fn video_format(head: &[u8]) -> Option<&'static str> {
-    match UndecodedMedia::sniff(head) {
-        Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov) => Some("mov"),
-        _ if head.starts_with(matroska::EBML_HEADER) => Some("matroska"),
-        _ if head.starts_with(b"RIFF") && head.get(8..12) == Some(b"AVI ") => Some("avi"),
-        _ => None,
+    UndecodedMedia::sniff(head).filter(|kind| kind.is_film()).map(format_name)
+}
+
+/// ffmpeg's name for the format of a type of file.
+pub fn format_name(kind: UndecodedMedia) -> &'static str {
+    match kind {
+        UndecodedMedia::Mp4 | UndecodedMedia::Mov | UndecodedMedia::Avif => "mov",
+        UndecodedMedia::JpegXl => "jpegxl_pipe",
+        UndecodedMedia::Avi => "avi",
+        UndecodedMedia::Matroska | UndecodedMedia::Webm => "matroska",
+        UndecodedMedia::Mts => "mpegts",
+        UndecodedMedia::Mpeg => "mpeg",
+        UndecodedMedia::Wmv => "asf",
+        UndecodedMedia::Flv => "flv",
+        UndecodedMedia::Dv => "dv",
     }
 }
 
 /// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
-fn file_argument(path: &Path) -> OsString {
+pub fn file_argument(path: &Path) -> OsString {
     let mut name = OsString::from("file:");
     name.push(path);
     name

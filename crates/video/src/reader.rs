@@ -14,7 +14,7 @@ use filters::{Channels, Raster, Samples};
 use versions::VersionError;
 use versions::clip::Frames;
 
-use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, file_argument};
+use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, Track, file_argument};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
@@ -59,12 +59,14 @@ impl VideoReader {
     /// Starts to read a video. Fails if ffmpeg is missing or finds no video in the file, or if the video exceeds the limits of
     /// clips. `format` is ffmpeg's name for the file's format, such as `mov`.
     pub fn open(path: &Path, format: &str) -> Result<(VideoReader, ClipInfo)> {
-        let (rate, info) = probe_video(path, format)?;
+        let track = run_ffprobe(path, format)?;
+        let (rate, info) = rate_and_length(&track, path)?;
+        let filters = track.filters(&format!("fps={}/{}", rate.frames, rate.seconds), None);
         let mut ffmpeg = FfmpegProcess::start(
             Command::new("ffmpeg")
                 .args(["-nostdin", "-v", "error", "-f", format, "-i"])
                 .arg(file_argument(path))
-                .args(["-map", "0:v:0", "-vf", &format!("fps={}/{}", rate.frames, rate.seconds)])
+                .args(["-map", "0:v:0", "-vf", &filters])
                 .args(["-f", "image2pipe", "-c:v", "ppm", "-pix_fmt", "rgb24", "-"])
                 .stdin(Stdio::null())
                 .stdout(Stdio::piped()),
@@ -148,18 +150,12 @@ impl Frames for VideoReader {
 }
 
 /// The frame rate at which a video is read, and its length. Fails if the video exceeds the limits of clips.
-fn probe_video(path: &Path, format: &str) -> Result<(FrameRate, ClipInfo)> {
-    let text = run_ffprobe(path, format)?;
-    // Each line of the answer is KEY=VALUE.
-    let value = |key: &str| text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
-    let number = |key| value(key).and_then(|text| text.parse::<u32>().ok()).filter(|it| *it > 0);
-    let (Some(width), Some(height)) = (number("width"), number("height")) else {
-        return Err(damaged_file(path, "the file has no video"));
-    };
-    let rate = value("avg_frame_rate").and_then(FrameRate::parse).unwrap_or(DEFAULT_RATE);
+fn rate_and_length(track: &Track, path: &Path) -> Result<(FrameRate, ClipInfo)> {
+    let (width, height) = track.size().ok_or_else(|| damaged_file(path, "the file has no video"))?;
+    let rate = track.value("avg_frame_rate").and_then(FrameRate::parse).unwrap_or(DEFAULT_RATE);
     let is_too_fast = rate.frames > RATE_MAX.frames * rate.seconds;
     let rate = if is_too_fast { RATE_MAX } else { rate };
-    let seconds = value("duration").and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0).max(0.0);
+    let seconds = track.value("duration").and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0).max(0.0);
     // Without a duration this is 1, and more frames come.
     let frames = (seconds * rate.frames as f64 / rate.seconds as f64).round().max(1.0) as u64;
     let info = ClipInfo { frames, length_ms: (seconds * 1000.0) as u64, plays: None };
@@ -169,11 +165,11 @@ fn probe_video(path: &Path, format: &str) -> Result<(FrameRate, ClipInfo)> {
 }
 
 /// What ffprobe says of the first video stream of a file.
-fn run_ffprobe(path: &Path, format: &str) -> Result<String> {
+fn run_ffprobe(path: &Path, format: &str) -> Result<Track> {
     let mut ffprobe = FfmpegProcess::start(
         Command::new("ffprobe")
-            .args(["-v", "error", "-f", format, "-select_streams", "v:0", "-show_entries"])
-            .args(["stream=width,height,avg_frame_rate:format=duration", "-of", "default=noprint_wrappers=1"])
+            .args(["-f", format])
+            .args(Track::PROBE_ARGUMENTS)
             .arg(file_argument(path))
             .stdin(Stdio::null())
             .stdout(Stdio::piped()),
@@ -185,7 +181,7 @@ fn run_ffprobe(path: &Path, format: &str) -> Result<String> {
     }
     let exit = ffprobe.wait().map_err(|error| damaged_file(path, error))?;
     exit.map_err(|last_message| damaged_file(path, last_message))?;
-    Ok(text)
+    Ok(Track::from_answer(text))
 }
 
 fn damaged_file(path: &Path, why: impl std::fmt::Display) -> Failure {

@@ -51,10 +51,15 @@ impl VideoWriter {
             // An MP4 cannot hold all sound that a MOV can have, such as PCM. So the sound is always converted.
             command.args(["-c:a", "aac"]);
         }
-        // Many players need an even width and height, so the last row or column may be doubled.
-        let even_size = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neighbor";
+        // Many players need an even width and height, so the last row or column may be doubled. They guess the colours of a video
+        // that does not name them, and differently for each size.
+        let filters = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neighbor+accurate_rnd:out_color_matrix=bt709:out_range=tv,\
+                       format=yuv420p,setsar=1,setparams=range=tv:color_primaries=bt709:color_trc=bt709:colorspace=bt709";
         // With a variable frame rate (`vfr`) each frame keeps its own time.
-        command.args(["-fps_mode", "vfr", "-vf", even_size]);
+        command.args([frame_rate_option(), "vfr", "-vf", filters]);
+        command.args([
+            "-colorspace", "bt709", "-color_primaries", "bt709", "-color_trc", "bt709", "-color_range", "tv",
+        ]);
         // The pixel format that all players know, and the index at the beginning of the file.
         command.args(["-pix_fmt", "yuv420p", "-movflags", "+faststart"]);
         command.args(["-f", "mp4"]).arg(file_argument(path)).stdin(Stdio::piped()).stdout(Stdio::null());
@@ -81,11 +86,17 @@ impl VideoWriter {
     fn close(&mut self) -> std::result::Result<(), ClipError> {
         self.input = None;
         let Err(why) = self.ffmpeg.wait()? else { return Ok(()) };
-        // Older ones do not know `-fps_mode`. They have `-vsync`, which is deprecated.
-        let hint =
-            if why.ends_with("Option not found") { "; writing videos needs ffmpeg 5.1 or newer" } else { "" };
-        Err(io::Error::other(format!("ffmpeg: {why}{hint}")).into())
+        Err(io::Error::other(format!("ffmpeg: {why}")).into())
     }
+}
+
+/// ffmpeg knows `-fps_mode` from 5.1 on, and is giving up the older name. Its builds spell their versions in many ways, so it is tried.
+fn frame_rate_option() -> &'static str {
+    let mut trial = Command::new("ffmpeg");
+    trial.args(["-fps_mode", "vfr", "-version"]).stdin(Stdio::null()).stdout(Stdio::null());
+    let is_known =
+        FfmpegProcess::start(&mut trial).is_ok_and(|mut ffmpeg| matches!(ffmpeg.wait(), Ok(Ok(()))));
+    if is_known { "-fps_mode" } else { "-vsync" }
 }
 
 impl ClipWriter for VideoWriter {
@@ -112,19 +123,5 @@ impl ClipWriter for VideoWriter {
             self.send(&matroska::frame_cluster(repeat_time, &pixels))?;
         }
         self.close()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_ffmpeg_that_lacks_an_option_is_told_to_be_too_old() {
-        let script = "echo 'Error splitting the argument list: Option not found' >&2; exit 1";
-        let ffmpeg = FfmpegProcess::start(Command::new("sh").args(["-c", script])).unwrap();
-        let mut video =
-            VideoWriter { ffmpeg, input: None, has_header: false, next_frame_time: 0, last_frame: None };
-        assert!(video.finish().unwrap_err().to_string().contains("ffmpeg 5.1 or newer"));
     }
 }

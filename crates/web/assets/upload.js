@@ -10,7 +10,8 @@ import { $, cleanText, countText, makeElement, sizeText } from "./text.js";
 const GROUP_FILES_MAX = 64; // files that are added to the album together
 const GROUP_BYTES_MAX = 1e9; // a group is also added as soon as it has this many bytes
 const FAILURES_LISTED_MAX = 20; // failed files that are listed by name
-const PHOTO_NAME = /\.(jpe?g|png|gif|webp|bmp|tiff?|hei[cf]|hif|avif|jxl|dng|cr[23]|nef|arw|raf|mp4|m4v|mov)$/i;
+const PHOTO_NAME =
+  /\.(jpe?g|png|gif|webp|bmp|tiff?|hei[cf]|hif|avif|jxl|dng|cr[23w]|nef|nrw|arw|raf|orf|rw2|pef|srw|mrw|x3f|mp4|m4v|mov|3gp|avi|mkv|webm|m2?ts|mpe?g|vob|[mt]od|wmv|flv|dv|psd|jp2|mxf|ogv)$/i;
 
 /** The upload in progress, if any. New files are added to its end. */
 let currentUpload = null;

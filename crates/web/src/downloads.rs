@@ -26,9 +26,6 @@ use commands::api::{Borrow, Code, Failure, OriginalFile, OriginalFiles, Original
 use commands::gallery::archive_time;
 use commands::ui::json;
 
-/// How many bytes at a file's start are enough to know its format.
-const HEAD_BYTES: u64 = 64;
-
 /// Downloads that the page has asked for and that have not begun.
 #[derive(Default)]
 pub struct Downloads(Mutex<DownloadTable>);
@@ -156,7 +153,7 @@ fn archive_options(file: &OriginalFile) -> SimpleFileOptions {
 /// may have called a picture `holiday.html`.
 fn has_fitting_ending(path: &str, name: &str) -> bool {
     let mut head = Vec::new();
-    let read = std::fs::File::open(path).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head));
+    let read = std::fs::File::open(path).and_then(|file| file.take(codec::HEAD_BYTES).read_to_end(&mut head));
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     let fits =
         |ending: String| codec::file_name_endings(&head).is_some_and(|all| all.contains(&ending.as_str()));

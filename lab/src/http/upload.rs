@@ -184,8 +184,8 @@ pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHead
     if let Some(format) = video::video_format(&bytes) {
         let media = match format {
             "matroska" => "video/x-matroska",
-            "avi" => "video/x-msvideo",
-            _ => MP4,
+            "mov" => MP4,
+            _ => codec::UndecodedMedia::sniff(&bytes).map_or(MP4, codec::UndecodedMedia::mime),
         };
         return Ok((
             bytes,

@@ -5,7 +5,7 @@
 //! counts as complete once these have not changed for a while. The complete ones go to the node (the running peer), which imports
 //! them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
@@ -39,9 +39,15 @@ pub async fn run(
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
     let mut known_files = KnownFiles::default();
+    let mut told = BTreeSet::new();
     while !stop.is_cancelled() {
         let dir = folder.dir.clone();
-        let files = tokio::task::spawn_blocking(move || list_pictures(&dir)).await.unwrap_or_default();
+        let (files, left_out) =
+            tokio::task::spawn_blocking(move || list_pictures(&dir)).await.unwrap_or_default();
+        for line in left_out.difference(&told) {
+            ui.print_message(&format!("{}\n", terminal::clean(line)));
+        }
+        told = left_out;
         for paths in known_files.take_complete(files, Instant::now()).chunks(GROUP_FILES) {
             let (album, paths) = (folder.album.clone(), paths.to_vec());
             let appeared = Appeared { album, paths, strip_gps: folder.strip_gps };
@@ -107,30 +113,27 @@ impl KnownFiles {
     }
 }
 
-/// The pictures in a folder, as an import finds them. Folders that network storage makes for itself are left out.
-fn list_pictures(dir: &Path) -> Vec<(PathBuf, FileState)> {
-    let mut pictures = Vec::new();
-    import::find_files(&[dir.to_owned()], &mut |listed| {
-        if let FoundPath::File(path) = listed
-            && !path.strip_prefix(dir).is_ok_and(is_in_system_folder)
-            && let Ok(metadata) = path.metadata()
-            && let Ok(modified) = metadata.modified()
-        {
-            pictures.push((path, FileState { len: metadata.len(), modified }));
+/// The pictures in a folder, as an import finds them, and a line for each that it leaves out.
+fn list_pictures(dir: &Path) -> (Vec<(PathBuf, FileState)>, BTreeSet<String>) {
+    let (mut pictures, mut left_out) = (Vec::new(), BTreeSet::new());
+    import::find_files(&[dir.to_owned()], &mut |listed| match listed {
+        FoundPath::File(path) => {
+            if let Ok(metadata) = path.metadata()
+                && let Ok(modified) = metadata.modified()
+            {
+                pictures.push((path, FileState { len: metadata.len(), modified }));
+            }
         }
+        FoundPath::Unsupported(path, why) | FoundPath::PassedOver(path, why) => {
+            left_out.insert(format!("not added, {why}: {}", path.display()));
+        }
+        // That the watched folder has no picture yet is no news.
+        FoundPath::Failed(failed) if Path::new(&failed.path) != dir => {
+            left_out.insert(format!("not added, {}: {}", failed.message, failed.path));
+        }
+        _ => {}
     });
-    pictures
-}
-
-fn is_in_system_folder(file: &Path) -> bool {
-    file.parent().is_some_and(|folders| folders.iter().any(is_system_folder))
-}
-
-/// Whether network storage or a system has made this folder for itself:
-/// `@eaDir` and `#recycle` (Synology), `@Recycle` and `.@__thumb` (QNAP), `$RECYCLE.BIN` (Windows).
-fn is_system_folder(name: &std::ffi::OsStr) -> bool {
-    let name = name.as_encoded_bytes();
-    name.starts_with(b"@") || name.starts_with(b"#") || name.starts_with(b"$") || name.starts_with(b".@")
+    (pictures, left_out)
 }
 
 /// Whether the end of a JPEG or PNG is missing, as while the file is being copied.
@@ -204,7 +207,7 @@ mod tests {
             std::fs::create_dir_all(dir.path().join(path).parent().unwrap()).unwrap();
             std::fs::write(dir.path().join(path), b"x").unwrap();
         }
-        let found: Vec<PathBuf> = list_pictures(dir.path()).into_iter().map(|(path, _)| path).collect();
+        let found: Vec<PathBuf> = list_pictures(dir.path()).0.into_iter().map(|(path, _)| path).collect();
         assert_eq!(found, ["a.jpg", "in/#1.jpg", "in/b.jpg"].map(|path| dir.path().join(path)));
     }
 }

@@ -46,7 +46,7 @@ fn wrong_words_are_told_what_and_why_and_what_to_do() {
     };
     let no_utf8 = OsStr::from_bytes(b"caf\xe9.jpg");
     show("an argument that is not UTF-8", &left(home.command(&["remove-image"]).arg(no_utf8)));
-    show("a path that is not UTF-8", &left(home.command(&["add-image"]).arg(no_utf8)));
+    show("a path that is not UTF-8", &left(home.command(&["export"]).arg(no_utf8)));
     show("an unknown album", &home.run(&["get-images", "--album", "paris"], ""));
     show("a name of 10,000 characters", &home.run(&["remove-image", &"x".repeat(10_000)], ""));
     show("a name that acts on terminals", &home.run(&["remove-image", "a\u{1b}[2Jb\u{202e}gpj.c"], ""));

@@ -272,12 +272,7 @@ fn images_are_added_as_people_name_them() {
         added["added"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap()).collect();
     assert_eq!(names, BTreeSet::from(["4.bmp", "5.bmp", "sun set.bmp"]), "{added}");
     // Known by their first bytes, and told that they are not supported yet.
-    let foreign: [(&str, &[u8]); 4] = [
-        ("photo.psd", b"8BPS\0\x01\0\0"),
-        ("photo.rw2", b"IIU\0\x18\0\0\0"),
-        ("film.avi", b"RIFF\0\0\0\0AVI LIST"),
-        ("film.mkv", b"\x1a\x45\xdf\xa3\x01\0\0\0"),
-    ];
+    let foreign: [(&str, &[u8]); 2] = [("photo.psd", b"8BPS\0\x01\0\0"), ("scan.jp2", b"\0\0\0\x0cjP  ")];
     for (name, bytes) in foreign {
         std::fs::write(world.path(name), bytes).unwrap();
         let run = home.run(&["add-image", name], "");
@@ -286,11 +281,11 @@ fn images_are_added_as_people_name_them() {
     }
     // All failed: the first one's code. Some failed: 7, with the others done.
     std::fs::write(world.path("cut.png"), b"\x89PNG\r\n\x1a\n").unwrap();
-    let run = home.run(&["add-image", "--json", "cut.png", "film.mkv"], "");
+    let run = home.run(&["add-image", "--json", "cut.png", "scan.jp2"], "");
     let all: Value = serde_json::from_str(&run.out).unwrap();
     assert_eq!((run.code, &all["error"]["code"]), (1, &all["failed"][0]["code"]), "{all}");
     assert!(!all["error"]["hint"].as_str().unwrap().is_empty(), "{all}");
-    let run = home.run(&["add-image", "--json", "4.bmp", "film.mkv"], "");
+    let run = home.run(&["add-image", "--json", "4.bmp", "scan.jp2"], "");
     let part: Value = serde_json::from_str(&run.out).unwrap();
     assert_eq!(
         (run.code, &part["error"]["code"], &part["already"][0]["name"]),

@@ -107,7 +107,7 @@ fn a_folder_of_a_phone_comes_whole() {
     assert_eq!(film.code, 1, "{film:?}");
     assert!(film.err.contains("video (MOV) files are kept as they are"), "{film:?}");
 
-    put(&world, "phone/old.avi", b"RIFF\0\0\0\0AVI LIST");
+    put(&world, "phone/old.psd", b"8BPS\0\x01\0\0");
     put(&world, "phone/list.txt", b"no picture");
     let run = home.run(&["add-image", "phone", "--json"], "");
     let told: Value = serde_json::from_str(&run.out).unwrap();
@@ -116,9 +116,9 @@ fn a_folder_of_a_phone_comes_whole() {
         (7, &"partial".into(), &1.into()),
         "{told}"
     );
-    assert_eq!(told["left_out"][0]["kind"], "video (AVI)");
+    assert_eq!(told["left_out"][0]["kind"], "Photoshop (PSD)");
     let run = home.run(&["add-image", "phone"], "");
-    assert!(run.err.contains("not added, video (AVI): old.avi"), "{run:?}");
+    assert!(run.err.contains("not added, Photoshop (PSD): old.psd"), "{run:?}");
 }
 
 /// Files beside a photo tell its date where it does not: photo managers' and Google's.

@@ -9,6 +9,7 @@ mod decoder;
 pub mod exfat;
 pub mod films;
 mod finding;
+mod formats;
 mod heal;
 mod history;
 mod imaging;

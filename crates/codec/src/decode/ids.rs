@@ -28,12 +28,21 @@ pub const DECODERS: &[&str] = &[
     WEBP_CLIP_DECODER,
     #[cfg(feature = "heic")]
     crate::heic::DECODER,
+    MORE_RAW_DECODER,
+    HDR_PNG_DECODER,
+    #[cfg(feature = "heic")]
+    HDR_HEIC_DECODER,
 ];
+/// HDR pictures, converted to sRGB.
+pub(super) const HDR_PNG_DECODER: &str = "png-0.18.1+hdr";
+pub(super) const HDR_HEIC_DECODER: &str = "heic-decoder-0.1.1+hdr";
 /// All frames of an animation. Earlier releases read only the first one.
 pub(crate) const GIF_CLIP_DECODER: &str = "gif-0.14.2+clip";
 pub(crate) const WEBP_CLIP_DECODER: &str = "image-webp-0.2.4+clip";
 /// The JPEG in a camera's RAW.
-pub(super) const RAW_DECODER: &str = "zune-jpeg-0.5.15+raw";
+const RAW_DECODER: &str = "zune-jpeg-0.5.15+raw";
+/// The same for the makers whose RAW earlier releases refuse.
+const MORE_RAW_DECODER: &str = "zune-jpeg-0.5.15+more-raw";
 /// A PNG with EXIF or XMP behind its pixels.
 pub(super) const LATE_METADATA_DECODER: &str = "png-0.18.1+late";
 /// A TIFF of the kinds in [`crate::scanned_tiff`], or with a long colour profile.
@@ -50,10 +59,16 @@ pub(crate) const fn decoder_id(media: Media) -> &'static str {
         Media::Tiff => "tiff-0.11.3",
         Media::Heic => crate::heic::DECODER,
         Media::Dng | Media::Cr2 | Media::Cr3 | Media::Nef | Media::Arw | Media::Raf => RAW_DECODER,
+        Media::Orf | Media::Rw2 | Media::Pef | Media::Srw | Media::Crw | Media::OtherRaw => MORE_RAW_DECODER,
     }
 }
 
 impl Probe {
+    /// Whether the file is HDR, so that its pixels are converted.
+    pub fn is_hdr(&self) -> bool {
+        [HDR_PNG_DECODER, HDR_HEIC_DECODER].contains(&self.decoder)
+    }
+
     /// The pixel engine for versions of this file: the decoder and the filters that their pixels depend on.
     pub fn pixel_engine(&self) -> String {
         engine_with(self.decoder)

@@ -14,6 +14,7 @@ use image::{ColorType, ImageDecoder, ImageError};
 use super::ids::{LATE_METADATA_DECODER, SCANNED_TIFF_DECODER, decoder_id};
 use super::opened::{CMYK_NOTE, FIRST_FRAME_NOTE, Opened, Reader, StoredHeader};
 use super::{Limits, Metadata, Probe};
+use crate::decode::Hdr;
 use crate::error::{CodecError, one_line};
 use crate::exif::strip_prefix;
 use crate::media::Media;
@@ -77,17 +78,20 @@ impl<'a> Opened<'a> {
             // EXIF has the form of a TIFF, so a TIFF file has the same fields itself.
             exif: if media == Media::Tiff { Some(bytes) } else { exif.as_deref() },
             xmp: xmp.as_deref(),
+            iptc: None,
             frames_ignored,
         }
         .probe();
+        let hdr = Hdr::of_png(bytes);
         let metadata = Metadata {
             exif,
-            // The pixels are converted to RGB, so a profile for CMYK no longer applies.
-            icc: icc.filter(|_| !is_cmyk),
+            // The pixels are converted, so a profile for CMYK or HDR no longer applies.
+            icc: icc.filter(|_| !is_cmyk && hdr.is_none()),
             xmp: xmp.filter(|xmp| xmp.len() <= jpeg_metadata::XMP_BYTES_MAX),
             iptc: None,
         };
-        let reader = Reader::Image(decoder, channels);
+        let reader = Reader::Image(decoder, channels, hdr);
+        let decoder_id = if hdr.is_some() { super::ids::HDR_PNG_DECODER } else { decoder_id };
         Ok(Opened { probe: Probe { decoder: decoder_id, ..probe }, metadata, notes, reader })
     }
 }

@@ -9,6 +9,8 @@
 //! | a check of the whole file, and a preview | [`probe_for_preview`] | [`decode_for_preview`] |
 //! | only a preview | [`probe_for_preview`] | [`decode_small`] |
 
+mod dates;
+mod hdr;
 mod ids;
 mod image_crate;
 mod opened;
@@ -21,6 +23,9 @@ use filters::{Raster, Samples};
 
 use crate::media::Media;
 use crate::{CodecError, jpeg, orient};
+pub(crate) use dates::Dates;
+pub use dates::is_dated_by_last_change;
+pub use hdr::{Hdr, without_hdr_mark};
 pub use ids::{DECODERS, pixel_engine, pixel_engines};
 pub(crate) use ids::{GIF_CLIP_DECODER, WEBP_CLIP_DECODER};
 pub(crate) use image_crate::PNG_CHUNK_BYTES_MAX;
@@ -31,7 +36,7 @@ pub use types::{Decoded, Description, Limits, Metadata, Probe};
 /// Fewest pixels of the long side when a picture is decoded at a smaller size. That is twice the side of a preview, as
 /// in libvips, because a picture that is decoded at a smaller size is sharper than a resampled one.
 const REDUCED_SIDE_MIN: u16 = 2 * crate::PREVIEW_SIDE_MAX as u16;
-/// Most pixels of a JPEG of which only a preview is made, as a multiple of [`Limits::pixels_max`]. Phones make 200 megapixels,
+/// Most pixels of a picture of which only a preview is made, as a multiple of [`Limits::pixels_max`]. Phones make 200 megapixels,
 /// panoramas have more.
 pub const PREVIEW_PIXELS_FACTOR: u64 = 8;
 
@@ -40,7 +45,7 @@ pub fn probe(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
     probe_for(Purpose::Pixels, bytes, limits)
 }
 
-/// The same for [`decode_for_preview`]: a large JPEG may have more pixels than the limits allow.
+/// The same for [`decode_for_preview`]: a large JPEG or HEIC may have more pixels than the limits allow.
 pub fn probe_for_preview(bytes: &[u8], limits: &Limits) -> Result<Probe, CodecError> {
     probe_for(Purpose::Preview, bytes, limits)
 }
@@ -63,7 +68,7 @@ pub fn decode(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
     catch_panics(media, || Opened::new(Purpose::Pixels, media, bytes, limits)?.decode())
 }
 
-/// Decodes a whole file to check it and to make a preview. A JPEG with more pixels than the limits allow is decoded at a smaller
+/// Decodes a whole file to check it and to make a preview. A JPEG or HEIC with more pixels than the limits allow is decoded at a smaller
 /// size.
 pub fn decode_for_preview(bytes: &[u8], limits: &Limits) -> Result<Decoded, CodecError> {
     let media = sniff(bytes, limits)?;

@@ -8,17 +8,20 @@
 use filters::{Channels, Raster};
 use image::ImageDecoder;
 
-use super::ids::{RAW_DECODER, SCANNED_TIFF_DECODER, decoder_id};
+use super::ids::{SCANNED_TIFF_DECODER, decoder_id};
 use super::image_crate::read_samples;
-use super::{Decoded, Description, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN};
+use super::{
+    Dates, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN,
+};
 use crate::exif::Exif;
 use crate::media::Media;
 use crate::moment::Moment;
 use crate::scanned_tiff::ScannedTiff;
 use crate::tiff as tiff_directory;
-use crate::{CodecError, frames, jpeg, jpeg_metadata, orient, raw, xmp};
+use crate::{CodecError, frames, jpeg, jpeg_metadata, orient, raw};
 
 pub(super) const CMYK_NOTE: &str = "CMYK converted by the plain formula: colours may be off";
+const ONLY_SMALL_NOTE: &str = "it has more pixels than filters take: a smaller picture of it is shown";
 pub(super) const FIRST_FRAME_NOTE: &str = "only the first frame is shown";
 
 /// What a file is opened for.
@@ -44,11 +47,11 @@ pub(super) enum Reader<'a> {
     /// The bytes of the JPEG, which may be a section of the file, and its headers.
     Jpeg(&'a [u8], jpeg::Headers),
     #[cfg(feature = "heic")]
-    Heic(&'a [u8], Channels),
+    Heic(&'a [u8], Channels, Limits),
     /// A TIFF whose colours we compute ourselves.
     ScannedTiff(&'a [u8], ScannedTiff, Limits),
-    /// A decoder of the crate `image`.
-    Image(Box<dyn ImageDecoder + 'a>, Channels),
+    /// A decoder of the crate `image`, and how to convert its samples.
+    Image(Box<dyn ImageDecoder + 'a>, Channels, Option<Hdr>),
 }
 
 impl<'a> Opened<'a> {
@@ -61,7 +64,7 @@ impl<'a> Opened<'a> {
         match media {
             Media::Jpeg => Opened::jpeg(purpose, bytes, limits),
             #[cfg(feature = "heic")]
-            Media::Heic => Opened::heic(bytes, limits),
+            Media::Heic => Opened::heic(purpose, bytes, limits),
             raw if raw.is_raw() => Opened::raw(purpose, raw, bytes, limits),
             other => Opened::by_crate_image(other, bytes, limits),
         }
@@ -77,10 +80,7 @@ impl<'a> Opened<'a> {
         let only_small =
             size_check.is_err() && purpose == Purpose::Preview && jpeg::is_reducible(bytes, &headers);
         if only_small {
-            let pixels_max = limits.pixels_max.saturating_mul(PREVIEW_PIXELS_FACTOR);
-            // The whole picture is never in memory, so only its pixels are counted here, not its bytes.
-            let bytes_per_pixel = 0;
-            CodecError::check_size(&Limits { pixels_max, ..*limits }, headers.size, bytes_per_pixel)?;
+            check_size_for_preview(limits, headers.size)?;
             CodecError::check_size(limits, reduced_size, components)?;
         } else {
             size_check?;
@@ -99,6 +99,7 @@ impl<'a> Opened<'a> {
             bytes_per_pixel: headers.channels.count() as u64,
             exif: metadata.exif.as_deref(),
             xmp: metadata.xmp.as_deref(),
+            iptc: metadata.iptc.as_deref(),
             frames_ignored: false,
         }
         .probe();
@@ -106,7 +107,7 @@ impl<'a> Opened<'a> {
             let (width, height) = reduced_size;
             probe.decoded_bytes = u64::from(width) * u64::from(height) * headers.channels.count() as u64;
             probe.only_small = true;
-            notes.push("it has more pixels than filters take: a smaller picture of it is shown".to_owned());
+            notes.push(ONLY_SMALL_NOTE.to_owned());
         }
         Ok(Opened { probe, metadata, notes, reader: Reader::Jpeg(bytes, headers) })
     }
@@ -118,11 +119,13 @@ impl<'a> Opened<'a> {
         bytes: &'a [u8],
         limits: &Limits,
     ) -> Result<Opened<'a>, CodecError> {
-        let jpeg = raw::largest_jpeg(bytes);
-        let jpeg = jpeg.ok_or_else(|| CodecError::damaged(media.name(), "there is no JPEG in it to show"))?;
+        let jpeg = raw::largest_jpeg(bytes).ok_or_else(|| match raw::probe_bare_raw(bytes) {
+            Some(_) => CodecError::OnlyKept { what: media.name() },
+            None => CodecError::damaged(media.name(), "there is no JPEG in it to show"),
+        })?;
         let mut opened = Opened::jpeg(purpose, jpeg, limits)?;
         let probe = &mut opened.probe;
-        (probe.media, probe.decoder) = (media, RAW_DECODER);
+        (probe.media, probe.decoder) = (media, decoder_id(media));
         // What the RAW says counts more than what its JPEG says.
         if let Some((orientation, taken)) = raw::orientation_and_time(media, bytes) {
             // `turn_size` only swaps the sides or not, so it also undoes the turn by the JPEG's orientation.
@@ -138,24 +141,35 @@ impl<'a> Opened<'a> {
     }
 
     #[cfg(feature = "heic")]
-    fn heic(bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
+    fn heic(purpose: Purpose, bytes: &'a [u8], limits: &Limits) -> Result<Opened<'a>, CodecError> {
         let headers = crate::heic::headers(bytes)?;
         let bytes_per_pixel = headers.channels.count() as u64;
-        CodecError::check_size(limits, headers.size, bytes_per_pixel)?;
+        let size_check = CodecError::check_size(limits, headers.size, bytes_per_pixel);
+        let only_small = size_check.is_err() && purpose == Purpose::Preview && headers.has_tiles;
+        if only_small { check_size_for_preview(limits, headers.size) } else { size_check }?;
         let mut probe = StoredHeader {
             media: Media::Heic,
             size: headers.size,
             bytes_per_pixel,
             exif: headers.metadata.exif.as_deref(),
             xmp: headers.metadata.xmp.as_deref(),
+            iptc: None,
             frames_ignored: false,
         }
         .probe();
         // In a HEIC the orientation of EXIF does not count: the file itself says how to turn the picture, and the decoder does that.
         (probe.width, probe.height) = headers.size;
         probe.orientation = 1;
-        let reader = Reader::Heic(bytes, headers.channels);
-        Ok(Opened { probe, metadata: headers.metadata, notes: Vec::new(), reader })
+        if headers.is_hdr {
+            probe.decoder = super::ids::HDR_HEIC_DECODER;
+        }
+        if only_small {
+            probe.decoded_bytes = probe.decoded_bytes.min(crate::heic::SMALL_BYTES_MAX);
+            probe.only_small = true;
+        }
+        let notes = only_small.then(|| ONLY_SMALL_NOTE.to_owned()).into_iter().collect();
+        let reader = Reader::Heic(bytes, headers.channels, *limits);
+        Ok(Opened { probe, metadata: headers.metadata, notes, reader })
     }
 
     /// Opens a TIFF whose colours the crate `image` does not know. `by_crate_image` passes such files on to here.
@@ -176,6 +190,7 @@ impl<'a> Opened<'a> {
             // EXIF has the structure of a TIFF, so the file itself is read as EXIF.
             exif: Some(bytes),
             xmp,
+            iptc: None,
             frames_ignored,
         }
         .probe();
@@ -199,9 +214,9 @@ impl<'a> Opened<'a> {
         let channels = match reader {
             Reader::Jpeg(_, headers) => headers.channels,
             #[cfg(feature = "heic")]
-            Reader::Heic(_, channels) => channels,
+            Reader::Heic(_, channels, _) => channels,
             Reader::ScannedTiff(_, scanned, _) => scanned.channels,
-            Reader::Image(_, channels) => channels,
+            Reader::Image(_, channels, _) => channels,
         };
         let samples = u64::from(probe.width) * u64::from(probe.height) * channels.count() as u64;
         let bits = if probe.decoded_bytes > samples { 16 } else { 8 };
@@ -227,15 +242,31 @@ impl<'a> Opened<'a> {
                 (stored(headers.channels, pixels.samples), pixels.damaged)
             }
             #[cfg(feature = "heic")]
-            Reader::Heic(bytes, _) => (crate::heic::pixels(bytes, (width, height))?, None),
+            Reader::Heic(bytes, _, limits) if probe.only_small => (crate::heic::small(bytes, &limits)?, None),
+            #[cfg(feature = "heic")]
+            Reader::Heic(bytes, ..) => (crate::heic::pixels(bytes, (width, height))?, None),
             Reader::ScannedTiff(bytes, scanned, limits) => {
                 (stored(scanned.channels, scanned.pixels(bytes, &limits)?), None)
             }
-            Reader::Image(decoder, channels) => (stored(channels, read_samples(probe.media, decoder)?), None),
+            Reader::Image(decoder, channels, hdr) => {
+                let mut samples = read_samples(probe.media, decoder)?;
+                if let Some(hdr) = hdr {
+                    samples = hdr.converted(samples, channels);
+                }
+                (stored(channels, samples), None)
+            }
         };
         let raster = orient::turn_upright(raster, probe.orientation);
         Ok(Decoded { raster, probe, damaged, notes, metadata })
     }
+}
+
+/// Checks the size of a picture that is only decoded at a smaller one.
+fn check_size_for_preview(limits: &Limits, size: (u32, u32)) -> Result<(), CodecError> {
+    let pixels_max = limits.pixels_max.saturating_mul(PREVIEW_PIXELS_FACTOR);
+    // The whole picture is never in memory, so only its pixels are counted here, not its bytes.
+    let bytes_per_pixel = 0;
+    CodecError::check_size(&Limits { pixels_max, ..*limits }, size, bytes_per_pixel)
 }
 
 /// What the header of a file says about the stored picture, before it is turned upright.
@@ -246,6 +277,7 @@ pub(super) struct StoredHeader<'a> {
     pub bytes_per_pixel: u64,
     pub exif: Option<&'a [u8]>,
     pub xmp: Option<&'a [u8]>,
+    pub iptc: Option<&'a [u8]>,
     pub frames_ignored: bool,
 }
 
@@ -255,7 +287,7 @@ impl StoredHeader<'_> {
         let exif = self.exif.and_then(Exif::new);
         let orientation = exif.map_or(1, |exif| exif.orientation());
         let (width, height) = orient::turn_size(self.size, orientation);
-        let taken = exif.and_then(|exif| exif.capture_time()).or_else(|| xmp::capture_time(self.xmp?));
+        let taken = Dates { exif, xmp: self.xmp, iptc: self.iptc }.best();
         let taken_micros = taken.as_ref().map_or(0, |moment| moment.micros);
         Probe {
             media: self.media,

@@ -21,7 +21,7 @@ pub fn open_rows<'a>(bytes: &'a [u8], limits: &Limits) -> Option<PictureRows<'a>
         Reader::Jpeg(jpeg, headers) => {
             (headers.channels, RowReader::Jpeg(RowDecoder::new(jpeg, headers.size)?.into()))
         }
-        Reader::Image(_, channels) if media == Media::Png => {
+        Reader::Image(_, channels, None) if media == Media::Png => {
             (channels, RowReader::Png(PngRows::new(bytes)?.into()))
         }
         _ => return None,

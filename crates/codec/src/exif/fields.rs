@@ -6,8 +6,14 @@
 use super::{Exif, ORIENTATION};
 use crate::moment::Moment;
 
-/// Tags of dates, the best one first: taken, digitized, changed. The second tag of each is that of the fraction of its second.
-const DATE_TAGS: [(u16, u16); 3] = [(0x9003, 0x9291), (0x9004, 0x9292), (0x0132, 0x9290)];
+/// A field with a date: its tag, and that of the fraction of its second.
+pub(crate) struct DateField(u16, u16);
+
+impl DateField {
+    pub const TAKEN: DateField = DateField(0x9003, 0x9291);
+    pub const DIGITIZED: DateField = DateField(0x9004, 0x9292);
+    pub const CHANGED: DateField = DateField(0x0132, 0x9290);
+}
 
 impl Exif<'_> {
     /// The orientation, 1 to 8. It is 1 if the field is missing or has another value.
@@ -17,21 +23,18 @@ impl Exif<'_> {
         if (1..=8).contains(&value) { value as u8 } else { 1 }
     }
 
-    /// When the picture was taken, by the first field that holds a date. Some writers put these fields in the first directory.
+    /// When the picture was taken, by the best field that holds a date.
     pub fn capture_time(&self) -> Option<Moment> {
-        let first_ifd = self.first_ifd();
-        let exif_ifd = self.exif_ifd();
+        [DateField::TAKEN, DateField::DIGITIZED, DateField::CHANGED].into_iter().find_map(|it| self.date(it))
+    }
+
+    /// The date in a field. Some writers put these fields in the first directory.
+    pub fn date(&self, DateField(date_tag, fraction_tag): DateField) -> Option<Moment> {
         let text = |tag| {
-            let ifds = exif_ifd.into_iter().chain([first_ifd]);
-            ifds.into_iter().find_map(|ifd| self.text(&self.find(ifd, tag)?))
+            let mut ifds = self.exif_ifd().into_iter().chain([self.first_ifd()]);
+            ifds.find_map(|ifd| self.text(&self.find(ifd, tag)?))
         };
-        DATE_TAGS.into_iter().find_map(|(date_tag, fraction_tag)| {
-            let moment = Moment::read(text(date_tag)?)?;
-            Some(match text(fraction_tag) {
-                Some(digits) => moment.with_fraction(digits),
-                None => moment,
-            })
-        })
+        Some(Moment::read_rough(text(date_tag)?)?.with_fraction(text(fraction_tag).unwrap_or_default()))
     }
 }
 

@@ -17,6 +17,7 @@ mod patch;
 use std::ops::Range;
 
 pub use camera::Camera;
+pub(crate) use fields::DateField;
 
 // Tags: the numbers by which entries are known.
 const ORIENTATION: u16 = 0x0112;

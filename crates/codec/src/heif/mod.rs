@@ -8,6 +8,7 @@
 //! |---|---|---|
 //! | `pitm` | which item is the main picture | this file |
 //! | `iinf` | the type of each item | this file |
+//! | `iref` | which items are tiles or thumbnails of others | `references` |
 //! | `iloc` | where the bytes of each item are | [`extents`] |
 //! | `iprp` | the properties of each item, such as its size | [`properties`] |
 //!
@@ -16,6 +17,8 @@
 
 mod extents;
 mod properties;
+#[cfg(feature = "heic")]
+mod references;
 
 use std::ops::Range;
 
@@ -47,8 +50,8 @@ impl<'a> Heif<'a> {
         Some(Heif { file, meta, meta_start, primary_item })
     }
 
-    /// Where the EXIF blocks are in the file, from the beginning of their TIFF structures. The first one counts as the picture's:
-    /// the box `iref`, which says what each block belongs to, is not read.
+    /// Where the EXIF blocks are in the file, from the beginning of their TIFF structures. The first one counts as the picture's,
+    /// whatever the box `iref` says that it belongs to.
     pub fn exif(&self) -> Vec<Range<usize>> {
         let tiff_structure = |item| {
             let range = self.item_range(item)?;

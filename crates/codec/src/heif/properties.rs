@@ -26,6 +26,18 @@ impl<'a> Heif<'a> {
         Some(if is_on_its_side { (height, width) } else { (width, height) })
     }
 
+    /// How the stored picture is turned and mirrored, step by step, in the numbers of EXIF's orientation.
+    #[cfg(feature = "heic")]
+    pub fn orientations(&self) -> impl Iterator<Item = u8> {
+        self.properties().into_iter().filter_map(|property| match (&property.kind, property.body.first()?) {
+            // Quarters against the clock.
+            (b"irot", quarters) => Some([1, 8, 3, 6][usize::from(quarters & 3)]),
+            // Top and bottom change places, or left and right.
+            (b"imir", axis) => Some([4, 2][usize::from(axis & 1)]),
+            _ => None,
+        })
+    }
+
     /// The colour profile, if it is an ICC profile.
     pub fn icc(&self) -> Option<&'a [u8]> {
         let is_icc = |body: &&[u8]| matches!(body.get(..4), Some(b"prof" | b"rICC"));

@@ -37,8 +37,8 @@ impl<'a> ScanReader<'a> {
         ScanReader { bytes, position, buffer: 0, buffered_bits: 0 }
     }
 
-    /// Reads the data of a scan, and checks that it has all MCUs and nothing else. `restart_interval` is the number of MCUs between
-    /// restart markers.
+    /// Reads the data of a scan, and checks that it has all MCUs and nothing else, unless that is a film. `restart_interval` is the
+    /// number of MCUs between restart markers.
     pub fn check_scan(&mut self, scan: &Scan, restart_interval: u32) -> Result<(), &'static str> {
         let mut mcus_until_restart = restart_interval;
         for _ in 0..scan.mcus {
@@ -51,7 +51,19 @@ impl<'a> ScanReader<'a> {
                 self.skip_block(tables)?;
             }
         }
+        if self.is_before_film() {
+            self.position = self.bytes.len();
+            return Ok(());
+        }
         self.check_end()
+    }
+
+    /// Whether the film of a motion photo follows, with no marker for the end of the picture. It begins with the box `ftyp`;
+    /// Samsung puts a name before that. Other bytes prove nothing: the zeros of a file that was copied in part read as blocks.
+    fn is_before_film(&self) -> bool {
+        let next = &self.bytes[self.position.saturating_sub(self.buffered_bits as usize / 8)..];
+        let has_at = |start: usize, text: &[u8]| next.get(start..).is_some_and(|rest| rest.starts_with(text));
+        has_at(4, b"ftyp") || has_at(8, b"MotionPhoto_Data") || has_at(8, b"Image_UTC_Data")
     }
 
     fn skip_block(&mut self, [dc, ac]: &[&HuffmanTable; 2]) -> Result<(), &'static str> {

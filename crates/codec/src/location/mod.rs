@@ -70,6 +70,13 @@ pub fn without_location(bytes: &[u8], limits: &Limits) -> Result<Option<Vec<u8>>
 pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecError> {
     // Films, AVIF and JPEG XL are stored without being decoded, so they have no `Media` of their own.
     let undecoded = UndecodedMedia::sniff(bytes);
+    if let Some(kind) = undecoded.filter(|kind| kind.is_stream()) {
+        return Ok(Stripped {
+            bytes: None,
+            unread: vec![format!("the metadata of a {}", kind.name())],
+            texts: Vec::new(),
+        });
+    }
     // An AVIF has the same form as a HEIC. The other undecoded types are handled by the first arm below.
     let media = if undecoded.is_some() { Media::Heic } else { sniff(bytes, limits)? };
     let mut stripper = Stripper {
@@ -130,8 +137,15 @@ impl Stripper {
         match media {
             // It has all metadata in its JPEG.
             Media::Raf => {}
+            // It is older than cameras that know where they are.
+            Media::Crw => {}
             Media::Cr3 => self.strip_boxes(bytes, 0..bytes.len(), out),
-            _ => self.strip_tiff(bytes, out)?,
+            _ if bytes.starts_with(b"FOVb") => {
+                self.unread.insert("the properties of Sigma's RAW".to_owned());
+            }
+            _ => {
+                self.strip_directories(crate::raw::tiff_of(bytes)?, &mut out[crate::raw::tiff_start(bytes)..])
+            }
         }
         for jpeg_start in crate::raw::jpeg_positions(bytes) {
             self.strip_jpeg_headers(bytes, jpeg_start, out);
@@ -200,7 +214,7 @@ pub(crate) fn exif_without_location(block: &[u8]) -> Vec<u8> {
 }
 
 /// Where `wanted` first occurs in `bytes`.
-fn find(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
+pub(crate) fn find(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
     bytes.windows(wanted.len()).position(|window| window == wanted)
 }
 

@@ -27,6 +27,8 @@ const MAKER_NOTES: u16 = 0x927c;
 const PRIVATE_DATA: u16 = 0xc634;
 /// The original file in a DNG, packed.
 const ORIGINAL_FILE: u16 = 0xc68c;
+/// The JPEG in an RW2.
+const RW2_JPEG: u16 = 0x002e;
 /// The position and the length of a thumbnail, which is a JPEG.
 const THUMBNAIL_START: u16 = 0x0201;
 const THUMBNAIL_LEN: u16 = 0x0202;
@@ -74,7 +76,13 @@ struct Structure<'a> {
 impl Stripper {
     /// Strips a TIFF structure. `None` if `bytes` are none.
     pub(super) fn strip_tiff(&mut self, bytes: &[u8], out: &mut [u8]) -> Option<()> {
-        let exif = Exif::new(bytes)?;
+        self.strip_directories(Exif::new(bytes)?, out);
+        Some(())
+    }
+
+    /// The same whatever its first bytes are.
+    pub(super) fn strip_directories(&mut self, exif: Exif<'_>, out: &mut [u8]) {
+        let bytes = exif.bytes();
         let directories = directories(&exif);
         // A directory ends with its link to the next one, of 4 bytes.
         let directory_range = |start: &usize| Some(*start..exif.next_ifd_link(*start)? + 4);
@@ -96,7 +104,6 @@ impl Stripper {
             }
             self.strip_thumbnail(&exif, *directory, &guard, out);
         }
-        Some(())
     }
 
     /// Removes the location from what an entry holds or points to. Returns whether the entry itself must be removed.
@@ -140,6 +147,8 @@ impl Stripper {
                 self.strip_maker_notes(&notes, range.start, maker, &mut out[range.clone()]);
                 false
             }
+            // It is stripped as the JPEGs of all RAW files are.
+            (RW2_JPEG, Some(_)) if bytes.starts_with(b"IIU\0") => false,
             (ORIGINAL_FILE, Some(_)) => {
                 self.unread.insert("the original RAW file in it".to_owned());
                 false

@@ -2,12 +2,12 @@
 //! JPEG that the camera put into the file, which [`jpegs`] finds.
 //!
 //! Most RAW files have the form of a TIFF: *directories* (IFDs) of entries, each known by a number, its *tag*. EXIF has the same
-//! form, so [`Exif`] reads them. Canon's CR3 and Fujifilm's RAF have other forms.
+//! form, so [`Exif`] reads them. ORF and RW2 only begin with other bytes. Canon's CR3 and CRW, and Fujifilm's RAF have other forms.
 
+mod crw;
 mod jpegs;
 
 use crate::boxes::{boxes, find_box};
-use crate::error::CodecError;
 use crate::exif::Exif;
 use crate::media::Media;
 use crate::moment::Moment;
@@ -17,6 +17,13 @@ pub(crate) use jpegs::{jpeg_positions, largest_jpeg};
 const DIRECTORIES_MAX: usize = 64;
 
 // Tags of TIFF entries.
+const WIDTH: u16 = 0x0100;
+const HEIGHT: u16 = 0x0101;
+const COMPRESSION: u16 = 0x0103;
+const STRIP_OFFSETS: u16 = 0x0111;
+const STRIP_LENGTHS: u16 = 0x0117;
+/// Width and height of the sensor in an RW2.
+const RW2_SIZE: (u16, u16) = (2, 3);
 const PHOTOMETRIC: u16 = 0x0106;
 const MAKE: u16 = 0x010f;
 const SUB_DIRECTORIES: u16 = 0x014a;
@@ -24,50 +31,112 @@ const TILE_OFFSETS: u16 = 0x0144;
 const DNG_VERSION: u16 = 0xc612;
 /// Values of `PHOTOMETRIC` for sensor data: a colour filter array, and linear data made of one (DNG 1.7, chapter 3).
 const SENSOR_PHOTOMETRICS: [u32; 2] = [32_803, 34_892];
+/// Values of `COMPRESSION` that only cameras use: those of Sony, Epson, Samsung (two), Nikon, Kodak and Pentax.
+const SENSOR_COMPRESSIONS: [u32; 7] = [32_767, 32_769, 32_770, 32_772, 34_713, 65_000, 65_535];
 
 /// Which RAW format a file in the form of a TIFF has; `None` if it is a plain TIFF.
-/// Fails for RAW files of makers that are not supported.
-pub(crate) fn format_of_tiff(bytes: &[u8]) -> Result<Option<Media>, CodecError> {
+pub(crate) fn format_of_tiff(bytes: &[u8]) -> Option<Media> {
     if bytes.starts_with(b"II*\0") && bytes.get(8..10) == Some(b"CR") {
-        return Ok(Some(Media::Cr2));
+        return Some(Media::Cr2);
     }
-    let Some(tiff) = Exif::new(bytes) else { return Ok(None) };
-    let first_ifd = tiff.first_ifd();
-    if tiff.find(first_ifd, DNG_VERSION).is_some() {
-        return Ok(Some(Media::Dng));
+    let tiff = Exif::new(bytes)?;
+    let first_has = |tag| tiff.find(tiff.first_ifd(), tag).is_some();
+    if first_has(DNG_VERSION) {
+        return Some(Media::Dng);
     }
-    let has_sensor_data = |ifd: usize| {
-        let photometric = tiff.find(ifd, PHOTOMETRIC).and_then(|entry| tiff.number(&entry));
-        photometric.is_some_and(|photometric| SENSOR_PHOTOMETRICS.contains(&photometric))
+    let directories = directories(&tiff);
+    let any_has = |tag, values: &[u32]| {
+        directories.iter().any(|ifd| number(&tiff, *ifd, tag).is_some_and(|value| values.contains(&value)))
     };
-    if !directories(&tiff).into_iter().any(has_sensor_data) {
-        return Ok(None);
+    let names_sensor = any_has(PHOTOMETRIC, &SENSOR_PHOTOMETRICS);
+    // The first directory of a plain TIFF is a picture. Some cameras only name themselves there.
+    let is_only_a_head = first_has(MAKE) && first_has(SUB_DIRECTORIES) && !first_has(WIDTH);
+    if !names_sensor && !is_only_a_head && !any_has(COMPRESSION, &SENSOR_COMPRESSIONS) {
+        return None;
     }
-    let make = tiff.find(first_ifd, MAKE).and_then(|entry| tiff.text(&entry)).unwrap_or_default();
-    let make = make.split(|byte| *byte == 0).next().unwrap_or_default();
-    let make = String::from_utf8_lossy(make).trim().to_owned();
-    match make.to_ascii_uppercase() {
-        upper if upper.starts_with("NIKON") => Ok(Some(Media::Nef)),
-        upper if upper.starts_with("SONY") => Ok(Some(Media::Arw)),
-        _ => {
-            Err(CodecError::Unsupported { what: crate::error::one_line(&format!("camera RAW of {make:?}")) })
-        }
-    }
+    let make = tiff.find(tiff.first_ifd(), MAKE).and_then(|entry| tiff.text(&entry)).unwrap_or_default();
+    let make = make.trim_ascii_start().to_ascii_uppercase();
+    let is_by = |name: &str| make.starts_with(name.as_bytes());
+    // Earlier releases know a NEF or ARW only by that value, and the type decides which decoder a version names.
+    Some(match () {
+        () if is_by("NIKON") && names_sensor => Media::Nef,
+        () if is_by("SONY") && names_sensor => Media::Arw,
+        () if is_by("PENTAX") || is_by("RICOH") => Media::Pef,
+        () if is_by("SAMSUNG") => Media::Srw,
+        () => Media::OtherRaw,
+    })
 }
 
-/// The positions of the directories of a TIFF, and of their subdirectories.
+/// The TIFF structure of a RAW, whatever number stands behind its byte order.
+pub(crate) fn tiff_of(bytes: &[u8]) -> Option<Exif<'_>> {
+    let bytes = &bytes[tiff_start(bytes)..];
+    Exif::without_header(bytes, bytes.get(..2)?)
+}
+
+/// Where that structure begins. Minolta has it in the block `TTW`, one of the first.
+pub(crate) fn tiff_start(bytes: &[u8]) -> usize {
+    let block = bytes
+        .starts_with(b"\0MRM")
+        .then(|| bytes.windows(8).take(512).position(|it| it.starts_with(b"\0TTW")));
+    block.flatten().map_or(0, |start| start + 8)
+}
+
+fn number(tiff: &Exif, ifd: usize, tag: u16) -> Option<u32> {
+    tiff.number(&tiff.find(ifd, tag)?)
+}
+
+/// The positions of the directories of a TIFF, and of their subdirectories. Samsung links these to each other as well.
 fn directories(tiff: &Exif) -> Vec<usize> {
-    let mut directories = Vec::new();
-    let mut next = Some(tiff.first_ifd());
-    while let Some(ifd) =
-        next.filter(|ifd| *ifd != 0 && !directories.contains(ifd) && directories.len() < DIRECTORIES_MAX)
-    {
-        directories.push(ifd);
+    let mut directories = vec![tiff.first_ifd()];
+    let mut visited = 0;
+    while let Some(ifd) = directories.get(visited).copied() {
         let subdirectories = tiff.find(ifd, SUB_DIRECTORIES).map(|entry| tiff.pointers(&entry));
-        directories.extend(subdirectories.into_iter().flatten().take(DIRECTORIES_MAX));
-        next = tiff.next_ifd(ifd);
+        for next in subdirectories.into_iter().flatten().chain(tiff.next_ifd(ifd)) {
+            if next != 0 && !directories.contains(&next) && directories.len() < DIRECTORIES_MAX {
+                directories.push(next);
+            }
+        }
+        visited += 1;
     }
     directories
+}
+
+/// A RAW without a JPEG, as old cameras and some phones write. Albums keep it, but cannot show it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BareRaw {
+    /// Its type.
+    pub media: Media,
+    /// Width and height of its largest picture, upright.
+    pub size: (u32, u32),
+    /// When it was taken.
+    pub taken: Option<Moment>,
+}
+
+/// Reads what a RAW says of itself outside of its JPEGs. `None` if it states no size, or lacks data that it points to.
+pub fn probe_bare_raw(bytes: &[u8]) -> Option<BareRaw> {
+    let media = Media::sniff(bytes).ok().filter(|media| media.is_raw())?;
+    let size = match media {
+        // Every such file was written with a JPEG.
+        Media::Cr2 | Media::Cr3 | Media::Raf => None,
+        Media::Crw => crw::Crw::read(bytes).size,
+        _ => {
+            let tiff = tiff_of(bytes)?;
+            let pair = |ifd, (first, second)| number(&tiff, ifd, first).zip(number(&tiff, ifd, second));
+            let directories = directories(&tiff);
+            let mut strips = directories.iter().filter_map(|ifd| pair(*ifd, (STRIP_OFFSETS, STRIP_LENGTHS)));
+            // An RW2 has no true numbers there.
+            if media != Media::Rw2
+                && strips.any(|(start, len)| u64::from(start) + u64::from(len) > bytes.len() as u64)
+            {
+                return None;
+            }
+            let tags = if media == Media::Rw2 { RW2_SIZE } else { (WIDTH, HEIGHT) };
+            directories.iter().filter_map(|ifd| pair(*ifd, tags)).max()
+        }
+    };
+    let size = size.filter(|(width, height)| *width > 0 && *height > 0)?;
+    let (orientation, taken) = orientation_and_time(media, bytes)?;
+    Some(BareRaw { media, size: crate::orient::turn_size(size, orientation), taken })
 }
 
 /// Orientation (1 to 8, as in EXIF) and date of the photo, as the RAW says outside of the JPEG. `None` if only the JPEG says so.
@@ -85,8 +154,9 @@ pub(crate) fn orientation_and_time(media: Media, bytes: &[u8]) -> Option<(u8, Op
             let first = directory(b"CMT1")?;
             Some((first.orientation(), taken.or_else(|| first.capture_time())))
         }
+        Media::Crw => Some(crw::Crw::read(bytes)).map(|crw| (crw.orientation, crw.taken)),
         _ => {
-            let exif = Exif::new(bytes)?;
+            let exif = tiff_of(bytes)?;
             Some((exif.orientation(), exif.capture_time()))
         }
     }
@@ -112,7 +182,7 @@ mod tests {
 
     #[test]
     fn a_tiff_is_raw_where_it_has_what_a_sensor_saw() {
-        let check = |bytes: &[u8], expect: Option<Media>| assert_eq!(format_of_tiff(bytes).unwrap(), expect);
+        let check = |bytes: &[u8], expect: Option<Media>| assert_eq!(format_of_tiff(bytes), expect);
         check(&tiff(&[(PHOTOMETRIC, 3, 1, 2)], b""), None);
         check(&tiff(&[(DNG_VERSION, 1, 4, 0x0401)], b""), Some(Media::Dng));
         check(b"II*\0\x10\0\0\0CR\x02\0", Some(Media::Cr2));
@@ -123,8 +193,8 @@ mod tests {
         check(&by("NIKON CORPORATION\0", 32_803), Some(Media::Nef));
         check(&by("SONY \0", 32_803), Some(Media::Arw));
         check(&by("NIKON CORPORATION\0", 2), None);
-        let other = format_of_tiff(&by("PENTAX\0", 32_803)).unwrap_err();
-        assert_eq!(other.to_string(), "camera RAW of \"PENTAX\" is recognised, not supported yet");
+        check(&by("PENTAX\0", 32_803), Some(Media::Pef));
+        check(&by("Hasselblad\0", 32_803), Some(Media::OtherRaw));
         // A directory that names itself as its subdirectory.
         let mut round = tiff(&[(SUB_DIRECTORIES, 4, 1, 8)], b"");
         let link = round.len() - 4;

@@ -11,18 +11,24 @@
 //!   meta, udta    metadata, which may have the local time
 //! ```
 
-use super::{UndecodedFile, UndecodedMedia, cut_off_message};
+use super::stream_dates::exif_date_within;
+use super::{UndecodedFile, UndecodedHeader, UndecodedMedia, cut_off_message};
 use crate::boxes::{IsoBox, boxes, boxes_in_meta, find_box, find_box_by_path, read_number};
+use crate::location::find;
 use crate::moment::Moment;
 
 /// Reads the index of a film (`moov`): the size of its first track of pictures, and the date.
-pub(super) fn probe_film(kind: UndecodedMedia, bytes: &[u8]) -> Result<UndecodedFile, &'static str> {
+pub(super) fn probe_film(kind: UndecodedMedia, bytes: &[u8]) -> Result<UndecodedHeader, &'static str> {
     let index =
         find_box(bytes, b"moov").ok_or("it has no index: it was cut off, or is still being written")?;
     let mut tracks = boxes(index).filter(|found| found.kind == *b"trak");
     let size = tracks.find_map(|track| track_size(track.body));
     let (width, height) = size.ok_or("it has no picture, only sound")?;
-    Ok(UndecodedFile { kind, width, height, taken: film_time(index), damaged: cut_off_message(bytes) })
+    let local = local_time(bytes, index);
+    let is_utc = local.is_none();
+    let taken = local.or_else(|| stated_times(index).find_map(Moment::read)).or_else(|| head_time(index, 0));
+    let file = UndecodedFile { kind, width, height, taken, damaged: cut_off_message(bytes) };
+    Ok(UndecodedHeader { file, is_utc, stated_bytes: None })
 }
 
 /// Width and height of a track as it is shown; `None` if it has no pictures.
@@ -44,24 +50,55 @@ fn track_size(track: &[u8]) -> Option<(u32, u32)> {
     Some(if is_on_its_side { (height, width) } else { (width, height) })
 }
 
-/// When a film was taken, by its index. Apple's phones write it with the time zone, in either of two positions. The head of the
-/// index has only a time in UTC, which is often 0.
-fn film_time(index: &[u8]) -> Option<Moment> {
+/// What the camera's clock showed, which each maker says in another way.
+fn local_time(film: &[u8], index: &[u8]) -> Option<Moment> {
+    let user_data = find_box(index, b"udta").unwrap_or_default();
+    let is_local = |text: &&[u8]| !text.contains(&b'Z');
+    let by_sony = || {
+        let (xml, before) = (find_box(film, b"meta")?, b"<CreationDate value=\"");
+        let text = xml[find(xml, before)? + before.len()..].split(|byte| *byte == b'"').next();
+        Moment::read(text.filter(is_local)?)
+    };
+    let by_samsung =
+        || head_time(index, offset_seconds(keyed_value(index, b"com.samsung.android.utc_offset")?)?);
+    // A GoPro has its own clock in the head, unless it states a zone: 4 bytes for the type, then the minutes.
+    let by_gopro = || {
+        find_box(user_data, b"FIRM")?;
+        let minutes = find(user_data, b"TZONs").and_then(|start| read_number(user_data, start + 8, 2));
+        head_time(index, 60 * i64::from(minutes.unwrap_or(0) as i16))
+    };
+    let stated = stated_times(index).filter(is_local).find_map(Moment::read);
+    // Canon, Nikon, Panasonic, Olympus and others put EXIF or the like into the user data.
+    stated.or_else(by_sony).or_else(by_samsung).or_else(by_gopro).or_else(|| exif_date_within(user_data))
+}
+
+/// The dates in words: that of Apple's phones, and QuickTime's old one. They mostly end with the time zone.
+fn stated_times(index: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let day = find_box_by_path(index, &[b"udta", b"\xa9day"]).and_then(|day| day.get(4..));
+    keyed_value(index, b"com.apple.quicktime.creationdate").into_iter().chain(day)
+}
+
+/// The time in the head of the index, moved by some seconds. It should be UTC, and is often 0.
+fn head_time(index: &[u8], offset: i64) -> Option<Moment> {
     /// Seconds from 1904, where the index starts to count, to 1970.
     const TO_1970: i64 = 2_082_844_800;
-    let creation_date = || {
-        let metadata = [find_box(index, b"meta"), find_box_by_path(index, &[b"udta", b"meta"])];
-        let mut metadata = metadata.into_iter().flatten().map(boxes_in_meta);
-        metadata.find_map(|metadata| quicktime_value(metadata, b"com.apple.quicktime.creationdate"))
-    };
-    let day = || find_box_by_path(index, &[b"udta", b"\xa9day"])?.get(4..);
-    let head_time = || {
-        let head = find_box(index, b"mvhd")?;
-        let seconds = read_number(head, 4, if head.first()? == &0 { 4 } else { 8 })?;
-        Moment::from_unix(i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)? - TO_1970)
-    };
-    let creation_time = creation_date().and_then(Moment::read);
-    creation_time.or_else(|| Moment::read(day()?)).or_else(head_time)
+    let head = find_box(index, b"mvhd")?;
+    let seconds = read_number(head, 4, if head.first()? == &0 { 4 } else { 8 })?;
+    Moment::from_unix(
+        (i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)? - TO_1970).checked_add(offset)?,
+    )
+}
+
+/// Reads a time zone: `-0700`, `+05:30`.
+fn offset_seconds(text: &[u8]) -> Option<i64> {
+    let number: i16 = str::from_utf8(text).ok()?.replace([':', '\0'], "").parse().ok()?;
+    Some(i64::from(number / 100) * 3600 + i64::from(number % 100) * 60)
+}
+
+/// The value for a key, in either of the two positions that metadata has.
+fn keyed_value<'a>(index: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
+    let metadata = [find_box(index, b"meta"), find_box_by_path(index, &[b"udta", b"meta"])];
+    metadata.into_iter().flatten().find_map(|metadata| quicktime_value(boxes_in_meta(metadata), key))
 }
 
 /// The value for a key in QuickTime's metadata. One list has the keys; another has the values, each marked with the number of its

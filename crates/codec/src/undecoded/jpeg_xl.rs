@@ -5,8 +5,8 @@
 
 use super::{UndecodedFile, UndecodedMedia, cut_off_message};
 use crate::boxes::{find_box, read_number};
+use crate::decode::Dates;
 use crate::exif::Exif;
-use crate::xmp;
 
 /// How a codestream begins.
 const SIGNATURE: [u8; 2] = [0xff, 0x0a];
@@ -19,8 +19,8 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
         // If the codestream is split over several boxes, each has a number of 4 bytes before its share.
         let first_share = || find_box(bytes, b"jxlp")?.get(4..);
         codestream = whole.or_else(first_share).ok_or("it has no picture")?;
-        let exif_time = find_box(bytes, b"Exif").and_then(|content| read_exif_box(content)?.capture_time());
-        taken = exif_time.or_else(|| xmp::capture_time(find_box(bytes, b"xml ")?));
+        let exif = find_box(bytes, b"Exif").and_then(read_exif_box);
+        taken = Dates { exif, xmp: find_box(bytes, b"xml "), iptc: None }.best();
         // Only boxes state their lengths, so a bare codestream that was cut off goes unnoticed.
         damaged = cut_off_message(bytes);
     }

@@ -1,19 +1,21 @@
 //! Films, AVIF and JPEG XL: albums store and share these files, but calotype does not decode them.
 //!
 //! Only what an album shows about them is read: width and height, date, and whether the file is complete.
-//! [`UndecodedMedia::sniff`] tells the type, and [`probe_undecoded`] reads the rest. All these formats consist of *boxes*, each with
-//! its length and a kind of four letters; only a JPEG XL may do without.
+//! [`UndecodedMedia::sniff`] tells the type, and [`probe_undecoded`] reads the rest. MP4, MOV, AVIF and most JPEG XL consist of
+//! *boxes*, each with its length and a kind of four letters. The other films are *streams*: their first bytes say all that is read.
 
 mod film;
 mod jpeg_xl;
 mod outline;
+mod stream;
+mod stream_dates;
 
 use crate::boxes::boxes;
+use crate::decode::Dates;
 use crate::error::CodecError;
 use crate::exif::Exif;
 use crate::heif::Heif;
 use crate::moment::Moment;
-use crate::xmp;
 use film::probe_film;
 use jpeg_xl::probe_jpeg_xl;
 pub use outline::{FilmChanges, FilmOutline};
@@ -29,6 +31,22 @@ pub enum UndecodedMedia {
     Mp4,
     /// `video/quicktime`
     Mov,
+    /// `video/x-msvideo`
+    Avi,
+    /// `video/x-matroska`
+    Matroska,
+    /// `video/webm`
+    Webm,
+    /// `video/mp2t`
+    Mts,
+    /// `video/mpeg`
+    Mpeg,
+    /// `video/x-ms-wmv`
+    Wmv,
+    /// `video/x-flv`
+    Flv,
+    /// `video/dv`
+    Dv,
 }
 
 /// What is known about such a file.
@@ -36,7 +54,7 @@ pub enum UndecodedMedia {
 pub struct UndecodedFile {
     /// The type of the file.
     pub kind: UndecodedMedia,
-    /// Width in pixels, as the picture is shown.
+    /// Width in pixels, as the picture is shown. Width and height are 0 if only a decoder of the film can tell them.
     pub width: u32,
     /// Height in pixels, as the picture is shown.
     pub height: u32,
@@ -46,10 +64,39 @@ pub struct UndecodedFile {
     pub damaged: Option<String>,
 }
 
+/// An [`UndecodedFile`], with what only the importer can make use of.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UndecodedHeader {
+    /// What the file says.
+    pub file: UndecodedFile,
+    /// Whether its date is in UTC, because it does not say what the camera's clock showed.
+    pub is_utc: bool,
+    /// How long a stream says that it is, in bytes. A shorter file was cut off.
+    pub stated_bytes: Option<u64>,
+}
+
+impl From<UndecodedFile> for UndecodedHeader {
+    fn from(file: UndecodedFile) -> UndecodedHeader {
+        UndecodedHeader { file, is_utc: false, stated_bytes: None }
+    }
+}
+
 impl UndecodedMedia {
     /// All types.
-    pub const ALL: [UndecodedMedia; 4] =
-        [UndecodedMedia::Avif, UndecodedMedia::JpegXl, UndecodedMedia::Mp4, UndecodedMedia::Mov];
+    pub const ALL: [UndecodedMedia; 12] = [
+        UndecodedMedia::Avif,
+        UndecodedMedia::JpegXl,
+        UndecodedMedia::Mp4,
+        UndecodedMedia::Mov,
+        UndecodedMedia::Avi,
+        UndecodedMedia::Matroska,
+        UndecodedMedia::Webm,
+        UndecodedMedia::Mts,
+        UndecodedMedia::Mpeg,
+        UndecodedMedia::Wmv,
+        UndecodedMedia::Flv,
+        UndecodedMedia::Dv,
+    ];
 
     /// Media type, usual ending of a file's name, name for people.
     const fn names(self) -> [&'static str; 3] {
@@ -58,6 +105,14 @@ impl UndecodedMedia {
             UndecodedMedia::JpegXl => ["image/jxl", "jxl", "JPEG XL"],
             UndecodedMedia::Mp4 => ["video/mp4", "mp4", "video (MP4)"],
             UndecodedMedia::Mov => ["video/quicktime", "mov", "video (MOV)"],
+            UndecodedMedia::Avi => ["video/x-msvideo", "avi", "video (AVI)"],
+            UndecodedMedia::Matroska => ["video/x-matroska", "mkv", "video (MKV)"],
+            UndecodedMedia::Webm => ["video/webm", "webm", "video (WebM)"],
+            UndecodedMedia::Mts => ["video/mp2t", "mts", "video (MTS)"],
+            UndecodedMedia::Mpeg => ["video/mpeg", "mpg", "video (MPEG)"],
+            UndecodedMedia::Wmv => ["video/x-ms-wmv", "wmv", "video (WMV)"],
+            UndecodedMedia::Flv => ["video/x-flv", "flv", "video (FLV)"],
+            UndecodedMedia::Dv => ["video/dv", "dv", "video (DV)"],
         }
     }
 
@@ -78,7 +133,12 @@ impl UndecodedMedia {
 
     /// Whether it is a type of video.
     pub const fn is_film(self) -> bool {
-        matches!(self, UndecodedMedia::Mp4 | UndecodedMedia::Mov)
+        !matches!(self, UndecodedMedia::Avif | UndecodedMedia::JpegXl)
+    }
+
+    /// Whether it is a type of video that does not consist of boxes.
+    pub const fn is_stream(self) -> bool {
+        self.is_film() && !matches!(self, UndecodedMedia::Mp4 | UndecodedMedia::Mov)
     }
 
     /// The type of file for a media type, if it is one of these.
@@ -88,6 +148,9 @@ impl UndecodedMedia {
 
     /// Tells the type from the first bytes of a file; `None` for all other files.
     pub fn sniff(bytes: &[u8]) -> Option<UndecodedMedia> {
+        if let Some(kind) = stream::sniff(bytes) {
+            return Some(kind);
+        }
         if bytes.starts_with(&[0xff, 0x0a]) || bytes.starts_with(b"\0\0\0\x0cJXL ") {
             return Some(UndecodedMedia::JpegXl);
         }
@@ -108,6 +171,8 @@ impl UndecodedMedia {
             (b"ftyp", _) => Some(UndecodedMedia::Mp4),
             // Before it became a standard, QuickTime's format named no brand.
             (b"moov" | b"mdat" | b"wide", _) => Some(UndecodedMedia::Mov),
+            // A text may have these letters too, but no 0 as the first byte of a length.
+            (b"pnot" | b"skip" | b"free", _) if bytes[0] == 0 => Some(UndecodedMedia::Mov),
             _ => None,
         }
     }
@@ -116,17 +181,23 @@ impl UndecodedMedia {
 /// Reads size and date of a file that is stored without being decoded; `None` if the file has another type.
 /// Fails if it has no picture or film.
 pub fn probe_undecoded(bytes: &[u8]) -> Option<Result<UndecodedFile, CodecError>> {
+    Some(read_undecoded_header(bytes)?.map(|header| header.file))
+}
+
+/// The same, with all that the header says.
+pub fn read_undecoded_header(bytes: &[u8]) -> Option<Result<UndecodedHeader, CodecError>> {
     let kind = UndecodedMedia::sniff(bytes)?;
-    let file = match kind {
-        UndecodedMedia::Avif => probe_avif(bytes),
-        UndecodedMedia::JpegXl => probe_jpeg_xl(bytes),
+    let header = match kind {
+        UndecodedMedia::Avif => probe_avif(bytes).map(UndecodedHeader::from),
+        UndecodedMedia::JpegXl => probe_jpeg_xl(bytes).map(UndecodedHeader::from),
         UndecodedMedia::Mp4 | UndecodedMedia::Mov => probe_film(kind, bytes),
+        _ => stream::probe_stream(kind, bytes),
     };
-    let file = file.and_then(|file| match (file.width, file.height) {
-        (0, _) | (_, 0) => Err("its picture has no size"),
-        _ => Ok(file),
+    let header = header.and_then(|header| match (header.file.width, header.file.height) {
+        (0, _) | (_, 0) if !kind.is_stream() => Err("its picture has no size"),
+        _ => Ok(header),
     });
-    Some(file.map_err(|reason| CodecError::damaged(kind.name(), reason)))
+    Some(header.map_err(|reason| CodecError::damaged(kind.name(), reason)))
 }
 
 /// The message for a file whose last box is longer than the file.
@@ -138,14 +209,14 @@ fn cut_off_message(bytes: &[u8]) -> Option<String> {
 fn probe_avif(bytes: &[u8]) -> Result<UndecodedFile, &'static str> {
     let heif = Heif::new(bytes).ok_or("it names no picture")?;
     let (width, height) = heif.size().ok_or("its picture has no size")?;
-    let exif_time = heif.exif().into_iter().find_map(|range| Exif::new(&bytes[range])?.capture_time());
-    let xmp_time = || heif.xmp().into_iter().find_map(|range| xmp::capture_time(&bytes[range]));
+    let exif = heif.exif().into_iter().find_map(|range| Exif::new(&bytes[range]));
+    let xmp = heif.xmp().into_iter().next().map(|range| &bytes[range]);
     let missing_data = (!heif.is_whole()).then(|| "some of its data is missing".to_owned());
     Ok(UndecodedFile {
         kind: UndecodedMedia::Avif,
         width,
         height,
-        taken: exif_time.or_else(xmp_time),
+        taken: Dates { exif, xmp, iptc: None }.best(),
         damaged: cut_off_message(bytes).or(missing_data),
     })
 }

@@ -1,11 +1,14 @@
 //! Reads a film of any length into an *outline*: a small MP4 or MOV that has the film's metadata, but neither its pictures and
 //! sound nor their tables. [`probe_undecoded`](super::probe_undecoded) and [`strip_location`](crate::strip_location) say the same
 //! of it as of the film. What the latter changes in the outline is then changed in the film while that is read.
+//! The outline of a film in another format is its beginning.
 
 use std::collections::BTreeSet;
 use std::io::{self, BufReader, Read, Seek};
 use std::ops::Range;
 
+use super::UndecodedMedia;
+use super::stream::START_BYTES;
 use crate::location::{HOLDERS, readable};
 
 /// Boxes that tell neither size, date nor location: pictures and sound, unused space, and tables of samples and fragments.
@@ -32,7 +35,14 @@ pub struct FilmOutline {
 
 impl FilmOutline {
     /// Reads the outline of a film of `size` bytes, from its first byte on.
-    pub fn read(film: impl Read + Seek, size: u64) -> io::Result<FilmOutline> {
+    pub fn read(mut film: impl Read + Seek, size: u64) -> io::Result<FilmOutline> {
+        let mut bytes = Vec::new();
+        film.by_ref().take(crate::HEAD_BYTES).read_to_end(&mut bytes)?;
+        if UndecodedMedia::sniff(&bytes).is_some_and(UndecodedMedia::is_stream) {
+            film.take(START_BYTES as u64 - crate::HEAD_BYTES).read_to_end(&mut bytes)?;
+            return Ok(FilmOutline { bytes, ..FilmOutline::default() });
+        }
+        film.rewind()?;
         let mut outline = FilmOutline::default();
         let is_whole = outline.add_boxes(&mut BufReader::new(film), 0..size, 0, BYTES_MAX)?;
         if !is_whole {

@@ -116,13 +116,22 @@ pub(crate) fn properties(xmp: &[u8]) -> Vec<(&str, &str)> {
     properties
 }
 
-/// Reads from an XMP packet when the picture was taken: the first of the properties below that has a date.
+/// The properties that say when a picture was taken, and when it became a file.
+pub(crate) const TAKEN: [&str; 2] = ["DateTimeOriginal", "DateCreated"];
+pub(crate) const DIGITIZED: [&str; 2] = ["DateTimeDigitized", "CreateDate"];
+
+/// Reads from an XMP packet when the picture was taken, or else when it became a file.
 pub fn capture_time(xmp: &[u8]) -> Option<Moment> {
+    date(xmp, TAKEN).or_else(|| date(xmp, DIGITIZED))
+}
+
+/// The date in the first of these properties that has one.
+pub(crate) fn date(xmp: &[u8], names: [&str; 2]) -> Option<Moment> {
     let properties = properties(xmp);
-    ["DateTimeOriginal", "DateCreated", "DateTimeDigitized", "CreateDate"].into_iter().find_map(|wanted| {
+    names.into_iter().find_map(|wanted| {
         let is_wanted = |name: &str| name.rsplit(':').next() == Some(wanted);
         let mut values = properties.iter().filter(|(name, _)| is_wanted(name)).map(|(_, value)| value);
-        values.find_map(|value| Moment::read(value.as_bytes()))
+        values.find_map(|value| Moment::read_rough(value.as_bytes()))
     })
 }
 

@@ -354,10 +354,10 @@ fn nothing_and_something_else_are_not_images() {
     let message = |bytes: &[u8]| probe(bytes, &LIMITS).unwrap_err().to_string();
     assert_eq!(message(b""), "the file is empty");
     assert_eq!(message(b"hello"), "not a photo or video");
-    let film = probe(b"\x1a\x45\xdf\xa3", &LIMITS).unwrap_err();
-    assert_eq!(film, CodecError::Unsupported { what: "video (Matroska)".into() });
-    assert_eq!(film.code(), "not_an_image");
-    assert!(film.hint().contains("export it"));
+    let other = probe(b"8BPS", &LIMITS).unwrap_err();
+    assert_eq!(other, CodecError::Unsupported { what: "Photoshop (PSD)".into() });
+    assert_eq!(other.code(), "not_an_image");
+    assert!(other.hint().contains("export it"));
 }
 
 #[test]

@@ -234,8 +234,8 @@ fn strangers(kinds: &mut Vec<Kind>) {
     kinds.push(("SVG", b"<svg xmlns=\"http://www.w3.org/2000/svg\"/>".to_vec()));
     kinds.push(("PDF", b"%PDF-1.7\n".to_vec()));
     kinds.push(("video (MP4) that ends early", box_of(b"isom")));
-    kinds.push(("video (AVI)", b"RIFF\0\0\0\0AVI LIST".to_vec()));
-    kinds.push(("video (Matroska, WebM)", b"\x1a\x45\xdf\xa3\x01\0\0\0".to_vec()));
+    kinds.push(("video (AVI) that ends within its header", b"RIFF\0\0\0\0AVI LIST".to_vec()));
+    kinds.push(("Photoshop", b"8BPS".to_vec()));
     // Targa has no first bytes of its own.
     kinds.push(("TGA", [&[0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 0, 24, 0][..], &[1, 2, 3]].concat()));
 }
@@ -247,7 +247,7 @@ fn cameras(kinds: &mut Vec<Kind>) {
         ("HEIC on its side: upright", "rotated.heic"),
         ("HEIC, 10 bits", "10bit.heic"),
         ("HEIC with alpha", "alpha.heic"),
-        ("camera RAW (NEF; also DNG, CR2, CR3, ARW and RAF)", "like-a.nef"),
+        ("camera RAW (NEF; those of other makers too)", "like-a.nef"),
         ("JPEG with a film behind it", "motion-photo.jpg"),
         ("AVIF", "small.avif"),
         ("JPEG XL", "small.jxl"),

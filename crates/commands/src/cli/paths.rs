@@ -21,12 +21,12 @@ pub fn resolve_path(word: &OsStr, context: &Context<'_>) -> Result<PathBuf> {
 /// Returns all files and folders that the typed words mean: absolute, with patterns expanded, in order, each once.
 ///
 /// A word that matches nothing is kept as it is, so that the report can name it, unless nothing else is left.
-/// Errors: `not_found` if no word matches anything; `usage` for a path that is not text.
+/// Errors: `not_found` if no word matches anything. The paths need not be text: see [`any_encoding`].
 pub fn resolve_paths(words: &[OsString], context: &Context<'_>) -> Result<Vec<PathBuf>> {
     let mut paths: Vec<PathBuf> = Vec::new();
     let mut missing = Vec::new();
     for word in words {
-        let path = resolve_path(word, context)?;
+        let path = make_absolute(Path::new(&without_file_scheme(word)), context);
         let files = if path.symlink_metadata().is_ok() { vec![path.clone()] } else { files_matching(&path) };
         if files.is_empty() {
             missing.push((word, path.clone()));
@@ -60,13 +60,71 @@ fn is_pattern(path: &Path) -> bool {
     path.to_str().is_some_and(|text| text.contains(['*', '?', '[']))
 }
 
-/// The files that match a path with a pattern in it, sorted; none if it has no pattern.
+/// The files that match a path with a pattern in it, sorted; none if it has no pattern. The crate `glob` only matches the names:
+/// its own search panics at a name that is not UTF-8.
 fn files_matching(path: &Path) -> Vec<PathBuf> {
-    let Some(text) = path.to_str().filter(|_| is_pattern(path)) else { return Vec::new() };
+    let mut found = vec![PathBuf::new()];
+    for part in path.iter() {
+        let matches = |path: &PathBuf| match part.to_str() {
+            Some("**") => folders_from(path.clone()),
+            Some(pattern) if is_pattern(Path::new(part)) => entries_matching(path, pattern),
+            _ => vec![path.join(part)],
+        };
+        found = found.iter().flat_map(matches).collect();
+    }
+    found.retain(|path| path.symlink_metadata().is_ok());
+    found.sort();
+    found
+}
+
+fn entries_matching(folder: &Path, pattern: &str) -> Vec<PathBuf> {
+    let Ok(pattern) = glob::Pattern::new(pattern) else { return Vec::new() };
     let options = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::default() };
-    glob::glob_with(text, options)
-        .map(|files| files.filter_map(Result::ok).filter(|file| file.to_str().is_some()).collect())
-        .unwrap_or_default()
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let fits = |name: &OsStr| pattern.matches_with(&node::import::name_as_text(name), options);
+    entries.filter(|entry| fits(&entry.file_name())).map(|entry| entry.path()).collect()
+}
+
+/// A folder and all folders below it, each once however links lead to it.
+fn folders_from(first: PathBuf) -> Vec<PathBuf> {
+    let (mut folders, mut unvisited, mut true_paths) =
+        (Vec::new(), vec![first], std::collections::BTreeSet::new());
+    while let Some(path) = unvisited.pop() {
+        if path.is_dir() && path.canonicalize().is_ok_and(|true_path| true_paths.insert(true_path)) {
+            unvisited.extend(entries_matching(&path, "*"));
+            folders.push(path);
+        }
+    }
+    folders
+}
+
+/// For serde, which refuses paths that are not UTF-8: such a path travels as its bytes, and any other as text.
+pub mod any_encoding {
+    use std::ffi::OsString;
+    use std::path::PathBuf;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum SentPath {
+        Text(String),
+        Bytes(OsString),
+    }
+
+    pub fn serialize<S: Serializer>(paths: &[PathBuf], serializer: S) -> Result<S::Ok, S::Error> {
+        let sent =
+            |path: &PathBuf| OsString::from(path).into_string().map_or_else(SentPath::Bytes, SentPath::Text);
+        serializer.collect_seq(paths.iter().map(sent))
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PathBuf>, D::Error> {
+        let path = |sent| match sent {
+            SentPath::Text(text) => PathBuf::from(text),
+            SentPath::Bytes(bytes) => PathBuf::from(bytes),
+        };
+        Ok(Vec::deserialize(deserializer)?.into_iter().map(path).collect())
+    }
 }
 
 fn no_match(word: &OsStr, path: &Path) -> Failure {

@@ -17,7 +17,7 @@ use crate::prelude::*;
 
 pub fn is_video(image: &Image) -> bool {
     let media = image.shape.as_ref().and_then(|shape| UndecodedMedia::from_mime(&shape.media));
-    matches!(media, Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov))
+    media.is_some_and(UndecodedMedia::is_film)
 }
 
 /// Adds a clip of a video to the album, and returns the clip's hash and name. What the album has already is not added twice.

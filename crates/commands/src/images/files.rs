@@ -11,8 +11,6 @@ use crate::prelude::*;
 
 /// Longest name of a file, in bytes, that the usual file systems take.
 const FILE_NAME_BYTES_MAX: usize = 255;
-/// Bytes at the start of a file that show what kind of picture it is.
-const HEAD_BYTES: u64 = 64;
 
 /// An image whose bytes are on this machine.
 pub struct LocalImage {
@@ -56,7 +54,7 @@ pub async fn lend_copy(
         let path = blobs.path(&hash.0).ok_or(BlobError::Missing { hash: hash.0 })?;
         let mut first_bytes = Vec::new();
         File::open(&path)
-            .and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut first_bytes))
+            .and_then(|file| file.take(codec::HEAD_BYTES).read_to_end(&mut first_bytes))
             .map_err(|source| BlobError::Io { path, source })?;
         // If the disk gave wrong bytes here, that does no harm: `lend` checks the bytes against their hash, and then makes no
         // copy.

@@ -57,6 +57,7 @@ pub struct WatchedFolder {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Appeared {
     pub album: Option<String>,
+    #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
     pub strip_gps: bool,
 }

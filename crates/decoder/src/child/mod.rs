@@ -111,7 +111,7 @@ fn send_undecoded_file(file: &[u8], stdout: &mut impl Write) -> io::Result<()> {
         Err(error) => error,
         Ok(_) => CodecError::Unsupported { what: "a picture".into() },
     };
-    let found = codec::probe_undecoded(file).unwrap_or_else(|| Err(other_type()));
+    let found = codec::read_undecoded_header(file).unwrap_or_else(|| Err(other_type()));
     let answer = found.as_ref().map(SentUndecodedFile::new).map_err(|error| error.clone().into());
     stdout.write_all(&wire::encode_frame(&answer))
 }

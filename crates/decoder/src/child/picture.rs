@@ -70,12 +70,13 @@ pub(super) fn send_picture(
         Ok(decoded) => decoded,
         Err(error) => return stdout.write_all(&error_frame(error)),
     };
+    let is_dated_by_last_change = codec::is_dated_by_last_change(&file, &decoded);
     drop(file);
     if question == Question::Pixels {
         return send_pixels(decoded, memory, stdout);
     }
     let Decoded { raster, damaged, notes, metadata, .. } = decoded;
-    let summary = PictureSummary { damaged, notes, ..PictureSummary::default() };
+    let summary = PictureSummary { damaged, notes, is_dated_by_last_change, ..PictureSummary::default() };
     if question == Question::Check && summary.damaged.is_none() && is_its_own_preview(&header, file_bytes) {
         // An empty preview: the file serves as its own.
         return stdout.write_all(&wire::encode_frame(&Ok(PictureSummary { preview: Some(0), ..summary })));

@@ -6,7 +6,7 @@
 //! accepts only values that an honest decoder can send. Its error says what was sent, and ends the sentence "the decoder cannot
 //! be believed: it gave …".
 
-use codec::{Media, Moment, Probe, UndecodedFile, UndecodedMedia};
+use codec::{Media, Moment, Probe, UndecodedFile, UndecodedHeader, UndecodedMedia};
 use serde::{Deserialize, Serialize};
 
 use super::{Question, clean_text};
@@ -87,7 +87,7 @@ impl SentHeader {
     }
 }
 
-/// An [`UndecodedFile`], as it is sent.
+/// An [`UndecodedHeader`], as it is sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SentUndecodedFile {
     media: String,
@@ -95,28 +95,33 @@ pub struct SentUndecodedFile {
     height: u32,
     taken: Option<SentMoment>,
     damaged: Option<String>,
+    is_utc: bool,
+    stated_bytes: Option<u64>,
 }
 
 impl SentUndecodedFile {
-    pub fn new(file: &UndecodedFile) -> SentUndecodedFile {
-        let UndecodedFile { kind, width, height, taken, damaged } = file.clone();
+    pub fn new(header: &UndecodedHeader) -> SentUndecodedFile {
+        let UndecodedFile { kind, width, height, taken, damaged } = header.file.clone();
         SentUndecodedFile {
             media: kind.mime().to_owned(),
             width,
             height,
             taken: taken.map(SentMoment::from),
             damaged,
+            is_utc: header.is_utc,
+            stated_bytes: header.stated_bytes,
         }
     }
 
-    pub fn check(self) -> Result<UndecodedFile, &'static str> {
-        let SentUndecodedFile { media, width, height, taken, damaged } = self;
+    pub fn check(self) -> Result<UndecodedHeader, &'static str> {
+        let SentUndecodedFile { media, width, height, taken, damaged, is_utc, stated_bytes } = self;
         let kind = UndecodedMedia::from_mime(&media).ok_or("a kind of file that is not kept")?;
-        if width == 0 || height == 0 {
+        if (width == 0 || height == 0) && !kind.is_stream() {
             return Err("a size that cannot be");
         }
         let taken = taken.and_then(SentMoment::check);
-        Ok(UndecodedFile { kind, width, height, taken, damaged: damaged.as_deref().map(clean_text) })
+        let file = UndecodedFile { kind, width, height, taken, damaged: damaged.as_deref().map(clean_text) };
+        Ok(UndecodedHeader { file, is_utc, stated_bytes })
     }
 }
 
@@ -207,13 +212,14 @@ pub(super) mod tests {
     fn undecoded_files_are_believed_if_they_are_possible() {
         let taken = Some(Moment { second: "2021-05-06T07:08:09".into(), micros: 999_999 });
         let original = UndecodedFile { kind: UndecodedMedia::Mp4, width: 1, height: 2, taken, damaged: None };
+        let original = UndecodedHeader { file: original, is_utc: true, stated_bytes: Some(3) };
         let told = SentUndecodedFile::new(&original);
         assert_eq!(told.clone().check(), Ok(original));
         assert!(SentUndecodedFile { width: 0, ..told.clone() }.check().is_err());
         assert!(SentUndecodedFile { media: "image/png".into(), ..told.clone() }.check().is_err());
         let late = SentMoment { second: "2021-05-06T07:08:09".into(), micros: 1_000_000 };
-        assert_eq!(SentUndecodedFile { taken: Some(late), ..told.clone() }.check().unwrap().taken, None);
+        assert_eq!(SentUndecodedFile { taken: Some(late), ..told.clone() }.check().unwrap().file.taken, None);
         let loud = SentUndecodedFile { damaged: Some("\u{1b}!".into()), ..told };
-        assert_eq!(loud.check().unwrap().damaged.as_deref(), Some(" !"));
+        assert_eq!(loud.check().unwrap().file.damaged.as_deref(), Some(" !"));
     }
 }

@@ -18,6 +18,8 @@ pub struct PictureSummary {
     /// Why some of the pixels may be wrong, if so.
     pub damaged: Option<String>,
     pub notes: Vec<String>,
+    #[serde(default)]
+    pub is_dated_by_last_change: bool,
     pub exif: Option<u64>,
     pub icc: Option<u64>,
     pub xmp: Option<u64>,

@@ -1,7 +1,6 @@
 //! Makes previews of films, AVIF and JPEG XL, and clips of films, with the program `ffmpeg`, if that is installed: calotype
 //! decodes none of them.
 
-use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::process::Stdio;
@@ -12,64 +11,80 @@ use decoder::Decoder;
 use messages::{Code, Failure};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
+use video::{Track, file_argument};
 
-/// Longest time that ffmpeg may take for one file.
+/// Longest time that ffmpeg or ffprobe may take for one file.
 const FFMPEG_TIMEOUT: Duration = Duration::from_secs(15);
-/// Largest picture that is taken from ffmpeg, in bytes: twice a PNG of 1024×1024 that cannot be compressed.
-const PICTURE_BYTES_MAX: u64 = 8 << 20;
-/// The filter for ffmpeg. Of the first 25 frames it takes the one that is most like the others, as many films begin in
-/// black. It keeps all 25 in memory, so they are made no wider than a preview before.
-const FRAME_FILTER: &str = "scale='min(512,iw)':-2,thumbnail=25";
+/// Most bytes that are taken from them: twice a PNG of 1024×1024 that cannot be compressed.
+const OUTPUT_BYTES_MAX: u64 = 8 << 20;
+/// Of the first 25 frames this filter takes the one that is most like the others, as many films begin in black. It keeps all 25 in
+/// memory, so they are made as small as a preview before.
+const FRAME_CHOICE: &str = "thumbnail=25";
 /// Longest time that ffmpeg may take for a clip.
 const CLIP_TIMEOUT: Duration = Duration::from_secs(120);
 /// Longest clip, in seconds. The rest of the film is left out.
 const CLIP_SECONDS_MAX: &str = "20";
-/// The filter for clips: 12.5 frames a second, at most 480 pixels a side. Such a clip soon reaches the other members, and a
-/// painted version of it stays below the largest file that an album takes.
-const CLIP_FILTER: &str = "fps=12.5,scale='min(480,iw)':'min(480,ih)':force_original_aspect_ratio=decrease";
+/// Clips have 12.5 frames a second, and at most 480 pixels a side. Such a clip soon reaches the other members, and a painted version
+/// of it stays below the largest file that an album takes.
+const CLIP_RATE: &str = "fps=12.5";
+const CLIP_SIDE_MAX: u32 = 480;
 
-/// The small JPEG that stands for the file at `path`; `None` if ffmpeg is missing or makes none in time.
-pub async fn make_preview(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
-    let picture = tokio::time::timeout(FFMPEG_TIMEOUT, take_frame(path, kind)).await.ok()??;
-    // The result of ffmpeg is not trusted more than any other file.
-    decoder.check_with_preview(&picture).await.ok()?.preview
+/// What ffmpeg tells of a file. A part is `None` if ffmpeg is missing, or does not give it in time.
+pub struct Poster {
+    /// The small JPEG that stands for the file.
+    pub preview: Option<Vec<u8>>,
+    /// Width and height of its pictures.
+    pub size: Option<(u32, u32)>,
 }
 
-async fn take_frame(path: &Path, kind: UndecodedMedia) -> Option<Vec<u8>> {
-    // ffmpeg is told the format. Otherwise it might take the file for a list of other files, and open those. `mov` is
-    // its name for the format of MP4, MOV and AVIF.
-    let form = if kind == UndecodedMedia::JpegXl { "jpegxl_pipe" } else { "mov" };
-    let mut child = Command::new("ffmpeg")
+pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Poster {
+    let format = video::format_name(kind);
+    let track = probe(path, format).await;
+    let filters = format!("{},{FRAME_CHOICE}", track.filters("null", Some(codec::PREVIEW_SIDE_MAX)));
+    let mut ffmpeg = Command::new("ffmpeg");
+    ffmpeg
         // Threads that share a frame, since each that has its own takes the memory for it.
-        .args(["-nostdin", "-v", "quiet", "-thread_type", "slice", "-f", form, "-i"])
+        .args(["-nostdin", "-v", "quiet", "-thread_type", "slice", "-f", format, "-i"])
         .arg(file_argument(path))
-        .args(["-an", "-frames:v", "1", "-vf", FRAME_FILTER, "-f", "image2pipe", "-c:v", "png", "-"])
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .ok()?;
-    let mut picture = Vec::new();
-    child.stdout.take()?.take(PICTURE_BYTES_MAX).read_to_end(&mut picture).await.ok()?;
-    // If ffmpeg wants to write more than is taken, the closed pipe ends it.
-    let ended = child.wait().await.ok()?;
-    (ended.success() && !picture.is_empty()).then_some(picture)
+        .args(["-map", "0:v:0", "-frames:v", "1", "-vf", &filters, "-f", "image2pipe", "-c:v", "png", "-"]);
+    let preview = match output_of(&mut ffmpeg).await {
+        // The result of ffmpeg is not trusted more than any other file.
+        Some(picture) => decoder.check_with_preview(&picture).await.ok().and_then(|checked| checked.preview),
+        None => None,
+    };
+    Poster { preview, size: track.size() }
 }
 
-/// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
-fn file_argument(path: &Path) -> OsString {
-    let mut name = OsString::from("file:");
-    name.push(path);
-    name
+async fn probe(path: &Path, format: &str) -> Track {
+    let mut ffprobe = Command::new("ffprobe");
+    ffprobe.args(["-f", format]).args(Track::PROBE_ARGUMENTS).arg(file_argument(path));
+    let answer = output_of(&mut ffprobe).await.and_then(|bytes| String::from_utf8(bytes).ok());
+    answer.map(Track::from_answer).unwrap_or_default()
 }
 
-/// Makes a clip of the film at `film`, an MP4 or MOV: an animated WebP without sound, at `clip`.
+/// What a program writes; `None` if that is nothing, or if it fails or takes too long.
+async fn output_of(command: &mut Command) -> Option<Vec<u8>> {
+    let command = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut child = command.kill_on_drop(true).spawn().ok()?;
+    let read = async {
+        let mut output = Vec::new();
+        child.stdout.take()?.take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await.ok()?;
+        // If it wants to write more than is taken, the closed pipe ends it.
+        let ended = child.wait().await.ok()?;
+        (ended.success() && !output.is_empty()).then_some(output)
+    };
+    tokio::time::timeout(FFMPEG_TIMEOUT, read).await.ok()?
+}
+
+/// Makes a clip of the film at `film`: an animated WebP without sound, at `clip`.
 pub async fn make_clip(film: &Path, clip: &Path) -> Result<(), Failure> {
+    let head = decoder::explain::read_head(film).unwrap_or_default();
+    let format = video::video_format(&head).unwrap_or("mov");
+    let filters = probe(film, format).await.filters(CLIP_RATE, Some(CLIP_SIDE_MAX));
     let ended = Command::new("ffmpeg")
-        .args(["-nostdin", "-v", "quiet", "-f", "mov", "-i"])
+        .args(["-nostdin", "-v", "quiet", "-f", format, "-i"])
         .arg(file_argument(film))
-        .args(["-an", "-t", CLIP_SECONDS_MAX, "-vf", CLIP_FILTER])
+        .args(["-map", "0:v:0", "-t", CLIP_SECONDS_MAX, "-vf", &filters])
         .args(["-c:v", "libwebp_anim", "-quality", "85", "-loop", "0", "-f", "webp"])
         .arg(file_argument(clip))
         .stdin(Stdio::null())

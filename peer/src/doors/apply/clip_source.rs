@@ -1,7 +1,6 @@
 //! Opens the clip that `calotype apply` filters: a GIF, a WebP or a video. A child process decodes its frames one by one: ffmpeg for a
 //! video, and otherwise calotype's own decoder.
 
-use std::io::Read as _;
 use std::path::Path;
 
 use codec::clip::ClipInfo;
@@ -15,7 +14,7 @@ use crate::doors::image_file::read_file;
 use crate::doors::run_blocking;
 use commands::api::Result;
 use decoder::Decoder;
-use decoder::explain::ExplainedError as _;
+use decoder::explain::{ExplainedError as _, read_head};
 
 /// The opened source: its frames, and what its header says about them.
 pub struct Source {
@@ -66,11 +65,4 @@ pub fn may_be_clip(path: &Path) -> bool {
     read_head(path).is_ok_and(|head| {
         video::video_format(&head).is_some() || matches!(Media::sniff(&head), Ok(Media::Gif | Media::Webp))
     })
-}
-
-/// The first bytes of a file, enough to recognise its type.
-fn read_head(path: &Path) -> std::io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    std::fs::File::open(path)?.take(64).read_to_end(&mut head)?;
-    Ok(head)
 }

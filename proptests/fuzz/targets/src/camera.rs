@@ -13,7 +13,7 @@ const LIMITS: Limits = Limits { pixels_max: 1 << 20, decoded_bytes_max: 4 << 20,
 pub fn run(data: &[u8]) {
     match probe_undecoded(data) {
         Some(Ok(found)) => {
-            assert!(found.width > 0 && found.height > 0);
+            assert!(found.kind.is_stream() || found.width > 0 && found.height > 0);
             assert_eq!(UndecodedMedia::sniff(data), Some(found.kind));
             found.taken.iter().for_each(|taken| check_time(&taken.second, taken.micros));
         }

@@ -31,7 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
 /// the one that was proposed first wins. The album changes only when somebody keeps the result, or opens a video.
 ///
-/// Of a video (MP4, MOV), the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
+/// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
 ///
 /// /stage alone shows what is on the stage.

@@ -76,6 +76,7 @@ impl Arguments {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddImage {
     pub album: Option<String>,
+    #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
     pub name: Option<String>,
     #[serde(default)]
@@ -133,6 +134,9 @@ fn list_files(paths: &[PathBuf]) -> (Vec<PathBuf>, AddedImages) {
         FoundPath::Failed(failure) => report.failed.push(failure),
         FoundPath::Unsupported(path, kind) => {
             unsupported.entry(kind).or_default().push(path.display().to_string())
+        }
+        FoundPath::PassedOver(path, reason) => {
+            report.passed_over.entry(reason.to_owned()).or_default().push(path.display().to_string());
         }
         FoundPath::OtherFile => report.skipped += 1,
     });

@@ -28,6 +28,9 @@ pub struct AddedImages {
     /// Photos and videos in folders, of kinds that are not supported.
     #[serde(default)]
     pub left_out: Vec<UnsupportedFiles>,
+    /// Photos, videos and folders of them that were left out on purpose, such as a camera's thumbnails, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub passed_over: BTreeMap<String, Vec<String>>,
     /// Number of files in folders that are neither photos nor videos.
     pub skipped: u64,
     /// Files not looked at because the import was stopped.
@@ -118,11 +121,16 @@ impl AddedImages {
     }
 
     fn unsupported_files_text(&self) -> String {
-        let line = |files: &UnsupportedFiles| {
-            let names: Vec<String> = files.paths.iter().map(|path| file_name(path).to_owned()).collect();
-            format!("  not added, {}: {}\n", shorten(&files.kind, 40), human::list_names(&names, 5))
+        let line = |(why, paths): (&String, &Vec<String>)| {
+            let names: Vec<String> = paths.iter().map(|path| file_name(path).to_owned()).collect();
+            format!("  not added, {}: {}\n", shorten(why, 40), human::list_names(&names, 5))
         };
-        self.left_out.iter().map(line).collect()
+        self.left_out
+            .iter()
+            .map(|files| (&files.kind, &files.paths))
+            .chain(&self.passed_over)
+            .map(line)
+            .collect()
     }
 
     /// One remark for all files with the same unreadable parts, as the photos of one camera have.

@@ -157,6 +157,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 };
                 n.min(1)
             ],
+            passed_over: Default::default(),
             skipped: 2,
             left: 0,
         })

@@ -4,12 +4,13 @@
 
 use std::path::{Path, PathBuf};
 
-use codec::{CodecError, Moment, Probe, UndecodedFile, UndecodedMedia};
+use codec::{CodecError, Moment, Probe, UndecodedFile, UndecodedHeader, UndecodedMedia};
 use crdt::fact::{Image, Preview, Shape};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
 use store::StagedBlob;
 
+use super::dating;
 use super::file_state::still_copied;
 use super::reading::{Content, UncheckedFile};
 use super::{FailedFile, Import, ImportedFile, KnownFile, file_failure, hash_of};
@@ -24,7 +25,11 @@ impl Import {
             Content::Whole(_) => None,
         };
         let decoder = &self.handle.decoder;
-        let decoded = self.decode(&bytes, &path).await;
+        let file_bytes = match &content {
+            Content::Film(film) => film.size,
+            Content::Whole(_) => bytes.len() as u64,
+        };
+        let decoded = self.decode(&bytes, file_bytes, &path).await;
         // An empty or damaged file may be one that another program is still copying here.
         let is_whole = match &decoded {
             Ok(decoded) => !decoded.damaged,
@@ -64,6 +69,7 @@ impl Import {
             Some(taken) => Some(taken),
             None => sidecar_files::find_time_taken(decoder, &path).await,
         };
+        let taken = taken.or_else(|| dating::by_name_or_change(&path, decoded.changed));
         let preview = |bytes: &Vec<u8>| Preview { hash: hash_of(bytes), size: bytes.len() as u64 };
         let image = Image {
             name,
@@ -81,21 +87,40 @@ impl Import {
         Ok(ImportedFile::New(Box::new(CheckedFile { path, image, bytes, film, micros, stripped, unread })))
     }
 
-    async fn decode(&self, bytes: &[u8], path: &Path) -> Result<DecodedFile, DecodeError> {
+    /// `bytes` may be the outline of a film, which has `file_bytes`.
+    async fn decode(&self, bytes: &[u8], file_bytes: u64, path: &Path) -> Result<DecodedFile, DecodeError> {
         let decoder = &self.handle.decoder;
         // calotype does not decode films, AVIF and JPEG XL. It reads their headers, and leaves the preview to ffmpeg.
         if let Some(media) = UndecodedMedia::sniff(bytes) {
-            let UndecodedFile { kind, width, height, taken, damaged } =
-                decoder.probe_undecoded(bytes).await?;
-            let shape = Shape { media: kind.mime().into(), width, height };
-            let preview = poster::make_preview(decoder, path, media).await;
-            return Ok(DecodedFile { shape, taken, damaged: damaged.is_some(), preview });
+            let UndecodedHeader { file, is_utc, stated_bytes } = decoder.probe_undecoded(bytes).await?;
+            let UndecodedFile { kind, width, height, taken, damaged } = file;
+            let poster = poster::make_poster(decoder, path, media).await;
+            // The header of a stream may lack the size, and does not tell the shape of its pixels.
+            let (width, height) = poster.size.filter(|_| kind.is_stream()).unwrap_or((width, height));
+            return Ok(DecodedFile {
+                shape: Shape { media: kind.mime().into(), width, height },
+                taken: if is_utc { taken.map(dating::local_time) } else { taken },
+                changed: None,
+                damaged: damaged.is_some() || stated_bytes.is_some_and(|stated| stated > file_bytes),
+                preview: poster.preview,
+            });
         }
-        let checked = self.decoders.check(bytes).await?;
+        let checked = match self.decoders.check(bytes).await {
+            Err(error @ DecodeError::File(CodecError::OnlyKept { .. })) => {
+                let codec::BareRaw { media, size: (width, height), taken } =
+                    codec::probe_bare_raw(bytes).ok_or(error)?;
+                let shape = Shape { media: media.mime().into(), width, height };
+                return Ok(DecodedFile { shape, taken, changed: None, damaged: false, preview: None });
+            }
+            checked => checked?,
+        };
         let Probe { media, width, height, taken, taken_micros, .. } = checked.probe;
+        let date = taken.map(|second| Moment { second, micros: taken_micros });
+        let (taken, changed) = if checked.is_dated_by_last_change { (None, date) } else { (date, None) };
         Ok(DecodedFile {
             shape: Shape { media: media.mime().into(), width, height },
-            taken: taken.map(|second| Moment { second, micros: taken_micros }),
+            taken,
+            changed,
             damaged: checked.damaged.is_some(),
             preview: checked.preview,
         })
@@ -106,8 +131,10 @@ impl Import {
 struct DecodedFile {
     shape: Shape,
     taken: Option<Moment>,
+    /// When the file was last changed, if it has no other date.
+    changed: Option<Moment>,
     damaged: bool,
-    /// `None` for a small picture, which needs no preview, and for a video of which no picture could be made.
+    /// `None` for a small picture, which needs no preview, and for a video or RAW of which no picture could be made.
     preview: Option<Vec<u8>>,
 }
 

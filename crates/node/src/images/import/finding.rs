@@ -1,22 +1,36 @@
 //! The first step of an import: turns the paths that the user named into a list of files. A named file is always taken. A folder
 //! is searched, with the folders in it, for what looks like a photo or a video.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use messages::Code;
 
+use super::side_files::{CAMERA_COPY_ENDINGS, has_ending, reason_to_pass_over};
 use super::{FailedFile, failed_file};
 
-/// Folders of thumbnails and deleted files, which NAS devices and Windows put beside the photos.
-const IGNORED_FOLDERS: [&str; 8] = [
-    "@eaDir", "@__thumb", "@Recycle", "@Recently-Snapshot", "#recycle", "#snapshot", "$RECYCLE.BIN",
-    "System Volume Information",
-];
-
-/// File name endings of the supported photos and videos.
-const IMAGE_ENDINGS: [&str; 22] = [
+/// File name endings of the supported photos and videos, without those that other files have too.
+const IMAGE_ENDINGS: [&str; 43] = [
     "jpg", "jpeg", "png", "gif", "webp", "bmp", "tif", "tiff", "heic", "heif", "hif", "avif", "jxl", "dng",
-    "cr2", "cr3", "nef", "arw", "raf", "mp4", "m4v", "mov",
+    "cr2", "cr3", "nef", "arw", "raf", "orf", "rw2", "pef", "srw", "crw", "nrw", "mrw", "x3f", "mp4", "m4v",
+    "mov", "3gp", "avi", "mkv", "webm", "mts", "m2ts", "mpg", "mpeg", "vob", "wmv", "flv", "dv", "tod",
+];
+/// Sound in the formats of videos.
+const SOUND_ENDINGS: [&str; 4] = ["wma", "mka", "weba", "m4a"];
+/// Kinds of photos and videos that are not supported and known only by these endings.
+const UNSUPPORTED_ENDINGS: [(&str, &[&str]); 3] = [
+    (
+        "video of a rare kind",
+        &["mxf", "ogv", "ogm", "rm", "rmvb", "braw", "r3d", "m2v", "h264", "hevc", "mjpeg", "wtv"],
+    ),
+    ("camera RAW of a rare kind", &["kdc", "dcr", "k25", "bay", "iiq", "eip", "ari"]),
+    (
+        "picture of a rare kind",
+        &[
+            "tga", "pcx", "pcd", "pct", "pict", "exr", "jxr", "wdp", "j2k", "xcf", "qoi", "ppm", "pgm",
+            "pbm", "pnm",
+        ],
+    ),
 ];
 
 /// How many folders inside each other are searched.
@@ -28,6 +42,8 @@ pub enum FoundPath {
     File(PathBuf),
     /// A photo or video in a folder, of a kind that is not supported, with the name of that kind.
     Unsupported(PathBuf, &'static str),
+    /// A photo or video, or a folder with some, that is left out on purpose, with the reason.
+    PassedOver(PathBuf, &'static str),
     /// A file in a folder that is neither a photo nor a video.
     OtherFile,
     Failed(FailedFile),
@@ -43,7 +59,7 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
         }
         let mut image_count = 0;
         let depth = 0;
-        search_folder(path, depth, &mut |found| {
+        search_folder(path, depth, &mut BTreeSet::new(), &mut |found| {
             image_count += usize::from(matches!(found, FoundPath::File(_) | FoundPath::Unsupported(..)));
             on_found(found);
         });
@@ -55,7 +71,17 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
     }
 }
 
-fn search_folder(folder: &Path, depth: usize, on_found: &mut dyn FnMut(FoundPath)) {
+/// Links are followed. `searched` has the true paths of the folders so far, so that none is searched twice.
+fn search_folder(
+    folder: &Path,
+    depth: usize,
+    searched: &mut BTreeSet<PathBuf>,
+    on_found: &mut dyn FnMut(FoundPath),
+) {
+    let true_path = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    if !searched.insert(true_path.clone()) {
+        return;
+    }
     let mut paths: Vec<_> = match std::fs::read_dir(folder) {
         Ok(entries) => entries.filter_map(Result::ok).map(|entry| entry.path()).collect(),
         Err(error) => {
@@ -65,22 +91,49 @@ fn search_folder(folder: &Path, depth: usize, on_found: &mut dyn FnMut(FoundPath
     };
     paths.sort();
     for path in paths {
-        let Ok(kind) = std::fs::symlink_metadata(&path).map(|metadata| metadata.file_type()) else {
+        let Ok(kind) = path.metadata().map(|metadata| metadata.file_type()) else {
+            if path.is_symlink() && reason_to_pass_over(&path, false).is_none() {
+                on_found(FoundPath::PassedOver(path, "a link that leads nowhere"));
+            }
             continue;
         };
-        let is_hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
-        if is_hidden {
-            continue;
-        }
-        // Links are not followed: a folder may link to itself.
-        if kind.is_dir() && depth < DEPTH_MAX {
-            let is_ignored =
-                path.file_name().is_some_and(|name| IGNORED_FOLDERS.iter().any(|ignored| name == *ignored));
-            if !is_ignored {
-                search_folder(&path, depth + 1, on_found);
+        let leads_up =
+            || path.is_symlink() && path.canonicalize().is_ok_and(|target| true_path.starts_with(target));
+        match reason_to_pass_over(&path, kind.is_dir()) {
+            Some(reason) if may_hold_pictures(&path, DEPTH_MAX) => {
+                on_found(FoundPath::PassedOver(path, reason))
             }
-        } else if kind.is_file() {
-            on_found(classify_file(path));
+            Some(_) => {}
+            None if kind.is_file() => on_found(classify_file(path)),
+            None if !kind.is_dir() => {}
+            // It would bring all that lies beside the folder, too.
+            None if leads_up() => on_found(FoundPath::PassedOver(path, "a link to a folder above it")),
+            None if depth < DEPTH_MAX => search_folder(&path, depth + 1, searched, on_found),
+            None => {
+                let message = format!("it lies more than {DEPTH_MAX} folders deep");
+                on_found(FoundPath::Failed(failed_file(
+                    &path,
+                    Code::TooLarge,
+                    message,
+                    "add this folder by itself",
+                )));
+            }
+        }
+    }
+}
+
+/// Whether a file is a photo or video by its name, or a folder has one. Links in it are not followed.
+fn may_hold_pictures(path: &Path, depth_left: usize) -> bool {
+    match std::fs::read_dir(path) {
+        Ok(entries) => {
+            let mut paths = entries.flatten().map(|entry| entry.path()).filter(|path| !path.is_symlink());
+            depth_left > 0 && paths.any(|path| may_hold_pictures(&path, depth_left - 1))
+        }
+        Err(_) => {
+            // macOS writes the attributes of `a.jpg` into `._a.jpg`.
+            let is_attributes =
+                path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"));
+            !is_attributes && (has_ending(path, &IMAGE_ENDINGS) || has_ending(path, &CAMERA_COPY_ENDINGS))
         }
     }
 }
@@ -88,18 +141,18 @@ fn search_folder(folder: &Path, depth: usize, on_found: &mut dyn FnMut(FoundPath
 /// What a file in a folder is, judged by its first bytes. A file that only its name calls an image is listed too: it fails
 /// later, and the user hears of it.
 fn classify_file(path: PathBuf) -> FoundPath {
-    use std::io::Read as _;
-    /// Bytes from which a file's kind is told.
-    const HEAD_BYTES: u64 = 64;
-    let mut head = Vec::new();
-    let read = std::fs::File::open(&path).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head));
-    if read.is_ok()
-        && let Some(kind) = codec::refused_media_name(&head)
-    {
+    let head = decoder::explain::read_head(&path).unwrap_or_default();
+    if let Some(kind) = codec::refused_media_name(&head) {
         return FoundPath::Unsupported(path, kind);
     }
-    let ending = path.extension().and_then(|ending| ending.to_str()).map(str::to_ascii_lowercase);
-    let has_image_ending = ending.is_some_and(|ending| IMAGE_ENDINGS.contains(&ending.as_str()));
-    let has_image_head = read.is_ok() && codec::file_name_endings(&head).is_some();
-    if has_image_ending || has_image_head { FoundPath::File(path) } else { FoundPath::OtherFile }
+    let has_image_head = codec::file_name_endings(&head).is_some() && !has_ending(&path, &SOUND_ENDINGS);
+    // TypeScript has the ending `mts` too.
+    let is_text = !head.is_empty() && !head.contains(&0);
+    if has_image_head || has_ending(&path, &IMAGE_ENDINGS) && !(is_text && has_ending(&path, &["mts"])) {
+        return FoundPath::File(path);
+    }
+    match UNSUPPORTED_ENDINGS.iter().find(|(_, endings)| has_ending(&path, endings)) {
+        Some((kind, _)) => FoundPath::Unsupported(path, kind),
+        None => FoundPath::OtherFile,
+    }
 }

@@ -11,10 +11,13 @@
 //! has the last one, and what the steps share. A long video is never in memory: see `film`.
 
 mod checking;
+mod dating;
 mod file_state;
 mod film;
 mod finding;
+mod name_text;
 mod reading;
+mod side_files;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -30,6 +33,7 @@ use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
 pub use finding::{FoundPath, find_files};
+pub use name_text::name_as_text;
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 
 /// Files on their way into one album.

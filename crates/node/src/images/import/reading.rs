@@ -186,10 +186,10 @@ impl From<FailedFile> for ReadError {
 }
 
 fn name_of(path: &Path) -> Result<String, FailedFile> {
-    let message = match path.file_name().and_then(|name| name.to_str()).map(crdt::name::image_name) {
+    let message = match path.file_name().map(|name| crdt::name::image_name(&super::name_as_text(name))) {
         Some(Ok(name)) => return Ok(name),
         Some(Err(error)) => format!("cannot be an image's name: {error}"),
-        None => "the file's name is not text".to_owned(),
+        None => "it has no name".to_owned(),
     };
     Err(failed_file(path, Code::Usage, message, "give it another name: /addImage FILE --as NAME"))
 }

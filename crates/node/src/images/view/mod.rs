@@ -148,8 +148,9 @@ impl Node {
             name: view.name,
             hash: image.hash.hex(),
             size: image.size,
-            width: shape.map(|shape| shape.width),
-            height: shape.map(|shape| shape.height),
+            // A film whose size could not be read has zeros.
+            width: shape.map(|shape| shape.width).filter(|width| *width > 0),
+            height: shape.map(|shape| shape.height).filter(|height| *height > 0),
             media: shape.map(|shape| shape.media.clone()),
             author,
             restored_by: restorer.map(|user| self.name_of(&user)),

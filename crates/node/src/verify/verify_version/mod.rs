@@ -114,7 +114,7 @@ pub fn check_version(
     if let Err(inexact) = self_test.check_recipe(&version.pixel_engine, &recipe) {
         return Ok(CheckResult::Unknown(inexact.to_string()));
     }
-    let picture = match decode(source) {
+    let picture = match decode_as_author(version, source, decode) {
         Ok(picture) => picture,
         Err(VersionError::Decode(DecodeError::File(error))) => return Ok(explain_undecodable_source(&error)),
         Err(VersionError::Decode(error @ (DecodeError::Memory | DecodeError::Time))) => {
@@ -160,6 +160,18 @@ pub fn check_version(
         return Ok(CheckResult::Unknown(format!("its pixels are right, but {inexact}")));
     }
     investigation.explain_other_file(picture, report_progress)
+}
+
+/// Decodes a source. Earlier releases took the samples of an HDR picture as they are, and name the plain decoder for that.
+fn decode_as_author(version: &Version, source: &[u8], decode: &Decode<'_>) -> Result<Picture, VersionError> {
+    let picture = decode(source)?;
+    let probe = &picture.decoded.probe;
+    if !probe.is_hdr() || probe.pixel_engine() == version.pixel_engine {
+        return Ok(picture);
+    }
+    // Its memory is needed for the next one.
+    drop(picture);
+    decode(&codec::without_hdr_mark(source))
 }
 
 /// If the source cannot be decoded, no version was made from it, so the statement is false. A source that is too large

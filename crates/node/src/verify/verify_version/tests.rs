@@ -54,6 +54,18 @@ fn check_with(
     check_version(self_test, (version, hash), source, &|_| Some(file.to_vec()), &decode, &mut go_on).unwrap()
 }
 
+/// An earlier release made its version of an HDR picture as if the file did not say that it is HDR.
+#[test]
+fn a_version_of_an_hdr_picture_is_checked_in_the_way_that_it_was_made() {
+    let plain = source(Media::Png);
+    let hdr = [&plain[..33], b"\0\0\0\x04cICP\x09\x10\0\x01\x4d\x23\x23\xfe", &plain[33..]].concat();
+    let (earlier, newer) = (honest(&plain, "invert"), honest(&hdr, "invert"));
+    assert_ne!(earlier.0.pixels, newer.0.pixels);
+    for (version, file) in [earlier, newer] {
+        assert_eq!(check(&hdr, &version, &file), CheckResult::AsStated);
+    }
+}
+
 /// Bob states a recipe and sends what only some of its steps make. The missing step is named, separately for the
 /// pixels that he states and for the file that he sends.
 #[test]

@@ -12,6 +12,11 @@
 pub(crate) const DECODER: &str = "heic-decoder-0.1.1";
 
 #[cfg(feature = "heic")]
+mod small;
+
+#[cfg(feature = "heic")]
+pub(crate) use small::{SMALL_BYTES_MAX, small};
+#[cfg(feature = "heic")]
 pub(crate) use with_decoder::{headers, pixels};
 
 #[cfg(feature = "heic")]
@@ -22,7 +27,7 @@ mod with_decoder {
     use filters::{Channels, Raster, Samples};
     use heic_decoder::{ColorInfo, HeifError, RgbOptions};
 
-    use crate::decode::Metadata;
+    use crate::decode::{Hdr, Metadata};
     use crate::error::{CodecError, one_line};
     use crate::exif::strip_prefix;
     use crate::heif::Heif;
@@ -39,9 +44,12 @@ mod with_decoder {
         /// Each sample has 8 bits.
         pub channels: Channels,
         pub metadata: Metadata,
+        pub is_hdr: bool,
+        /// Whether it is put together of smaller pictures.
+        pub has_tiles: bool,
     }
 
-    fn to_codec_error(error: &HeifError) -> CodecError {
+    pub(super) fn to_codec_error(error: &HeifError) -> CodecError {
         let reason = one_line(&error.to_string());
         match error {
             HeifError::Unsupported(_) => {
@@ -57,8 +65,9 @@ mod with_decoder {
         if !heif.is_whole() {
             return Err(CodecError::damaged("HEIC", "some of its data is missing: it was cut off"));
         }
-        let info = heic_decoder::probe(&without_empty_properties(bytes, &heif))
-            .map_err(|error| to_codec_error(&error))?;
+        let mended = without_empty_properties(bytes, &heif);
+        let info = heic_decoder::probe(&mended).map_err(|error| to_codec_error(&error))?;
+        let is_hdr = stated_colours(&mended).and_then(hdr_of).is_some();
         let side = |side: usize| u32::try_from(side).ok().filter(|side| *side > 0);
         let size = side(info.width).zip(side(info.height));
         // The first EXIF block and the first XMP packet belong to the main picture.
@@ -69,39 +78,67 @@ mod with_decoder {
             channels: if info.alpha_bit_depth.is_some() { Channels::Rgba } else { Channels::Rgb },
             metadata: Metadata {
                 exif: first_of(heif.exif()).map(|exif| strip_prefix(exif).to_vec()),
-                icc: heif.icc().map(<[u8]>::to_vec),
+                // The pixels of an HDR picture are converted, so its profile no longer applies.
+                icc: heif.icc().filter(|_| !is_hdr).map(<[u8]>::to_vec),
                 xmp: xmp.map(<[u8]>::to_vec),
                 iptc: None,
             },
+            is_hdr,
+            has_tiles: heif.tiles().len() > 1,
         })
     }
 
-    /// Decodes the picture, upright and with 8 bits. It runs on a single thread: each further thread would take address space,
-    /// which is limited in a decoder process.
+    /// What the boxes of a file say of its colours. The coded picture may say it too, but that is known only once it is decoded.
+    pub(super) fn stated_colours(bytes: &[u8]) -> Option<ColorInfo> {
+        heic_decoder::read_metadata(bytes).ok()?.color_info
+    }
+
+    fn hdr_of(colours: ColorInfo) -> Option<Hdr> {
+        Hdr::from_codes(colours.color_primaries, colours.transfer_characteristics)
+    }
+
+    /// Decodes the picture, upright and with 8 bits.
     pub(crate) fn pixels(bytes: &[u8], (width, height): (u32, u32)) -> Result<Raster, CodecError> {
-        let single_thread = rayon::ThreadPoolBuilder::new().num_threads(1).build();
-        let single_thread =
-            single_thread.map_err(|_| CodecError::damaged("HEIC", "no thread could be started for it"))?;
-        let raster = single_thread.install(|| decode(bytes))?;
+        let heif = Heif::new(bytes).ok_or_else(|| CodecError::damaged("HEIC", "it names no picture"))?;
+        let raster = on_one_thread(|| decode(&without_empty_properties(bytes, &heif), None))?;
         if (raster.width, raster.height) != (width, height) {
             return Err(CodecError::damaged("HEIC", "its picture has another size than it says"));
         }
         Ok(raster)
     }
 
-    fn decode(bytes: &[u8]) -> Result<Raster, CodecError> {
-        let heif = Heif::new(bytes).ok_or_else(|| CodecError::damaged("HEIC", "it names no picture"))?;
-        let image = heic_decoder::decode(&without_empty_properties(bytes, &heif))
-            .map_err(|error| to_codec_error(&error))?;
+    /// Each further thread would take address space, which is limited in a decoder process.
+    pub(super) fn on_one_thread(
+        decode: impl FnOnce() -> Result<Raster, CodecError> + Send,
+    ) -> Result<Raster, CodecError> {
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build();
+        pool.map_err(|_| CodecError::damaged("HEIC", "no thread could be started for it"))?.install(decode)
+    }
+
+    /// Decodes the main picture of a file. If that is a tile, `colours` are those of the whole picture.
+    pub(super) fn decode(bytes: &[u8], colours: Option<ColorInfo>) -> Result<Raster, CodecError> {
+        let image = heic_decoder::decode(bytes).map_err(|error| to_codec_error(&error))?;
+        let hdr = colours.or(image.metadata.color_info).and_then(hdr_of);
         // Without any colour information the samples count as limited in range, as ITU-T H.265 has it. libheif reads such files in
         // the same way, although by ISO/IEC 23000-22 their range would be full.
         let unspecified = ColorInfo { matrix_coefficients: UNSPECIFIED, ..ColorInfo::default() };
-        let mut color_info = image.color_info.unwrap_or(unspecified);
+        let mut color_info = colours.or(image.color_info).unwrap_or(unspecified);
         if color_info.matrix_coefficients == UNSPECIFIED {
             color_info.matrix_coefficients = BT_601;
         }
         let options = RgbOptions { color: Some(color_info), ..RgbOptions::default() };
-        let (size, channels, samples) = if image.alpha.is_some() {
+        let (size, channels, samples) = if let Some(hdr) = hdr {
+            let to_error = |error| to_codec_error(&error);
+            let (size, channels, samples) = if image.alpha.is_some() {
+                let rgba = image.to_rgba16_with_options(&options).map_err(to_error)?;
+                ((rgba.width, rgba.height), Channels::Rgba, rgba.data)
+            } else {
+                let rgb = image.to_rgb16_with_options(&options).map_err(to_error)?;
+                ((rgb.width, rgb.height), Channels::Rgb, rgb.data)
+            };
+            drop(image);
+            (size, channels, hdr.to_eight_bits(samples, channels))
+        } else if image.alpha.is_some() {
             let rgba = image.to_rgba8_with_options(&options).map_err(|error| to_codec_error(&error))?;
             let samples = if rgba.premultiplied { divide_by_alpha(rgba.data) } else { rgba.data };
             ((rgba.width, rgba.height), Channels::Rgba, samples)
@@ -114,7 +151,7 @@ mod with_decoder {
     }
 
     /// The file without properties 0: each is replaced by another property of the same item, because naming one twice does no harm.
-    fn without_empty_properties<'a>(bytes: &'a [u8], heif: &Heif) -> Cow<'a, [u8]> {
+    pub(super) fn without_empty_properties<'a>(bytes: &'a [u8], heif: &Heif) -> Cow<'a, [u8]> {
         let empty_properties = heif.empty_properties();
         if empty_properties.is_empty() {
             return Cow::Borrowed(bytes);

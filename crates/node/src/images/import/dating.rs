@@ -1,0 +1,82 @@
+//! Dates a photo or film that does not say what the camera's clock showed: by a time in UTC, or by the name that a known program gave
+//! its file. Other names are not read: their numbers may be anything.
+
+use std::path::Path;
+
+use codec::Moment;
+
+/// How the names begin that go on with a day and a time, in lower case. The empty one is for `20230102_030405` of Samsung's cameras
+/// and `2023-01-02 03.04.05` of Dropbox.
+const PREFIXES: [&str; 34] = [
+    "", "img", "vid", "pano", "mvimg", "pxl", "dji", "wp", "win", "photo", "video", "signal", "screenshot",
+    "screenshot from", "screen shot", "screen recording", "screen_recording", "screenrecorder",
+    "bildschirmfoto", "bildschirmfoto vom", "bildschirmaufnahme", "capture d’écran", "capture d'écran",
+    "captura de pantalla", "captura de tela", "schermata", "schermafbeelding", "スクリーンショット",
+    "снимок экрана", "whatsapp image", "whatsapp video", "whatsapp bild", "imagen de whatsapp",
+    "immagine whatsapp",
+];
+/// Words between the day and the time.
+const JOINERS: [&str; 9] = ["at ", "um ", "à ", "a las ", "a la(s) ", "às ", "alle ", "om ", "в "];
+const SEPARATORS: [char; 5] = [' ', '_', '-', '.', '\u{202f}'];
+
+/// What the clock of this machine showed at a time in UTC.
+pub(super) fn local_time(utc: Moment) -> Moment {
+    let time = format!("{}Z", utc.second);
+    let local = format!("{}T{}", terminal::time::date(&time), terminal::time::time_of_day(&time));
+    Moment::read(local.as_bytes()).map_or(utc.clone(), |local| Moment { micros: utc.micros, ..local })
+}
+
+/// The date in the name of a file, or else that of its last change.
+pub(super) fn by_name_or_change(path: &Path, changed: Option<Moment>) -> Option<Moment> {
+    let named = path.file_name().and_then(|name| date_in_name(&super::name_as_text(name)));
+    match (named, changed) {
+        // The name has only the day.
+        (Some(named), Some(changed))
+            if named.second.strip_suffix("00:00:00").is_some_and(|day| changed.second.starts_with(day)) =>
+        {
+            Some(changed)
+        }
+        (named, changed) => named.or(changed),
+    }
+}
+
+fn date_in_name(name: &str) -> Option<Moment> {
+    use unicode_normalization::UnicodeNormalization as _;
+    let name = name.nfc().collect::<String>().to_lowercase();
+    let (prefix, mut rest) = name.split_at(name.find(|c: char| c.is_ascii_digit())?);
+    let prefix = prefix.trim_end_matches(SEPARATORS);
+    if !PREFIXES.contains(&prefix) {
+        return None;
+    }
+    let (year, month, day) =
+        (take_number(&mut rest, 4, 4)?, take_number(&mut rest, 2, 2)?, take_number(&mut rest, 2, 2)?);
+    // None of these programs is older.
+    let day = (2000..2100).contains(&year).then(|| format!("{year}-{month}-{day}"))?;
+    // WhatsApp counts the files of a day: `IMG-20240203-WA0001`.
+    if rest.starts_with("wa") {
+        return Moment::read(day.as_bytes());
+    }
+    rest = JOINERS.iter().find_map(|word| rest.strip_prefix(word)).unwrap_or(rest);
+    let (hour, minute, second) =
+        (take_number(&mut rest, 1, 2)?, take_number(&mut rest, 2, 2)?, take_number(&mut rest, 2, 2)?);
+    // The first number is the year, the day, or all up to the seconds or milliseconds.
+    let number = name[prefix.len()..].trim_start_matches(SEPARATORS);
+    if ![4, 8, 14, 17].contains(&number.bytes().take_while(u8::is_ascii_digit).count()) {
+        return None;
+    }
+    let hour = match rest.split(SEPARATORS).next() {
+        Some("am") => hour % 12,
+        Some("pm") => hour % 12 + 12,
+        _ => hour,
+    };
+    let time = Moment::read(format!("{day} {hour}:{minute}:{second}").as_bytes())?;
+    // Google's phones name their files in UTC.
+    Some(if prefix == "pxl" { local_time(time) } else { time })
+}
+
+/// Takes a number from the beginning of a text, and the separators behind it.
+fn take_number(text: &mut &str, digits_min: usize, digits_max: usize) -> Option<u32> {
+    let (digits, rest) = text.split_at(text.bytes().take(digits_max).take_while(u8::is_ascii_digit).count());
+    *text = rest.trim_start_matches(SEPARATORS);
+    digits.parse().ok().filter(|_| digits.len() >= digits_min)
+}

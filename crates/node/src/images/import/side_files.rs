@@ -1,0 +1,37 @@
+//! Knows the files and folders that hold pictures, but not those that people mean when they add a folder: small copies that cameras and
+//! programs make for themselves, deleted files, and hidden ones. It goes by names alone.
+
+use std::path::Path;
+
+/// Folders of thumbnails and deleted files, which NAS devices and Windows put beside the photos.
+const STORAGE_FOLDERS: [&str; 8] = [
+    "@eadir", "@__thumb", "@recycle", "@recently-snapshot", "#recycle", "#snapshot", "$recycle.bin",
+    "system volume information",
+];
+/// GoPro's and DJI's films for the phone, and the first picture of a film.
+pub(super) const CAMERA_COPY_ENDINGS: [&str; 3] = ["lrv", "lrf", "thm"];
+/// Those of Apple's Photos, iPhoto and Aperture. They have the files that were imported in the folder `originals` or `Masters`.
+const LIBRARY_ENDINGS: [&str; 4] = ["photoslibrary", "photolibrary", "migratedphotolibrary", "aplibrary"];
+const CAMERA_COPY: &str = "the camera's small copy";
+const PROGRAM_COPY: &str = "a photo program's own copies";
+
+pub(super) fn has_ending(path: &Path, endings: &[&str]) -> bool {
+    path.extension().is_some_and(|found| endings.iter().any(|ending| found.eq_ignore_ascii_case(ending)))
+}
+
+/// Why a search leaves out this file or folder, if it does.
+pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'static str> {
+    let lower = |path: Option<&Path>| Some(path?.file_name()?.to_string_lossy().to_ascii_lowercase());
+    let (name, parent) = (lower(Some(path))?, lower(path.parent()).unwrap_or_default());
+    let is_derived =
+        has_ending(Path::new(&parent), &LIBRARY_ENDINGS) && !matches!(&name[..], "originals" | "masters");
+    match &name[..] {
+        _ if name.starts_with('.') => Some("hidden"),
+        _ if !is_folder => has_ending(path, &CAMERA_COPY_ENDINGS).then_some(CAMERA_COPY),
+        // Sony's and Panasonic's.
+        "thmbnl" | "avchdtn" => Some(CAMERA_COPY),
+        "sub" if matches!(&parent[..], "m4root" | "xdroot") => Some(CAMERA_COPY),
+        _ if is_derived || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
+        _ => STORAGE_FOLDERS.contains(&&name[..]).then_some("thumbnails or deleted files"),
+    }
+}

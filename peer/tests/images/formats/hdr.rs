@@ -1,0 +1,135 @@
+//! The colours of HDR photos and films, and of the films that `apply` writes.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use codec::Limits;
+use filters::Samples;
+
+use super::{album, ffmpeg, heic, iso_box, json_with, put, read};
+use crate::readers::{are_installed, output_of};
+use crate::world::World;
+
+/// In sRGB, as stripes from top to bottom.
+const COLOURS: [[u8; 3]; 4] = [[197, 48, 48], [40, 60, 220], [255, 255, 255], [30, 30, 30]];
+const TO_BT_2020: [[f64; 3]; 3] =
+    [[0.6274, 0.3293, 0.0433], [0.0691, 0.9195, 0.0114], [0.0164, 0.0880, 0.8956]];
+
+/// The stripes as HDR: 64×64 pixels of 16 bits, by the formulas from light to sample of ITU-R BT.2100.
+fn stripes(is_pq: bool) -> Vec<u8> {
+    let sample = |light: f64| {
+        let (pq, scene) = ((light * 0.0203).powf(0.159_301_76), light * 0.264_96);
+        match is_pq {
+            true => ((0.835_937_5 + 18.851_562_5 * pq) / (1.0 + 18.6875 * pq)).powf(78.843_75),
+            false if scene <= 1.0 / 12.0 => (3.0 * scene).sqrt(),
+            false => 0.178_832_77 * (12.0 * scene - 0.284_668_92).ln() + 0.559_910_73,
+        }
+    };
+    let stripe = |colour: [u8; 3]| {
+        let [r, g, b] = colour.map(|value| ((f64::from(value) / 255.0 + 0.055) / 1.055).powf(2.4));
+        let pixel = TO_BT_2020
+            .map(|row| ((sample(row[0] * r + row[1] * g + row[2] * b) * 65_535.0) as u16).to_le_bytes());
+        pixel.concat().repeat(64 * 16)
+    };
+    COLOURS.map(stripe).concat()
+}
+
+/// Compares the middle of each stripe of a picture in RGB. White comes out a little darker, to leave room for highlights, and a JPEG is less exact.
+fn assert_has_colours(what: &str, samples: &[u8], width: usize) {
+    let height = samples.len() / 3 / width;
+    for (number, colour) in COLOURS.iter().enumerate() {
+        let found = &samples[3 * ((2 * number + 1) * height / 8 * width + width / 2)..][..3];
+        let error_max = if colour[0] == 255 || what.ends_with(".jpg") { 12 } else { 5 };
+        assert!(
+            found.iter().zip(colour).all(|(a, b)| a.abs_diff(*b) <= error_max),
+            "{what}: {found:?} for {colour:?}"
+        );
+    }
+}
+
+fn assert_file_has_colours(world: &World, name: &str) {
+    let raster =
+        codec::shown(&codec::decode(&read(world, name), &Limits::default()).unwrap().raster).unwrap();
+    let Samples::U8(samples) = raster.samples else { unreachable!() };
+    assert_has_colours(name, &samples, raster.width as usize);
+}
+
+#[test]
+fn hdr_has_its_colours_in_previews_versions_and_apply() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    for (name, curve, code) in [("pq", "smpte2084", 16), ("hlg", "arib-std-b67", 18)] {
+        put(&world, "stripes", &stripes(name == "pq"));
+        ffmpeg(
+            &world,
+            &format!(
+                "-f rawvideo -pix_fmt rgb48le -s 64x64 -i stripes plain.png -vf scale=out_color_matrix=bt2020 -pix_fmt yuv420p10le \
+                 -colorspace bt2020nc -color_primaries bt2020 -color_trc {curve} -c:v libx265 -x265-params log-level=none:lossless=1 {name}.mov"
+            ),
+        );
+        let colours = iso_box(b"colr", &[b'n', b'c', b'l', b'x', 0, 9, 0, code, 0, 9, 0]);
+        put(&world, &format!("{name}.hif"), &heic(&read(&world, &format!("{name}.mov")), 1, &[colours], &[]));
+        let plain = read(&world, "plain.png");
+        let checksum: u32 = if code == 16 { 0x4d23_23fe } else { 0x4ea7_f790 };
+        let chunk = [&b"\0\0\0\x04cICP"[..], &[9, code, 0, 1], &checksum.to_be_bytes()].concat();
+        put(&world, &format!("{name}.png"), &[&plain[..33], &chunk, &plain[33..]].concat());
+
+        for ending in ["mov", "hif", "png"] {
+            let (source, result) = (format!("{name}.{ending}"), format!("{name}-{ending}.webp"));
+            home.ok(&["apply", &source, &result, "flip:h"]);
+            assert_file_has_colours(&world, &result);
+            home.ok(&["add-image", &source]);
+            let shown = home.json(&["show", &source]);
+            assert_file_has_colours(
+                &world,
+                shown["image"]["path"].as_str().unwrap_or_else(|| panic!("{shown}")),
+            );
+        }
+        home.ok(&["filter", &format!("{name}.hif"), "invert+invert", "--as", &format!("{name}-version.jpg")]);
+        home.ok(&["save", &format!("{name}-version.jpg"), "."]);
+        assert_file_has_colours(&world, &format!("{name}-version.jpg"));
+
+        // Earlier releases read the samples as they are, and their versions are checked by those.
+        let decode = |file: &[u8]| codec::decode(file, &Limits::default()).unwrap();
+        let photo = read(&world, &format!("{name}.hif"));
+        let (converted, as_stored) = (decode(&photo), decode(&codec::without_hdr_mark(&photo)));
+        assert_eq!(
+            [converted.probe.decoder, as_stored.probe.decoder],
+            ["heic-decoder-0.1.1+hdr", "heic-decoder-0.1.1"]
+        );
+        assert_eq!(codec::without_hdr_mark(&read(&world, &format!("{name}.png"))), plain);
+    }
+}
+
+/// The source is HD that does not name its matrix, with pixels that are not square. `ffmpeg` here lacks an option, as 4.4 does.
+#[test]
+fn a_written_film_has_its_colours_and_its_shape_when_read_back() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    put(&world, "stripes", &COLOURS.map(|colour| colour.repeat(48 * 180)).concat());
+    ffmpeg(
+        &world,
+        "-f rawvideo -pix_fmt rgb24 -s 48x720 -i stripes -vf scale=out_color_matrix=bt709,setsar=4/3,setparams=colorspace=unknown -pix_fmt yuv420p -qp 0 in.mp4",
+    );
+    let path = std::env::var("PATH").unwrap();
+    let script =
+        format!("#!/bin/sh\ncase \"$*\" in *-fps_mode*) exit 1 ;; esac\nPATH='{path}' exec ffmpeg \"$@\"\n");
+    put(&world, "bin/ffmpeg", script.as_bytes());
+    std::fs::set_permissions(world.path("bin/ffmpeg"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    let path = format!("{}:{path}", world.path("bin").display());
+    json_with(&world.home("nobody"), &["apply", "in.mp4", "out.mp4", "flip:h"], ("PATH", &path));
+
+    let mut ffprobe = Command::new("ffprobe");
+    ffprobe.args(["-v", "error", "-of", "csv=p=0", "-show_entries"]);
+    ffprobe.arg("stream=width,height,sample_aspect_ratio,color_space,color_transfer,color_primaries");
+    let stated = String::from_utf8(output_of(ffprobe.arg(world.path("out.mp4")))).unwrap();
+    assert_eq!(stated.trim(), "64,720,1:1,bt709,bt709,bt709");
+    let frame =
+        ffmpeg(&world, "-i out.mp4 -vf scale=in_color_matrix=bt709 -frames:v 1 -f rawvideo -pix_fmt rgb24 -");
+    assert_has_colours("out.mp4", &frame, 64);
+}

@@ -1,0 +1,131 @@
+//! What cards, phones and old disks hold: films and RAW of many makers, HDR, dates in odd places, and files that are not meant.
+
+mod dates;
+mod films;
+mod folders;
+mod hdr;
+mod stills;
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::readers::output_of;
+use crate::world::{Home, World};
+
+fn album(world: &World) -> Home<'_> {
+    let home = world.home("alice");
+    home.ok(&["register", "alice", "--password-file", "pw"]);
+    home.ok(&["create-album", "trip"]);
+    home
+}
+
+fn put(world: &World, name: &str, bytes: &[u8]) {
+    let path = world.path(name);
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, bytes).unwrap();
+}
+
+fn read(world: &World, name: &str) -> Vec<u8> {
+    std::fs::read(world.path(name)).unwrap()
+}
+
+/// Runs ffmpeg in the world's folder, and returns what it prints.
+fn ffmpeg(world: &World, words: &str) -> Vec<u8> {
+    let mut ffmpeg = Command::new("ffmpeg");
+    output_of(
+        ffmpeg
+            .args(["-nostdin", "-y", "-v", "error"])
+            .args(words.split_whitespace())
+            .current_dir(world.path(".")),
+    )
+}
+
+/// Runs a command with one more environment variable, and returns its JSON.
+fn json_with(home: &Home, words: &[&str], (name, value): (&str, &str)) -> Value {
+    serde_json::from_slice(&output_of(home.command(words).arg("--json").env(name, value))).unwrap()
+}
+
+/// The entry of this name in the reply of `add-image`.
+fn added<'a>(reply: &'a Value, name: &str) -> &'a Value {
+    let mut entries = reply["added"].as_array().unwrap().iter();
+    entries.find(|entry| entry["name"] == name).unwrap_or_else(|| panic!("{name}: {reply}"))
+}
+
+/// A JPEG of 48×32 pixels that differs for each seed.
+fn jpeg(seed: u8, metadata: &codec::Metadata) -> Vec<u8> {
+    let samples = filters::Samples::U8(
+        (0..48 * 32 * 3).map(|at| ((at / 9) as u8).wrapping_add(seed.wrapping_mul(7))).collect(),
+    );
+    let raster = filters::Raster::new(48, 32, filters::Channels::Rgb, samples).unwrap();
+    codec::encode_as(codec::Media::Jpeg, &raster, metadata).unwrap().bytes
+}
+
+fn iso_box(kind: &[u8], body: &[u8]) -> Vec<u8> {
+    [&(body.len() as u32 + 8).to_be_bytes()[..], kind, body].concat()
+}
+
+fn position(bytes: &[u8], wanted: &[u8]) -> usize {
+    bytes.windows(wanted.len()).position(|window| window == wanted).unwrap()
+}
+
+/// A little-endian TIFF structure with one directory of numbers and texts.
+fn tiff(magic: &[u8; 4], numbers: &[(u16, u32)], texts: &[(u16, &str)]) -> Vec<u8> {
+    let count = numbers.len() + texts.len();
+    let (mut out, mut values) =
+        ([&magic[..], &[8, 0, 0, 0], &(count as u16).to_le_bytes()].concat(), Vec::new());
+    let mut entry = |tag: u16, kind: u8, count: usize, value: u32| {
+        out.extend(
+            [&tag.to_le_bytes()[..], &[kind, 0], &(count as u32).to_le_bytes(), &value.to_le_bytes()]
+                .concat(),
+        );
+    };
+    numbers.iter().for_each(|(tag, value)| entry(*tag, 4, 1, *value));
+    for (tag, text) in texts {
+        entry(*tag, 2, text.len() + 1, (14 + 12 * count + values.len()) as u32);
+        values.extend([text.as_bytes(), &[0]].concat());
+    }
+    [out, vec![0; 4], values].concat()
+}
+
+/// A HEIC of the only frame of an MP4 in HEVC, `side` × `side` times as tiles of 64 pixels. The whole is item 1, and has the further
+/// `properties`.
+fn heic(mp4: &[u8], side: u16, properties: &[Vec<u8>], references: &[u8]) -> Vec<u8> {
+    let whole_box = |kind: &[u8]| {
+        let start = position(mp4, kind) - 4;
+        &mp4[start..][..u32::from_be_bytes(*mp4[start..].first_chunk().unwrap()) as usize]
+    };
+    let frame = &whole_box(b"mdat")[8..];
+    let (tile_count, pixels) = (side * side, (side * 64).to_be_bytes());
+    let grid = [&[0, 0, side as u8 - 1, side as u8 - 1][..], &pixels, &pixels].concat();
+    let start =
+        [iso_box(b"ftyp", b"heic\0\0\0\0mif1heic"), iso_box(b"mdat", &[&grid[..], frame].concat())].concat();
+    let size =
+        |side: u16| iso_box(b"ispe", &[0, u32::from(side), u32::from(side)].map(u32::to_be_bytes).concat());
+    let all_properties =
+        [whole_box(b"hvcC").to_vec(), size(64), size(side * 64), properties.concat()].concat();
+    let count = (tile_count + 1).to_be_bytes();
+    let (mut types, mut places, mut owners, mut tiles) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for item in 1..=tile_count + 1 {
+        let id = item.to_be_bytes();
+        let (kind, place, own) = match item {
+            1 => (b"grid", [32, 8], (3..4 + properties.len() as u8).collect()),
+            _ => (b"hvc1", [40, frame.len() as u32], vec![1, 2]),
+        };
+        types.extend(iso_box(b"infe", &[&[2, 0, 0, 0][..], &id, &[0, 0], kind, &[0]].concat()));
+        places.extend([&id[..], &[0, 0, 0, 1], &place.map(u32::to_be_bytes).concat()].concat());
+        owners.extend([&id[..], &[own.len() as u8], &own].concat());
+        tiles.extend(if item == 1 { [id, tile_count.to_be_bytes()].concat() } else { id.to_vec() });
+    }
+    let ipma = iso_box(b"ipma", &[&[0; 6][..], &count, &owners].concat());
+    let meta = [
+        vec![0; 4],
+        iso_box(b"hdlr", &[&[0; 8][..], b"pict", &[0; 13]].concat()),
+        iso_box(b"pitm", &[0, 0, 0, 0, 0, 1]),
+        iso_box(b"iinf", &[&[0; 4][..], &count, &types].concat()),
+        iso_box(b"iloc", &[&[0, 0, 0, 0, 0x44, 0][..], &count, &places].concat()),
+        iso_box(b"iref", &[vec![0; 4], iso_box(b"dimg", &tiles), references.to_vec()].concat()),
+        iso_box(b"iprp", &[iso_box(b"ipco", &all_properties), ipma].concat()),
+    ];
+    [start, iso_box(b"meta", &meta.concat())].concat()
+}
