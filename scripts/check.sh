@@ -91,6 +91,7 @@ everything() {
   for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh scripts/e2e/lab_browser.sh; do
     bash "$script"
   done
+  bash scripts/e2e/library.sh 50
 
   step "joining"
   # These allow a join only seconds, so no other test runs beside them.

@@ -17,7 +17,7 @@
 //! | keeping less than everything | [`keep`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | deleting images for good | [`purge`] |
-//! | importing and listing images | `images`: [`import`], [`view`] |
+//! | importing and listing images | `images`: [`import`], [`library`], [`view`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
 //!
@@ -55,8 +55,7 @@ use control::socket_folders;
 pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
 use discovery::{central_choice, networks};
 pub use health::{diagnose, traffic_counters};
-use images::sidecar_files;
-pub use images::{import, pattern, poster, view};
+pub use images::{import, library, pattern, poster, view};
 use run::slot;
 pub use run::{activity, watchdog};
 pub use storage::{blobs, checkpoint, delivery, disk_room, fsck};

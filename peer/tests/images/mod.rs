@@ -13,6 +13,7 @@ mod formats;
 mod heal;
 mod history;
 mod imaging;
+mod library;
 mod many;
 mod notes;
 mod open;

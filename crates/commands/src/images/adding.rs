@@ -38,7 +38,7 @@ pub struct AddOutcome {
     /// Hashes of the images that were added.
     pub added: Vec<BlobHash>,
     pub known: Vec<KnownEntry>,
-    /// `None` if all were known.
+    /// `None` if nothing was written.
     pub command: Option<CommandId>,
 }
 
@@ -71,6 +71,17 @@ pub fn start_adding_images(
     album_id: AlbumId,
     images: Vec<(String, Image)>,
     if_known: IfKnown,
+) -> Result<(AddOutcome, Option<Durable>)> {
+    start_adding_with_words(node, album_id, images, if_known, Vec::new())
+}
+
+/// Like [`start_adding_images`], with further facts in the same command.
+pub fn start_adding_with_words(
+    node: &mut Node,
+    album_id: AlbumId,
+    images: Vec<(String, Image)>,
+    if_known: IfKnown,
+    words: Vec<Fact>,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let album = album_here(node, album_id)?;
     let mut outcome = AddOutcome { added: Vec::new(), known: Vec::new(), command: None };
@@ -105,6 +116,7 @@ pub fn start_adding_images(
     }
     // Tells the node that these files are here, so that it need not download them.
     node.feed(engine::Event::BlobsHere { blobs: stored_blobs });
+    facts.extend(words);
     let no_removes = Vec::new();
     let edit = write_edit(node, album_id, facts, no_removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);

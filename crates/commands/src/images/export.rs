@@ -13,12 +13,16 @@ use crate::select::SelectFlags;
 /// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
 /// writes one archive instead.
 ///
+/// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date and turn. Other photo
+/// programs read these files, and add-image gives it all back.
+///
 /// Flags write only some of the images; get-images --help explains them.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
+  calotype export ~/library --sidecars --by-date
   /export ~/trip-backup")]
 pub struct Arguments {
     /// Folder to write into
@@ -27,31 +31,49 @@ pub struct Arguments {
     /// Write a new ZIP archive instead
     #[arg(long, value_name = "FILE")]
     pub zip: Option<OsString>,
+    /// What is written, and where.
+    #[command(flatten)]
+    pub layout: ExportLayout,
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
 }
 
+#[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
+pub struct ExportLayout {
+    /// Write words, stars, dates and turns as XMP beside each file
+    #[arg(long)]
+    pub sidecars: bool,
+    /// Sort the files into folders by when they were taken: 2024/07/
+    #[arg(long)]
+    pub by_date: bool,
+}
+
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, select) = (context.album(), self.select);
+        let (album, select, layout) = (context.album(), self.select, self.layout);
         Ok(DoorTask::Ask(match self.zip {
-            Some(zip) => ExportZip { album, zip: paths::resolve_path(&zip, context)?, select }.into(),
-            None => {
-                Export { album, dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?, select }
-                    .into()
+            Some(zip) => ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout }.into(),
+            None => Export {
+                album,
+                dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
+                select,
+                layout,
             }
+            .into(),
         }))
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Export {
     pub album: Option<String>,
     pub dir: PathBuf,
     /// Older programs do not send it.
     #[serde(default)]
     pub select: SelectFlags,
+    #[serde(default)]
+    pub layout: ExportLayout,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -59,6 +81,8 @@ pub struct ExportZip {
     pub album: Option<String>,
     pub zip: PathBuf,
     pub select: SelectFlags,
+    #[serde(default)]
+    pub layout: ExportLayout,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -69,6 +93,9 @@ pub struct ExportReport {
     pub written: u64,
     /// How many files were there already, with the same bytes.
     pub already: u64,
+    /// How many sidecars were written, or brought up to date.
+    #[serde(default)]
+    pub sidecars: u64,
     /// Names of images that are not downloaded yet.
     pub missing: Vec<String>,
     /// Files that are there with other bytes, and stayed.
@@ -80,15 +107,17 @@ impl Command for Export {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (dir, replace_files) = (self.dir.clone(), false);
         let open = move || FolderWriter::open(dir, replace_files);
-        export(node, progress_sender, (self.album, self.select), self.dir, open).await
+        export(node, progress_sender, (self.album, self.select, self.layout), self.dir, open).await
     }
 }
 
 impl Command for ExportZip {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let zip = self.zip.clone();
-        export(node, progress_sender, (self.album, self.select), self.zip, move || ArchiveWriter::open(zip))
-            .await
+        export(node, progress_sender, (self.album, self.select, self.layout), self.zip, move || {
+            ArchiveWriter::open(zip)
+        })
+        .await
     }
 }
 
@@ -97,14 +126,16 @@ impl Command for ExportZip {
 async fn export<W: ImageWriter>(
     node: &Handle,
     progress_sender: &ProgressSender,
-    (label, select): (Option<String>, SelectFlags),
+    (label, select, layout): (Option<String>, SelectFlags, ExportLayout),
     path: PathBuf,
     open: impl FnOnce() -> Result<W> + Send + 'static,
 ) -> Result<Reply> {
     let find_images = move |node: &mut Node| {
         let album = node.album(label.as_deref())?;
         let found = select.find(node, album)?;
-        Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, found.views)))
+        let mut images = images_to_write(album, found.views);
+        images.iter_mut().for_each(|image| image.lay_out(node, album, layout));
+        Ok::<_, Failure>((album.name().to_owned(), images))
     };
     let (album, images) = node.with(find_images).await??;
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
@@ -113,7 +144,10 @@ async fn export<W: ImageWriter>(
 
 impl Show for ExportReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let written = human::count(self.written, "file", "files");
+        let mut written = human::count(self.written, "file", "files");
+        if self.sidecars > 0 {
+            written.push_str(&format!(" and {}", human::count(self.sidecars, "sidecar", "sidecars")));
+        }
         let already_text = match self.already {
             0 => String::new(),
             count => format!(", {count} already there"),

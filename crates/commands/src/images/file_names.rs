@@ -8,7 +8,7 @@ use ::central::names::caseless;
 use crdt::id::BlobHash;
 
 /// Longest name of a file, in bytes, that the usual file systems take.
-const FILE_NAME_BYTES_MAX: usize = 255;
+pub const FILE_NAME_BYTES_MAX: usize = 255;
 /// Longest file ending, with its dot, that is kept when a name has to be changed, in bytes.
 const ENDING_BYTES_MAX: usize = 16;
 /// Fewest digits of its hash that tell an image from others with the same name.

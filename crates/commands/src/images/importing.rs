@@ -21,7 +21,7 @@ use crate::prelude::*;
 use crate::progress::report_progress;
 
 /// What became of each file, in their order.
-type Outcomes = Vec<Result<ImportedFile, FailedFile>>;
+pub type Outcomes = Vec<Result<ImportedFile, FailedFile>>;
 
 /// How many files are finished between two reports of the progress.
 const FILES_PER_REPORT: usize = 16;
@@ -56,11 +56,23 @@ pub async fn import_all(
     progress_sender: &ProgressSender,
     node: &Handle,
 ) -> Outcomes {
-    let (import, files): (_, Arc<[PathBuf]>) = (Arc::new(import.reporting_to(progress_sender)), files.into());
+    let bar = (0, files.len());
+    import_part(&Arc::new(import.reporting_to(progress_sender)), files, bar, progress_sender, node).await
+}
+
+/// As [`import_all`], for some of the files of an import. `bar` is how many came before them, and how many there are in all.
+pub async fn import_part(
+    import: &Arc<Import>,
+    files: Vec<PathBuf>,
+    bar: (usize, usize),
+    progress_sender: &ProgressSender,
+    node: &Handle,
+) -> Outcomes {
+    let files: Arc<[PathBuf]> = files.into();
     let total = files.len();
     // Starts to read the group that begins with the file `first`; `None` after the last file.
     let start_reading = |first: usize| {
-        let read_group = Arc::clone(&import).read_group(Arc::clone(&files), first);
+        let read_group = Arc::clone(import).read_group(Arc::clone(&files), first);
         (first < total).then(|| AbortOnDropHandle::new(tokio::spawn(read_group)))
     };
     let mut group_store = GroupStore::new(node, total);
@@ -78,14 +90,14 @@ pub async fn import_all(
                 () = progress_sender.closed() => break,
             };
             for file in group {
-                checks.push_back(FileCheck::start(Arc::clone(&import), file, read_count));
+                checks.push_back(FileCheck::start(Arc::clone(import), file, read_count));
                 read_count += 1;
             }
             reading = start_reading(read_count);
         }
         let Some(FileCheck { index, task }) = checks.pop_front() else { continue };
         if done_count % FILES_PER_REPORT == 0 {
-            let (done, total) = (done_count as u64, total as u64);
+            let (done, total) = ((bar.0 + done_count) as u64, bar.1 as u64);
             if report_progress(progress_sender, "importing", done, total, "images").is_break() {
                 break;
             }

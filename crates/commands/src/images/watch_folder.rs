@@ -80,7 +80,8 @@ impl Command for Appeared {
             return Ok(Reply::Added(AddedImages::default()));
         }
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
-        let add = AddImage { album: Some(album_id.hex()), paths, name: None, strip_gps: self.strip_gps };
+        let add =
+            AddImage { album: Some(album_id.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
         let result = add.add_files(FoundBy::Watcher, node, progress_sender).await;
         let result = result.and_then(|(report, _)| report.into_result());
         // A failure without a reply is about the whole command, not about these files: they are tried again. So are files

@@ -144,7 +144,7 @@ impl World {
         let dir = tempfile::tempdir_in(&self.dir)
             .map_err(|e| Failure::new(Code::DiskFull, format!("no folder to export into: {e}"), ""))?;
         let images = peer.images().await?;
-        let export = Export { album: None, dir: dir.path().to_owned(), select: Default::default() };
+        let export = Export { album: None, dir: dir.path().to_owned(), ..Export::default() };
         peer.get::<ExportReport>(export).await?;
         // Files are found by their hash, not by their name: if two images have the same name, the second is exported under
         // another one.

@@ -24,6 +24,7 @@ pub mod request;
 pub mod rows;
 pub mod stage;
 mod talk;
+pub mod words;
 pub mod zmtp;
 
 /// Most memory in MiB that one input may make any target hold at once, beyond what was held before.
@@ -78,6 +79,7 @@ targets! {
     camera 4_000 16,
     recipe 20_000 4,
     filters 1_500 24,
+    words 8_000 16,
 }
 
 /// Makes a [`Seed`] with this name.

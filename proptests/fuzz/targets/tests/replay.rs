@@ -200,7 +200,7 @@ macro_rules! replay_tests {
 
 replay_tests!(
     op, gossip, stage, request, rows, checkpoint, chunk_list, zmtp, hello, central, image, camera, recipe,
-    filters
+    filters, words
 );
 
 #[test]

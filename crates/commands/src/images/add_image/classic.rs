@@ -84,7 +84,11 @@ impl Command for AddClassic {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let image = self.checked_image()?;
         let id = require_right_to_add(node, self.album).await?;
-        AddedImages::default().add(node, id, vec![image], IfKnown::LeaveOut).await?.0.into_result()
+        AddedImages::default()
+            .add(node, id, vec![image], Vec::new(), IfKnown::LeaveOut)
+            .await?
+            .0
+            .into_result()
     }
 }
 

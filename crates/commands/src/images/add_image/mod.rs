@@ -3,10 +3,13 @@
 //! The node finds the files, imports them (reads, checks and stores their bytes), and then adds all new images to the album in
 //! one edit. `add_image/report.rs` has the reply. `add_image/classic.rs` has the command's other form,
 //! `/addImage NAME HASH SIZE`, which adds an entry without a file. `add_image/removed.rs` keeps removed images from coming back.
+//! `add_image/sources.rs` takes the files from folders and archives, and `add_image/words.rs` makes facts of their captions and the like.
 
 mod classic;
 mod removed;
 mod report;
+mod sources;
+mod words;
 
 use std::ffi::OsString;
 
@@ -18,15 +21,22 @@ pub use self::classic::{AddClassic, AddClassics};
 pub(crate) use self::removed::FoundBy;
 pub use self::removed::RemovedFile;
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
-use crate::images::adding::{IfKnown, add_images, check_image_name, entries_of, require_right_to_add};
-use crate::images::importing::import_all;
+use self::sources::Sources;
+pub use self::words::{LostWords, WordCounts};
+use self::words::{Telling, ToldFile, restore_entry};
+use crate::images::adding::{
+    IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_with_words,
+};
 use crate::prelude::*;
 
 /// Add photos and videos to the album: files, folders, patterns
 ///
 /// Folders are searched for photos and videos; those of a kind that calotype does not take are named. A picture that
-/// the album has already is not added twice, and one that was removed only if you name its file. Where a photo does not
-/// say when it was taken, a file beside it may (x.jpg.xmp, x.xmp, or the JSON of Google's export).
+/// the album has already is not added twice, and one that was removed only if you name its file.
+///
+/// Captions, keywords and stars come along, from the photo and from files beside it (x.jpg.xmp, x.xmp, or the JSON of
+/// Google's export), and so do dates. They never replace what a member wrote. A ZIP file is read like a folder; name all
+/// parts of Google's export in one command.
 ///
 /// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
 /// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
@@ -37,6 +47,7 @@ use crate::prelude::*;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
+  calotype add-image ~/Downloads/takeout-*.zip --tag-folders
   /addImage ~/trip/*.jpg ~/more")]
 pub struct Arguments {
     /// Files, folders, patterns such as *.jpg; or NAME HASH SIZE
@@ -48,6 +59,9 @@ pub struct Arguments {
     /// Remove the place where the photos were taken
     #[arg(long)]
     pub strip_gps: bool,
+    /// Tag each photo with the names of its folders, from the one that you name down
+    #[arg(long)]
+    pub tag_folders: bool,
 }
 
 impl Arguments {
@@ -67,6 +81,7 @@ impl Arguments {
             paths,
             name: self.name.map(|name| check::image_name(&name)).transpose()?,
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
+            tag_folders: self.tag_folders,
         };
         Ok(DoorTask::Ask(add.into()))
     }
@@ -81,6 +96,8 @@ pub struct AddImage {
     pub name: Option<String>,
     #[serde(default)]
     pub strip_gps: bool,
+    #[serde(default)]
+    pub tag_folders: bool,
 }
 
 impl Command for AddImage {
@@ -99,35 +116,54 @@ impl AddImage {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let id = require_right_to_add(node, self.album).await?;
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
-        let (files, mut report) = blocking(move || list_files(&self.paths)).await;
-        if name.is_some() && files.len() != 1 {
-            let message = format!("--as gives one name, but there are {} files", files.len());
+        let home = node.with(|node| node.home.path().to_owned()).await?;
+        let (mut sources, mut report) = blocking(move || Sources::find(self.paths, &home)).await?;
+        if name.is_some() && sources.file_count() != 1 {
+            let message = format!("--as gives one name, but there are {} files", sources.file_count());
             let hint = "add them without --as, or one at a time";
             return Err(Failure::new(Code::Usage, message, hint));
         }
-        let file_count = files.len() as u64;
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
         let import = Import::new(node, id, name, self.strip_gps).without(unwanted);
-        let outcomes = import_all(import, files, progress_sender, node).await;
-        report.left = file_count - outcomes.len() as u64;
-        let (mut images, mut removed_files) = (Vec::new(), Vec::new());
+        let (outcomes, mut found) =
+            Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+        let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
+        let mut words_of = |path: &PathBuf, hash| {
+            let mut told = found.files.remove(path).unwrap_or_default();
+            if self.tag_folders {
+                told.words.tags.splice(..0, sources.folder_names(path));
+            }
+            ToldFile { path: path.clone(), hash, told }
+        };
         for outcome in outcomes {
             match outcome {
-                Ok(ImportedFile::New(file)) => images.push(report.note_file(*file)),
-                Ok(ImportedFile::Known(known)) => report.already.push(known.into()),
+                Ok(ImportedFile::New(mut file)) => {
+                    let words = words_of(&file.path, file.image.hash);
+                    restore_entry(&mut file.image, &words.told, if_known == IfKnown::AddAgain);
+                    told_files.push(words);
+                    images.push(report.note_file(*file));
+                }
+                Ok(ImportedFile::Known(known)) => {
+                    told_files.push(words_of(&known.path, known.hash));
+                    report.already.push(known.into());
+                }
                 Ok(ImportedFile::Unwanted(path, hash)) => removed_files.push((path, hash)),
                 Err(failure) => report.failed.push(failure),
             }
         }
         report.removed = removed::describe(node, id, removed_files).await?;
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
-        report.add(node, id, images, if_known).await
+        let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
+        report.words_left_out = found.unreadable.into_iter().map(lost).collect();
+        let (mut report, command) = report.add(node, id, images, told_files, if_known).await?;
+        report.paths_mut().for_each(|path| sources.show_origin(path));
+        Ok((report, command))
     }
 }
 
-/// Finds the files to import at these paths, which may be folders. The report has what cannot be imported.
-fn list_files(paths: &[PathBuf]) -> (Vec<PathBuf>, AddedImages) {
-    let (mut files, mut report) = (Vec::new(), AddedImages::default());
+/// Finds the files to import at these paths, which may be folders. The report gets what cannot be imported.
+fn list_files(paths: &[PathBuf], report: &mut AddedImages) -> Vec<PathBuf> {
+    let mut files = Vec::new();
     let mut unsupported: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     import::find_files(paths, &mut |listed| match listed {
         FoundPath::File(path) => files.push(path),
@@ -140,10 +176,13 @@ fn list_files(paths: &[PathBuf]) -> (Vec<PathBuf>, AddedImages) {
         }
         FoundPath::OtherFile => report.skipped += 1,
     });
-    let unsupported = unsupported.into_iter();
-    report.left_out =
-        unsupported.map(|(kind, paths)| UnsupportedFiles { kind: kind.to_owned(), paths }).collect();
-    (files, report)
+    for (kind, paths) in unsupported {
+        match report.left_out.iter_mut().find(|files| files.kind == kind) {
+            Some(files) => files.paths.extend(paths),
+            None => report.left_out.push(UnsupportedFiles { kind: kind.to_owned(), paths }),
+        }
+    }
+    files
 }
 
 /// An image that the album does not have yet.
@@ -191,15 +230,24 @@ impl AddedImages {
         NewImage { path, image: file.image, micros: file.micros }
     }
 
-    /// Adds the images to the album, and returns the report and the id of the command. Each image comes with the path of its file.
+    /// Adds the images and the words to the album, and returns the report and the id of the command. Each image comes with the path of its file.
     async fn add(
         mut self,
         node: &Handle,
         id: AlbumId,
         images: Vec<(String, Image)>,
+        told_files: Vec<ToldFile>,
         if_known: IfKnown,
     ) -> Result<(AddedImages, Option<CommandId>)> {
-        let outcome = add_images(node, id, images, if_known).await?;
+        let start_adding = move |node: &mut Node| {
+            let (facts, lost) = Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
+            let counts = WordCounts::of(&facts);
+            Ok::<_, Failure>((start_adding_with_words(node, id, images, if_known, facts)?, counts, lost))
+        };
+        let ((outcome, durable), counts, lost) = node.with(start_adding).await??;
+        wait_until_stored(durable).await?;
+        self.words = counts;
+        self.words_left_out.extend(lost);
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));
         let read_entries = move |node: &mut Node| {
             let album = album_here(node, id)?;

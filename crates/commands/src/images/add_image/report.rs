@@ -4,9 +4,13 @@
 use node::import::{FailedFile, KnownFile};
 
 use super::removed::{self, RemovedFile};
+use super::words::{LostWords, WordCounts};
 use crate::images::adding::KnownEntry;
 use crate::prelude::*;
 use crate::ui::{failure, unremoved_place_note};
+
+/// How many files a line names.
+const NAMED_MAX: usize = 3;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddedImages {
@@ -35,6 +39,11 @@ pub struct AddedImages {
     pub skipped: u64,
     /// Files not looked at because the import was stopped.
     pub left: u64,
+    /// What came along with the files.
+    #[serde(default, skip_serializing_if = "WordCounts::is_empty")]
+    pub words: WordCounts,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub words_left_out: Vec<LostWords>,
 }
 
 /// Files in folders, all of one kind that is not supported.
@@ -99,6 +108,68 @@ impl AddedImages {
         Err(failure)
     }
 
+    /// All paths of files in it.
+    pub(super) fn paths_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        (self.already.iter_mut().map(|file| &mut file.path))
+            .chain(self.removed.iter_mut().map(|file| &mut file.path))
+            .chain(self.failed.iter_mut().map(|file| &mut file.path))
+            .chain(&mut self.stripped)
+            .chain(self.location_unsure.iter_mut().map(|file| &mut file.path))
+            .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
+            .chain(self.words_left_out.iter_mut().map(|file| &mut file.path))
+    }
+
+    /// The lines below the summary. They are as few for a library as for three photos.
+    fn details(&self, paint: Paint) -> String {
+        let mut lines = Vec::new();
+        match &self.added[..] {
+            [] => {}
+            [image] => {
+                let pixels = match (image.width, image.height) {
+                    (Some(width), Some(height)) => format!("{width}×{height}"),
+                    _ => "the file may come later".to_owned(),
+                };
+                lines.push(format!(
+                    "{}  {}  {pixels}",
+                    shorten(&image.name, IMAGE_NAME_COLUMNS),
+                    human::bytes(image.size)
+                ));
+            }
+            images => {
+                let names: Vec<String> = images.iter().map(|image| image.name.clone()).collect();
+                let size = human::bytes(images.iter().map(|image| image.size).sum());
+                lines.push(format!("{} ({size})", human::list_names(&names, NAMED_MAX)));
+            }
+        }
+        if !self.words.is_empty() {
+            lines.push(format!("came along: {}", self.words.text()));
+        }
+        match &self.already[..] {
+            [] => {}
+            [known] => {
+                let (path, name) = (clean(&known.path), shorten(&known.name, IMAGE_NAME_COLUMNS));
+                lines.push(format!("{} is here as {name}", paint.dim(&path)));
+            }
+            known => {
+                let names: Vec<String> = known.iter().map(|file| file_name(&file.path).to_owned()).collect();
+                lines.push(format!("already here: {}", human::list_names(&names, NAMED_MAX)));
+            }
+        }
+        lines.iter().map(|line| format!("  {line}\n")).collect()
+    }
+
+    /// One remark for all files with the same reason.
+    fn lost_words_text(&self) -> String {
+        let mut names_by_reason = BTreeMap::<&str, Vec<String>>::new();
+        for lost in &self.words_left_out {
+            names_by_reason.entry(&lost.reason).or_default().push(file_name(&lost.path).to_owned());
+        }
+        let line = |(reason, names): (&&str, &Vec<String>)| {
+            format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean(reason))
+        };
+        names_by_reason.iter().map(line).collect()
+    }
+
     /// `added 3 images, 1 already here, 2 failed`
     fn summary(&self) -> String {
         let mut parts = vec![format!("added {}", human::count(self.added.len() as u64, "image", "images"))];
@@ -147,20 +218,7 @@ impl Show for AddedImages {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let all_failed = self.added.is_empty() && self.already.is_empty() && !self.failed.is_empty();
         let mut out = if all_failed { String::new() } else { format!("{}\n", self.summary()) };
-        let row = |image: &ImageEntry| {
-            let pixels = match (image.width, image.height) {
-                (Some(width), Some(height)) => format!("{width}×{height}"),
-                _ => "the file may come later".to_owned(),
-            };
-            let name = shorten(&image.name, IMAGE_NAME_COLUMNS);
-            vec![left(name), right(human::bytes(image.size)), left(pixels)]
-        };
-        let rows: Vec<_> = self.added.iter().map(row).collect();
-        out.push_str(&lay_out_rows("  ", &rows));
-        for known in &self.already {
-            let (path, name) = (clean(&known.path), shorten(&known.name, IMAGE_NAME_COLUMNS));
-            out.push_str(&format!("  {} is here as {name}\n", paint.dim(&path)));
-        }
+        out.push_str(&self.details(paint));
         let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
         let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
         if !stripped.is_empty() {
@@ -171,6 +229,7 @@ impl Show for AddedImages {
         }
         let mut notes = self.unsupported_files_text() + &self.unsure_files_text();
         notes.push_str(&removed::notes(&self.removed));
+        notes.push_str(&self.lost_words_text());
         // If a single file failed, the command's own failure says why.
         if !(all_failed && self.failed.len() == 1) {
             notes.extend(

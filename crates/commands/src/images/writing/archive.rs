@@ -9,7 +9,7 @@ use tempfile::NamedTempFile;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
 use crate::images::files::write_failure;
 use crate::prelude::*;
 
@@ -109,6 +109,27 @@ pub fn archive_time(time: &str) -> DateTime {
 impl ImageWriter for ArchiveWriter {
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
         images.iter().map(|image| self.add_image(blobs, image)).collect()
+    }
+
+    fn write_sidecars(
+        &mut self,
+        blobs: &Blobs,
+        images: &[&ImageToWrite],
+    ) -> Result<Vec<(String, WriteOutcome)>> {
+        let mut outcomes = Vec::new();
+        for image in images {
+            let Some(Sidecar { name, text, .. }) = Sidecar::of(image, &image.file.name, blobs, None) else {
+                continue;
+            };
+            if self.names.insert(name.clone()) {
+                let options = SimpleFileOptions::default().last_modified_time(archive_time(&image.time));
+                let started = self.zip.start_file(&name, options).map_err(std::io::Error::from);
+                let written = started.and_then(|()| self.zip.write_all(text.as_bytes()));
+                written.map_err(|error| archive_failure(&self.path, &error))?;
+                outcomes.push((name, WriteOutcome::Written));
+            }
+        }
+        Ok(outcomes)
     }
 
     fn finish(self, was_stopped: bool) -> Result<()> {

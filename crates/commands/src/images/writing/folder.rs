@@ -4,11 +4,15 @@
 //! For each group of images it first sorts out those that need no copy: they are not downloaded, or the folder has them
 //! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
 
+use std::fs::File;
+use std::io::{self, Read as _, Write as _};
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
-use store::{BlobError, Blobs, sync_user_dir};
+use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
+use tempfile::NamedTempFile;
 
-use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
 use crate::images::files::write_failure;
 use crate::prelude::*;
 
@@ -16,13 +20,26 @@ pub struct FolderWriter {
     dir: PathBuf,
     /// Whether to replace existing files.
     force: bool,
+    /// The folders below `dir` that were written into.
+    subfolders: BTreeSet<PathBuf>,
+    /// The images that an earlier export has written under their former names, by the names that they have now.
+    formerly_named: BTreeSet<String>,
 }
 
 impl FolderWriter {
     /// Creates the folder if it does not exist.
     pub fn open(dir: PathBuf, force: bool) -> Result<Self> {
         create_folder(&dir)?;
-        Ok(Self { dir, force })
+        Ok(Self { dir, force, subfolders: BTreeSet::new(), formerly_named: BTreeSet::new() })
+    }
+
+    fn create_folder_of(&mut self, file: &Path) -> Result<()> {
+        let folder = file.parent().unwrap_or(&self.dir);
+        if folder != self.dir && !self.subfolders.contains(folder) {
+            create_folder(folder)?;
+            self.subfolders.extend(folder.ancestors().take_while(|it| *it != self.dir).map(Path::to_owned));
+        }
+        Ok(())
     }
 }
 
@@ -52,11 +69,15 @@ impl ImageWriter for FolderWriter {
         for (image, path) in images.iter().zip(&paths) {
             let size = blobs.size(&image.hash.0);
             let has_content = |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.hash);
-            outcomes.push(if has_content(path) || has_content(&self.dir.join(&image.file.former_name)) {
+            outcomes.push(if has_content(path) {
+                WriteOutcome::AlreadyThere
+            } else if has_content(&self.dir.join(&image.file.former_name)) {
+                self.formerly_named.insert(image.file.name.clone());
                 WriteOutcome::AlreadyThere
             } else if size.is_none() {
                 WriteOutcome::NotDownloaded
             } else {
+                self.create_folder_of(path)?;
                 positions.push(outcomes.len());
                 copies.push((image.hash.0, path.as_path()));
                 // Replaced below if the copy fails.
@@ -65,7 +86,11 @@ impl ImageWriter for FolderWriter {
         }
         for (position, copied) in positions.into_iter().zip(blobs.export_many(&copies, self.force)) {
             outcomes[position] = match copied {
-                Ok(_) => WriteOutcome::Written,
+                Ok(_) => {
+                    // Some disks keep no such time; the file is whole all the same.
+                    let _ = set_time(&paths[position], &images[position].time);
+                    WriteOutcome::Written
+                }
                 Err(BlobError::Corrupt { .. }) => WriteOutcome::Damaged,
                 Err(BlobError::Missing { .. }) => WriteOutcome::NotDownloaded,
                 // Two images of one group may have the same bytes, and so one file.
@@ -83,10 +108,82 @@ impl ImageWriter for FolderWriter {
         Ok(outcomes)
     }
 
-    fn finish(self, _was_stopped: bool) -> Result<()> {
-        sync_user_dir(&self.dir)
-            .map_err(|source| write_failure(&BlobError::Io { path: self.dir.clone(), source }))
+    fn write_sidecars(
+        &mut self,
+        blobs: &Blobs,
+        images: &[&ImageToWrite],
+    ) -> Result<Vec<(String, WriteOutcome)>> {
+        // All are written before the first is synced, so that the disk can join its work.
+        let (mut outcomes, mut unnamed) = (Vec::new(), Vec::new());
+        for image in images {
+            let file = &image.file;
+            let name = if self.formerly_named.contains(&file.name) { &file.former_name } else { &file.name };
+            let Some(sidecar) = Sidecar::of(image, name, blobs, Some(self.dir.join(name))) else { continue };
+            let path = self.dir.join(&sidecar.name);
+            let there = read_sidecar(&path);
+            if there.as_deref() == Some(sidecar.text.as_bytes()) {
+                continue;
+            }
+            // That of an earlier export is brought up to date, but not if another program has put its work into it.
+            let replaces = there.is_some_and(|bytes| metadata::is_written_here(&bytes, &sidecar.hash.hex()));
+            let temp = write_unnamed(&path, &sidecar.text).map_err(|error| io_failure(&path, error))?;
+            unnamed.push((sidecar.name, path, temp, replaces));
+        }
+        for (name, path, temp, replaces) in unnamed {
+            let named = temp.as_file().sync_all().and_then(|()| match replaces {
+                true => temp.persist(&path).map(drop).map_err(|error| error.error),
+                false => rename_without_replacing(temp, &path),
+            });
+            let is_taken =
+                |kind| matches!(kind, io::ErrorKind::AlreadyExists | io::ErrorKind::InvalidFilename);
+            match named {
+                Ok(()) => outcomes.push((name, WriteOutcome::Written)),
+                // Two entries with the same name and bytes have one sidecar.
+                Err(_) if outcomes.iter().any(|(written, _)| *written == name) => {}
+                Err(error) if is_taken(error.kind()) => outcomes.push((name, WriteOutcome::NameTaken)),
+                Err(error) => return Err(io_failure(&path, error)),
+            }
+            self.create_folder_of(&path)?;
+        }
+        Ok(outcomes)
     }
+
+    fn finish(self, _was_stopped: bool) -> Result<()> {
+        let mut folders = self.subfolders.iter().chain([&self.dir]);
+        folders.try_for_each(|folder| sync_user_dir(folder).map_err(|error| io_failure(folder, error)))
+    }
+}
+
+fn io_failure(path: &Path, source: io::Error) -> Failure {
+    write_failure(&match source.kind() {
+        io::ErrorKind::StorageFull => BlobError::DiskFull { path: path.to_owned(), needed: 4096 },
+        _ => BlobError::Io { path: path.to_owned(), source },
+    })
+}
+
+fn read_sidecar(path: &Path) -> Option<Vec<u8>> {
+    let (file, mut bytes) = (path.is_file().then(|| File::open(path))?.ok()?, Vec::new());
+    file.take(metadata::limits::XMP_BYTES_MAX as u64).read_to_end(&mut bytes).ok().map(|_| bytes)
+}
+
+fn write_unnamed(path: &Path, text: &str) -> io::Result<NamedTempFile> {
+    let mut temp = platform::private::ordinary_temp_file(path.parent().unwrap_or(Path::new(".")))?;
+    temp.write_all(text.as_bytes())?;
+    Ok(temp)
+}
+
+/// Gives a file the time of its photo. That of a camera's clock has no zone, and is read in this machine's.
+fn set_time(path: &Path, time: &str) -> Option<()> {
+    let by_the_clock = || {
+        let zoned =
+            time.parse::<jiff::civil::DateTime>().ok()?.to_zoned_datetime(jiff::tz::TimeZone::system());
+        Some(zoned.ok()?.timestamp())
+    };
+    let time = time.parse::<jiff::Timestamp>().ok().or_else(by_the_clock)?;
+    let apart = Duration::from_secs(time.as_second().unsigned_abs());
+    let time =
+        if time.as_second() < 0 { UNIX_EPOCH.checked_sub(apart) } else { UNIX_EPOCH.checked_add(apart) };
+    File::options().write(true).open(path).ok()?.set_modified(time?).ok()
 }
 
 /// Whether a file has this size and content.

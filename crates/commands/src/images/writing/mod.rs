@@ -7,6 +7,7 @@
 
 mod archive;
 mod folder;
+mod sidecars;
 
 use std::collections::VecDeque;
 
@@ -15,7 +16,8 @@ use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
 pub use self::folder::{FolderWriter, create_folder};
-use crate::export::ExportReport;
+use self::sidecars::{Sidecar, words_of};
+use crate::export::{ExportLayout, ExportReport};
 use crate::holders::holders_hint;
 use crate::images::file_names::{FileName, file_names};
 use crate::prelude::*;
@@ -38,6 +40,26 @@ pub struct ImageToWrite {
     pub size: u64,
     /// When the photo was taken, or if that is not known when it was added.
     pub time: String,
+    id: crdt::FactId,
+    /// What its sidecar says, if it gets one.
+    words: Option<Box<metadata::Words>>,
+}
+
+impl ImageToWrite {
+    /// Gives it its folder and the words of its sidecar, if the export has those.
+    pub fn lay_out(&mut self, node: &Node, album: &Album, layout: ExportLayout) {
+        let Some(view) = (layout.sidecars || layout.by_date).then(|| album.image(&self.id)).flatten() else {
+            return;
+        };
+        if layout.by_date {
+            let month = view.image.taken.as_deref().and_then(|taken| taken.get(..7));
+            let folder = month.map_or_else(|| "undated".to_owned(), |month| month.replace('-', "/"));
+            for name in [&mut self.file.name, &mut self.file.former_name] {
+                *name = format!("{folder}/{name}");
+            }
+        }
+        self.words = layout.sidecars.then(|| Box::new(words_of(node, album, &view.image)));
+    }
 }
 
 /// Lists the images to write. File names depend on all images of the album, so that a file always has the same name,
@@ -49,7 +71,15 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
     let image_to_write = |view: crdt::ImageView| {
         let file = files.remove(&view.id)?;
         let time = view.image.taken.unwrap_or_else(|| rfc3339(view.image.at));
-        Some(ImageToWrite { shown_name: view.name, file, hash: view.image.hash, size: view.image.size, time })
+        Some(ImageToWrite {
+            shown_name: view.name,
+            file,
+            hash: view.image.hash,
+            size: view.image.size,
+            time,
+            id: view.id,
+            words: None,
+        })
     };
     chosen.into_iter().filter_map(image_to_write).collect()
 }
@@ -72,6 +102,13 @@ pub trait ImageWriter: Send + Sized + 'static {
     /// Writes these images. Returns what became of each, in their order.
     /// Errors: only those that would happen to all other images as well, such as a full disk.
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>>;
+
+    /// Writes the sidecars of these images, which are written or were there. Returns the name of each, and what became of it.
+    fn write_sidecars(
+        &mut self,
+        blobs: &Blobs,
+        images: &[&ImageToWrite],
+    ) -> Result<Vec<(String, WriteOutcome)>>;
 
     /// Called after the last image. `was_stopped` means that the user stopped the command, so some may not be written.
     fn finish(self, was_stopped: bool) -> Result<()>;
@@ -149,7 +186,7 @@ fn write_in_groups(
     let (mut unwritten, mut queue) = (Vec::new(), VecDeque::from(images));
     while !queue.is_empty() {
         let done = report.written + report.already + report.clashes.len() as u64;
-        if report_progress(progress_sender, "exporting", done, total, "images").is_break() {
+        if report_progress(progress_sender, "exporting", done.min(total), total, "images").is_break() {
             break;
         }
         let group = take_group(&mut queue, GROUP_BYTES_MAX);
@@ -157,6 +194,19 @@ fn write_in_groups(
         let last_name = group.last().map_or("", |image| &image.shown_name);
         let reporting = reporting_bytes(blobs, progress_sender.clone(), format!("exporting {last_name}"));
         let outcomes = writer.write_group(&reporting, &group)?;
+        let is_there =
+            |outcome: &WriteOutcome| matches!(outcome, WriteOutcome::Written | WriteOutcome::AlreadyThere);
+        let with_sidecar =
+            group.iter().zip(&outcomes).filter(|(image, outcome)| image.words.is_some() && is_there(outcome));
+        for (name, outcome) in
+            writer.write_sidecars(blobs, &with_sidecar.map(|(image, _)| image).collect::<Vec<_>>())?
+        {
+            match outcome {
+                WriteOutcome::Written => report.sidecars += 1,
+                WriteOutcome::NameTaken => report.clashes.push(name),
+                _ => {}
+            }
+        }
         for (image, outcome) in group.into_iter().zip(outcomes) {
             match outcome {
                 WriteOutcome::Written => report.written += 1,

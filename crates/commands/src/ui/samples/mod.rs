@@ -160,6 +160,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             passed_over: Default::default(),
             skipped: 2,
             left: 0,
+            words: WordCounts { captions: n as u64 / 2, tags: n as u64, ..WordCounts::default() },
+            words_left_out: vec![
+                LostWords {
+                    path: format!("/home/{HOSTILE_TEXT}/a.xmp"),
+                    reason: "its XMP is damaged".into()
+                };
+                n.min(1)
+            ],
         })
     };
     let albums = Albums {
@@ -415,6 +423,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 dir: "/home/alice/out".into(),
                 written: 12,
                 already: 3,
+                sidecars: 15,
                 missing: vec!["写真 1.jpg".into(), evil()],
                 clashes: vec!["sunset.jpg".into()],
             }),

@@ -105,7 +105,7 @@ impl Command for GalleryAct {
             }
             GalleryChange::Add { paths, strip_gps, from_folder } => {
                 let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
-                let add = AddImage { album, paths, name: None, strip_gps };
+                let add = AddImage { album, paths, strip_gps, ..AddImage::default() };
                 let (added, command) = add.add_files(found_by, node, progress_sender).await?;
                 (added.into_result(), command)
             }

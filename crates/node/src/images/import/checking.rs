@@ -14,7 +14,7 @@ use super::dating;
 use super::file_state::still_copied;
 use super::reading::{Content, UncheckedFile};
 use super::{FailedFile, Import, ImportedFile, KnownFile, file_failure, hash_of};
-use crate::{poster, sidecar_files};
+use crate::poster;
 
 impl Import {
     /// Decodes a file, to check it and to make its preview.
@@ -24,7 +24,6 @@ impl Import {
             Content::Film(_) => Some(self.films.wait_for_turn().await),
             Content::Whole(_) => None,
         };
-        let decoder = &self.handle.decoder;
         let file_bytes = match &content {
             Content::Film(film) => film.size,
             Content::Whole(_) => bytes.len() as u64,
@@ -67,7 +66,7 @@ impl Import {
         };
         let taken = match decoded.taken {
             Some(taken) => Some(taken),
-            None => sidecar_files::find_time_taken(decoder, &path).await,
+            None => self.words.time_taken(&path),
         };
         let taken = taken.or_else(|| dating::by_name_or_change(&path, decoded.changed));
         let preview = |bytes: &Vec<u8>| Preview { hash: hash_of(bytes), size: bytes.len() as u64 };

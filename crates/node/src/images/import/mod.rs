@@ -21,6 +21,7 @@ mod side_files;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash};
 use decoder::Series;
@@ -29,6 +30,7 @@ use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 
 use crate::blobs::blocking;
+use crate::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
@@ -50,6 +52,7 @@ pub struct Import {
     decoders: Series,
     unwanted: UnwantedFiles,
     films: film::FilmCopier,
+    words: Arc<WordsReader>,
 }
 
 /// Files that an import leaves out, because they were removed from the album.
@@ -65,7 +68,13 @@ impl Import {
         let decoders = handle.decoder.series();
         let unwanted = UnwantedFiles::default();
         let (handle, films) = (handle.clone(), film::FilmCopier::default());
-        Import { handle, album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted, films }
+        let words = Arc::default();
+        Import { handle, album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted, films, words }
+    }
+
+    /// The same import, which leaves the words of its files with this reader.
+    pub fn with_words(self, words: Arc<WordsReader>) -> Import {
+        Import { words, ..self }
     }
 
     /// The same import, which reports how far it is within a film, and stops there when the receiver is closed.

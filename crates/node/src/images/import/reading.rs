@@ -73,6 +73,9 @@ impl Import {
             for path in paths_to_read[first..].iter().take(GROUP_FILES) {
                 let state = FileState::of(path);
                 let result = import.read_file(path, state.clone());
+                if result.is_ok() {
+                    import.words.read(path);
+                }
                 group_bytes += result.as_ref().map_or(0, |file| file.bytes.len());
                 results.push((state, result));
                 if group_bytes > GROUP_BYTES {

@@ -1,0 +1,83 @@
+//! What `export --sidecars` writes beside each file: all that the album knows of it, as XMP. The file itself stays as it is.
+
+use std::fs::File;
+
+use metadata::{Comment, Exported, Version, Words};
+use store::Blobs;
+
+use super::ImageToWrite;
+use crate::images::file_names::FILE_NAME_BYTES_MAX;
+use crate::prelude::*;
+
+/// The words of an image, for its sidecar.
+pub fn words_of(node: &Node, album: &Album, image: &crdt::fact::Image) -> Words {
+    let (file, me) = (&image.hash, node.user());
+    // Other programs know one rating. It is this user's, or else the average.
+    let mine = album.ratings(file).find(|(user, _)| Some(*user) == me).map(|(_, stars)| f64::from(stars));
+    let comment = |view: crdt::note::NoteView| Comment {
+        author: node.name_of(&view.user),
+        time: rfc3339(view.note.at),
+        text: view.note.value.unwrap_or_default(),
+    };
+    let mut ratings: Vec<_> = album.ratings(file).map(|(user, stars)| (node.name_of(&user), stars)).collect();
+    ratings.sort();
+    let exported = Exported {
+        file: file.hex(),
+        name: Some(image.name.clone()),
+        by: me.map(|me| node.name_of(&me)).unwrap_or_default(),
+        turn: album.turn(file),
+        ratings,
+        comments: album.comments(file).into_iter().map(comment).collect(),
+        version: image.version.as_ref().map(|version| Version {
+            source: version.source.hex(),
+            recipe: version.recipe.clone(),
+            pixel_engine: version.pixel_engine.clone(),
+            encoder: version.encoder.clone(),
+            pixels: version.pixels.hex(),
+        }),
+    };
+    Words {
+        caption: album.caption(file).map(str::to_owned),
+        tags: album.tags(file).map(str::to_owned).collect(),
+        rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
+        taken: image.taken.clone(),
+        exported: Some(Box::new(exported)),
+        ..Words::default()
+    }
+}
+
+/// A sidecar that is ready to be written.
+pub struct Sidecar {
+    /// Its path in the folder or archive.
+    pub name: String,
+    pub text: String,
+    /// The image that it is about.
+    pub hash: BlobHash,
+}
+
+impl Sidecar {
+    /// For an image that was written as `file_name`, and can be read at `copy` if it is no longer stored here.
+    pub(super) fn of(
+        image: &ImageToWrite,
+        file_name: &str,
+        blobs: &Blobs,
+        copy: Option<PathBuf>,
+    ) -> Option<Sidecar> {
+        let mut words = image.words.as_deref()?.clone();
+        let exported = words.exported.as_mut()?;
+        let own_name = file_name.rsplit('/').next()?;
+        // So a file that the user renames later keeps its new name.
+        exported.name.take_if(|name| name == own_name);
+        if exported.turn != 0 {
+            // Programs take the sidecar's orientation in place of the file's, so it has to include that.
+            let file = copy.or_else(|| blobs.path(&image.hash.0)).and_then(|path| File::open(path).ok());
+            let stored = file.and_then(|file| metadata::read_embedded(file).orientation);
+            words.orientation = Some(stored.unwrap_or_default().turned(exported.turn));
+        }
+        let stem = match file_name.rsplit_once('.') {
+            Some((stem, _)) if own_name.len() + ".xmp".len() > FILE_NAME_BYTES_MAX => stem,
+            _ => file_name,
+        };
+        Some(Sidecar { name: format!("{stem}.xmp"), text: metadata::write_xmp(&words), hash: image.hash })
+    }
+}

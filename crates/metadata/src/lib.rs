@@ -1,0 +1,73 @@
+//! Reads the captions, keywords and stars that other programs keep inside a photo or beside it, and writes them for those programs.
+//!
+//! | function | what it does |
+//! |---|---|
+//! | [`read_embedded`] | finds XMP and IPTC inside a photo or film, without reading the picture |
+//! | [`read_xmp`], [`read_google`] | read a *sidecar*, a file that lies beside the photo |
+//! | [`write_xmp`] | makes the sidecar of an export |
+//!
+//! The bytes may come from anywhere. Nothing here recurses by them, and time and memory are bounded by [`limits`].
+
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+mod google;
+mod iptc;
+pub mod limits;
+mod orientation;
+mod packets;
+#[cfg(test)]
+mod tests;
+mod words;
+mod xmp;
+
+use std::io::{Read, Seek};
+
+pub use google::read_google;
+pub use orientation::Orientation;
+pub use words::{Comment, Exported, Version, Words};
+pub use xmp::{is_written_here, read_xmp, write_xmp};
+
+/// Why words cannot be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Unreadable {
+    /// It is no XML, or no JSON.
+    #[error("its {0} is damaged")]
+    Damaged(&'static str),
+    /// It is past one of the [`limits`].
+    #[error("its {0} is larger than calotype reads")]
+    TooLarge(&'static str),
+}
+
+/// What a photo or film says of itself.
+#[derive(Debug, Default)]
+pub struct Embedded {
+    /// Those of XMP, and of IPTC where XMP has none.
+    pub words: Words,
+    /// How its pixels are stored. `None` for a kind of file that says so in another way than by EXIF.
+    pub orientation: Option<Orientation>,
+    /// Why a part was left out.
+    pub unreadable: Option<Unreadable>,
+}
+
+/// Reads the words inside a file. A file of an unknown kind has none.
+pub fn read_embedded(file: impl Read + Seek) -> Embedded {
+    let found = packets::find(file);
+    let mut unreadable = found.is_cut.then_some(Unreadable::TooLarge("metadata"));
+    let xmp = found.xmp.and_then(|packet| read_xmp(&packet).map_err(|error| unreadable = Some(error)).ok());
+    // Date and orientation are those of the picture as its decoder reads it.
+    let xmp = Words { taken: None, orientation: None, exported: None, ..xmp.unwrap_or_default() };
+    let mut iptc =
+        iptc::read(found.iptc.as_deref().or_else(|| iptc::in_resources(&found.resources)).unwrap_or(&[]));
+    let is_cut_copy = |tag: &String| {
+        tag.len() >= iptc::CUT_KEYWORD_BYTES_MIN
+            && xmp.tags.iter().any(|whole| whole.starts_with(tag.trim_end_matches('\u{fffd}')))
+    };
+    iptc.tags.retain(|tag| !is_cut_copy(tag));
+    Embedded { words: xmp.or(iptc), orientation: found.orientation, unreadable }
+}
+
+/// Text in UTF-8, or in UTF-16 with a byte order mark; anything else is taken for Windows-1252.
+fn decode_text(bytes: &[u8]) -> std::borrow::Cow<'_, str> {
+    let is_utf8 = std::str::from_utf8(bytes).is_ok();
+    if is_utf8 { encoding_rs::UTF_8 } else { encoding_rs::WINDOWS_1252 }.decode(bytes).0
+}

@@ -1,0 +1,14 @@
+//! How much of foreign metadata is read.
+
+/// Largest XMP, in bytes. Lightroom's masks and Photoshop's list of ancestors make some megabytes.
+pub const XMP_BYTES_MAX: usize = 8 << 20;
+/// Largest JSON of Google's export, in bytes. Those of photos have less than a kilobyte, with comments some more.
+pub const JSON_BYTES_MAX: usize = 256 << 10;
+/// Deepest nesting of XML.
+pub const XML_DEPTH_MAX: usize = 64;
+/// Most elements and attributes in the properties that are read, and most keywords of IPTC.
+pub const VALUES_MAX: usize = 20_000;
+/// Most reads in one file: one or two for each segment, chunk or box.
+pub(crate) const READS_MAX: usize = 200_000;
+/// Most bytes that are read or unpacked in one file.
+pub(crate) const READ_BYTES_MAX: u64 = 2 * XMP_BYTES_MAX as u64;

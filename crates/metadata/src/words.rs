@@ -1,0 +1,131 @@
+//! What a file or its sidecar says about a photo, whatever the format. The texts are as they were found.
+
+use std::collections::BTreeSet;
+
+use crate::Orientation;
+
+/// What cameras write where a person would write a caption, in lower case.
+const FILLERS: [&str; 20] = [
+    "sony dsc", "default", "dcim", "exif_jpeg_picture", "exif_jpeg_420", "exif_jpeg_422", "samsung",
+    "samsung csc", "samsung camera pictures", "digital camera", "<digital camera>", "cof", "dav", "sdr",
+    "mde", "rhdr", "oznor", "rbt", "my beautiful picture", "created with gimp",
+];
+const FILLER_MAKERS: [&str; 9] =
+    ["olympus", "minolta", "konica minolta", "samsung", "sanyo", "kodak", "benq", "ricoh", "ge"];
+
+/// What is said about a photo.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Words {
+    /// Its description.
+    pub caption: Option<String>,
+    /// Its title or headline.
+    pub title: Option<String>,
+    /// Keywords and people; of a hierarchy each level.
+    pub tags: Vec<String>,
+    /// As in XMP: 1 to 5, also with a fraction; 0 is "not rated", and -1 "rejected".
+    pub rating: Option<f64>,
+    /// When it was taken by the camera's clock, as written: from `1965` to `1965-07-14T18:30:05.2+02:00`.
+    pub taken: Option<String>,
+    /// When it was taken, in seconds since 1970.
+    pub taken_utc: Option<i64>,
+    /// How it is to be shown.
+    pub orientation: Option<Orientation>,
+    /// Only in the sidecars of an export.
+    pub exported: Option<Box<Exported>>,
+}
+
+/// What an album knows of a file and XMP has no usual property for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Exported {
+    /// The file's hash, in hex.
+    pub file: String,
+    /// Its name in the album, if the file has another.
+    pub name: Option<String>,
+    /// Who exported it.
+    pub by: String,
+    /// By how many degrees it is shown turned, clockwise.
+    pub turn: u16,
+    /// Each member's stars.
+    pub ratings: Vec<(String, u8)>,
+    /// The oldest first.
+    pub comments: Vec<Comment>,
+    /// How it was made, if it is a version.
+    pub version: Option<Version>,
+}
+
+/// What a member said about a photo.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Comment {
+    /// The member's name.
+    pub author: String,
+    /// RFC 3339.
+    pub time: String,
+    /// What they said.
+    pub text: String,
+}
+
+/// How a version was made, in the texts that its album has.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Version {
+    /// The hash of its original.
+    pub source: String,
+    /// The filters.
+    pub recipe: String,
+    /// Decoder and kernels.
+    pub pixel_engine: String,
+    /// What made the file.
+    pub encoder: String,
+    /// The hash of its pixels.
+    pub pixels: String,
+}
+
+impl Words {
+    /// These words, with the gaps filled from others, and with the tags of both. An export has no gaps: what it lacks was taken off.
+    #[must_use]
+    pub fn or(mut self, others: Words) -> Words {
+        if self.exported.is_some() {
+            return self;
+        }
+        self.tags.extend(others.tags);
+        let mut seen = BTreeSet::new();
+        self.tags.retain(|tag| seen.insert(tag.to_lowercase()));
+        Words {
+            caption: self.caption.or(others.caption),
+            title: self.title.or(others.title),
+            tags: self.tags,
+            rating: self.rating.or(others.rating),
+            taken: self.taken.or(others.taken),
+            taken_utc: self.taken_utc.or(others.taken_utc),
+            orientation: self.orientation.or(others.orientation),
+            exported: others.exported,
+        }
+    }
+
+    /// The stars that become this user's. A rejected photo gets 0.
+    pub fn stars_of(&self, user: &str) -> Option<u8> {
+        let ratings = self.exported.as_ref().map_or(&[][..], |exported| &exported.ratings);
+        // The exporter's own are in `rating`, where another program may have changed them since.
+        let is_exporter = self.exported.as_ref().is_some_and(|exported| exported.by == user);
+        let listed = ratings.iter().find(|(name, _)| name == user && !is_exporter);
+        listed.map(|(_, stars)| (*stars).min(5)).or(match self.rating? {
+            rating if rating < 0.0 => Some(0),
+            rating if rating > 0.0 => Some(rating.round().clamp(1.0, 5.0) as u8),
+            _ => (!ratings.is_empty()).then_some(0),
+        })
+    }
+}
+
+/// The text, unless it is empty or a camera wrote it.
+pub(crate) fn written_by_a_person(text: &str) -> Option<String> {
+    let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\0');
+    let lower = text.to_lowercase();
+    let maker = lower.strip_suffix(" digital camera").or(lower.strip_suffix(" digital still camera"));
+    let is_filler = FILLERS.contains(&&lower[..])
+        || maker.is_some_and(|maker| FILLER_MAKERS.contains(&maker))
+        // GoPro and DJI write the file's path on the card; Samsung's older cameras their model.
+        || lower.starts_with("dcim\\")
+        || lower.starts_with("dcim/")
+        || lower.starts_with("<digimax ")
+        || lower.starts_with("<samsung ");
+    (!text.is_empty() && !is_filler).then(|| text.to_owned())
+}

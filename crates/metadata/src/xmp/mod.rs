@@ -1,0 +1,16 @@
+//! XMP (ISO 16684-1): `tree` parses it, `read` takes the words from that, and `write` makes a sidecar.
+
+mod read;
+mod tree;
+mod write;
+
+pub use read::read_xmp;
+pub use write::{is_written_here, write_xmp};
+
+const RDF: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#";
+const DC: &str = "http://purl.org/dc/elements/1.1/";
+const XMP: &str = "http://ns.adobe.com/xap/1.0/";
+const EXIF: &str = "http://ns.adobe.com/exif/1.0/";
+const TIFF: &str = "http://ns.adobe.com/tiff/1.0/";
+const PHOTOSHOP: &str = "http://ns.adobe.com/photoshop/1.0/";
+const CALOTYPE: &str = "urn:calotype:xmp:1/";

@@ -1,0 +1,146 @@
+//! Takes the words from an XMP packet or sidecar: the properties of the standard, and those of Lightroom, digiKam and Windows.
+
+use std::collections::BTreeSet;
+
+use super::tree::{self, Property, Value};
+use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, TIFF, XMP};
+use crate::limits::{VALUES_MAX, XMP_BYTES_MAX};
+use crate::words::written_by_a_person;
+use crate::{Comment, Exported, Orientation, Unreadable, Version, Words, decode_text};
+
+const MICROSOFT: &str = "http://ns.microsoft.com/photo/1.0/";
+
+/// Gives each property a constant, and lists them all in `WANTED`.
+macro_rules! properties {
+    ($($constant:ident = $namespace:expr, $name:literal;)*) => {
+        $(const $constant: Property = ($namespace, $name);)*
+        const WANTED: &[Property] = &[$($constant),*];
+    };
+}
+
+properties! {
+    DESCRIPTION = DC, "description";
+    TITLE = DC, "title";
+    HEADLINE = PHOTOSHOP, "Headline";
+    KEYWORDS = DC, "subject";
+    PEOPLE = "http://iptc.org/std/Iptc4xmpExt/2008-02-29/", "PersonInImage";
+    LIGHTROOM_PATHS = "http://ns.adobe.com/lightroom/1.0/", "hierarchicalSubject";
+    DIGIKAM_PATHS = "http://www.digikam.org/ns/1.0/", "TagsList";
+    WINDOWS_PATHS = MICROSOFT, "LastKeywordXMP";
+    RATING = XMP, "Rating";
+    PERCENT = MICROSOFT, "Rating";
+    ORIGINAL_TIME = EXIF, "DateTimeOriginal";
+    CREATED = PHOTOSHOP, "DateCreated";
+    ORIENTATION = TIFF, "Orientation";
+    FILE = CALOTYPE, "File";
+    NAME = CALOTYPE, "Name";
+    EXPORTED_BY = CALOTYPE, "ExportedBy";
+    TURN = CALOTYPE, "Turn";
+    STARS = CALOTYPE, "Stars";
+    COMMENTS = CALOTYPE, "Comments";
+    VERSION = CALOTYPE, "Version";
+}
+
+/// Reads a sidecar, or a packet from inside a file.
+pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
+    if bytes.len() > XMP_BYTES_MAX {
+        return Err(Unreadable::TooLarge("XMP"));
+    }
+    let packet = Packet(tree::parse(decode_text(bytes).trim_end_matches('\0'), WANTED)?);
+    let exported = packet.exported();
+    let number =
+        |property| packet.text(property)?.replace(',', ".").parse().ok().filter(|it: &f64| it.is_finite());
+    // Windows writes 1, 25, 50, 75 and 99.
+    let of_percent = |percent: f64| if percent > 0.0 { percent / 25.0 + 1.0 } else { 0.0 };
+    let by_a_person = |property| packet.main_text(property).and_then(written_by_a_person);
+    let mut words = Words {
+        caption: by_a_person(DESCRIPTION),
+        title: by_a_person(TITLE).or_else(|| by_a_person(HEADLINE)),
+        tags: packet.tags(exported.is_some()),
+        rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
+        taken: packet.text(ORIGINAL_TIME).or_else(|| packet.text(CREATED)).map(str::to_owned),
+        taken_utc: None,
+        orientation: packet.text(ORIENTATION).and_then(|text| Orientation::new(text.parse().ok()?)),
+        exported,
+    };
+    if words.exported.is_some() {
+        words.caption = packet.main_text(DESCRIPTION).map(str::to_owned);
+    }
+    if words.tags.len() > VALUES_MAX { Err(Unreadable::TooLarge("XMP")) } else { Ok(words) }
+}
+
+struct Packet(Vec<(Property, Value)>);
+
+impl Packet {
+    fn items(&self, wanted: Property) -> impl Iterator<Item = &Value> {
+        self.0.iter().filter(move |(property, _)| *property == wanted).flat_map(|(_, value)| value.items())
+    }
+
+    fn texts(&self, wanted: Property) -> impl Iterator<Item = &str> {
+        self.items(wanted).map(|item| item.text.trim()).filter(|text| !text.is_empty())
+    }
+
+    fn text(&self, wanted: Property) -> Option<&str> {
+        self.texts(wanted).next()
+    }
+
+    /// Of a text in several languages the default one, or else the first.
+    fn main_text(&self, wanted: Property) -> Option<&str> {
+        let is_default = |item: &&Value| item.child("lang").is_some_and(|lang| lang.text == "x-default");
+        let default = self.items(wanted).find(is_default).map(|item| item.text.trim());
+        default.filter(|text| !text.is_empty()).or_else(|| self.text(wanted))
+    }
+
+    /// At most one more than the limit. In an export a `|` is part of its tag.
+    fn tags(&self, is_export: bool) -> Vec<String> {
+        // darktable tags each photo for its own use: `darktable|format|jpg`. Older versions also list the levels as keywords.
+        let is_darktables = |path: &&str| path.starts_with("darktable|");
+        let own_paths = self.texts(LIGHTROOM_PATHS).filter(is_darktables);
+        let own_levels: BTreeSet<&str> =
+            own_paths.flat_map(|path| path.split('|')).take(VALUES_MAX).collect();
+        let keywords =
+            self.texts(KEYWORDS).filter(|it| is_export || !(own_levels.contains(it) || is_darktables(it)));
+        let keywords = keywords.flat_map(|keyword| keyword.split(move |c| c == '|' && !is_export));
+        let paths = self.texts(LIGHTROOM_PATHS).filter(|path| !is_darktables(path));
+        let slashed_paths = self.texts(DIGIKAM_PATHS).chain(self.texts(WINDOWS_PATHS));
+        let levels =
+            paths.flat_map(|path| path.split('|')).chain(slashed_paths.flat_map(|path| path.split('/')));
+        let mut seen = BTreeSet::new();
+        let tags = keywords.chain(levels).chain(self.texts(PEOPLE)).map(str::trim);
+        tags.filter(|tag| !tag.is_empty() && seen.insert(*tag))
+            .take(VALUES_MAX + 1)
+            .map(str::to_owned)
+            .collect()
+    }
+
+    fn exported(&self) -> Option<Box<Exported>> {
+        let text = |property| self.text(property).map(str::to_owned);
+        let field = |value: &Value, name| Some(value.child(name)?.text.clone());
+        let stars = |item| Some((field(item, "User")?, field(item, "Count")?.parse().ok()?));
+        let comment = |item| {
+            Some(Comment {
+                author: field(item, "Author")?,
+                time: field(item, "Time")?,
+                text: field(item, "Text")?,
+            })
+        };
+        let version = |item| {
+            Some(Version {
+                source: field(item, "Source")?,
+                recipe: field(item, "Recipe")?,
+                pixel_engine: field(item, "PixelEngine")?,
+                encoder: field(item, "Encoder")?,
+                pixels: field(item, "Pixels")?,
+            })
+        };
+        Some(Box::new(Exported {
+            file: text(FILE)?,
+            name: self.items(NAME).next().map(|name| name.text.clone()),
+            by: text(EXPORTED_BY).unwrap_or_default(),
+            turn: self.text(TURN).and_then(|degrees| degrees.parse().ok()).unwrap_or(0),
+            ratings: self.items(STARS).filter_map(stars).collect(),
+            comments: self.items(COMMENTS).filter_map(comment).collect(),
+            version: self.items(VERSION).find_map(version),
+        }))
+    }
+}

@@ -1,0 +1,101 @@
+//! Writes a sidecar. What other programs know stands in the usual properties, the rest in a namespace of calotype's. The same words
+//! always give the same bytes.
+
+use quick_xml::escape::partial_escape;
+
+use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, RDF, TIFF, XMP, read_xmp};
+use crate::{Exported, Words};
+
+/// The sidecar for these words. Their title and their time in UTC are not written.
+pub fn write_xmp(words: &Words) -> String {
+    let mut properties = Vec::new();
+    if let Some(caption) = &words.caption {
+        let item = format!("<rdf:li xml:lang=\"x-default\">{}</rdf:li>", escape(caption));
+        properties.push(list("dc:description", "Alt", vec![item]));
+    }
+    properties.push(list("dc:subject", "Bag", words.tags.iter().map(|tag| element("rdf:li", tag)).collect()));
+    properties.extend(words.rating.map(|rating| element("xmp:Rating", &rating.to_string())));
+    for name in ["exif:DateTimeOriginal", "photoshop:DateCreated"] {
+        properties.extend(words.taken.as_deref().map(|taken| element(name, taken)));
+    }
+    properties.extend(words.orientation.map(|it| element("tiff:Orientation", &it.number().to_string())));
+    properties.extend(words.exported.as_deref().into_iter().flat_map(own_properties));
+    let lines: String =
+        properties.iter().filter(|it| !it.is_empty()).map(|it| format!("   {it}\n")).collect();
+    format!(
+        r#"<?xml version="1.0" encoding="UTF-8"?>
+<x:xmpmeta xmlns:x="adobe:ns:meta/" x:xmptk="calotype">
+ <rdf:RDF xmlns:rdf="{RDF}">
+  <rdf:Description rdf:about=""
+    xmlns:dc="{DC}"
+    xmlns:xmp="{XMP}"
+    xmlns:exif="{EXIF}"
+    xmlns:tiff="{TIFF}"
+    xmlns:photoshop="{PHOTOSHOP}"
+    xmlns:calotype="{CALOTYPE}">
+{lines}  </rdf:Description>
+ </rdf:RDF>
+</x:xmpmeta>
+"#
+    )
+}
+
+/// Whether [`write_xmp`] wrote this sidecar for the file with this hash, and no other program has written it anew since.
+pub fn is_written_here(sidecar: &[u8], file: &str) -> bool {
+    let is_of_file = |words: &Words| words.exported.as_ref().is_some_and(|exported| exported.file == file);
+    read_xmp(sidecar).is_ok_and(|words| is_of_file(&words) && write_xmp(&words).as_bytes() == sidecar)
+}
+
+fn own_properties(exported: &Exported) -> Vec<String> {
+    let Exported { file, name, by, turn, ratings, comments, version } = exported;
+    let stars = ratings
+        .iter()
+        .map(|(user, stars)| structure("rdf:li", &[("User", user), ("Count", &stars.to_string())]));
+    let comments = comments
+        .iter()
+        .map(|it| structure("rdf:li", &[("Author", &it.author), ("Time", &it.time), ("Text", &it.text)]));
+    let mut properties = vec![
+        element("calotype:File", file),
+        element("calotype:ExportedBy", by),
+        list("calotype:Stars", "Bag", stars.collect()),
+        list("calotype:Comments", "Seq", comments.collect()),
+    ];
+    properties.extend(name.as_deref().map(|name| element("calotype:Name", name)));
+    properties.extend((*turn != 0).then(|| element("calotype:Turn", &turn.to_string())));
+    properties.extend(version.as_ref().map(|version| {
+        let fields = [
+            ("Source", &version.source),
+            ("Recipe", &version.recipe),
+            ("PixelEngine", &version.pixel_engine),
+            ("Encoder", &version.encoder),
+            ("Pixels", &version.pixels),
+        ];
+        structure("calotype:Version", &fields)
+    }));
+    properties
+}
+
+/// XML has no way to write most control characters, and reads a bare carriage return as a line feed.
+fn escape(text: &str) -> String {
+    let is_forbidden =
+        |c| matches!(c, '\0'..='\x08' | '\x0b' | '\x0c' | '\x0e'..='\x1f' | '\u{fffe}' | '\u{ffff}');
+    partial_escape(text).replace(is_forbidden, "\u{fffd}").replace('\r', "&#13;")
+}
+
+fn element(name: &str, text: &str) -> String {
+    format!("<{name}>{}</{name}>", escape(text))
+}
+
+fn structure(name: &str, fields: &[(&str, &String)]) -> String {
+    let fields: String =
+        fields.iter().map(|(field, text)| element(&format!("calotype:{field}"), text)).collect();
+    format!("<{name} rdf:parseType=\"Resource\">{fields}</{name}>")
+}
+
+/// Nothing if there are no items.
+fn list(name: &str, kind: &str, items: Vec<String>) -> String {
+    match items.is_empty() {
+        true => String::new(),
+        false => format!("<{name}><rdf:{kind}>\n    {}\n   </rdf:{kind}></{name}>", items.join("\n    ")),
+    }
+}

@@ -1,0 +1,248 @@
+//! Takes the files of an import out of ZIP archives, such as the parts of Google's export.
+//!
+//! The decoder and ffmpeg need files. So the entries are unpacked into the home's folder for unfinished files, a small [`Batch`] at a
+//! time. Sidecars are never unpacked: they are read from whichever archive has them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, BufReader, ErrorKind, Read, Write as _};
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use messages::{Code, Progress};
+use zip::ZipArchive;
+
+use super::lock;
+use super::sidecar_files::{Listing, is_sidecar};
+use crate::ProgressSender;
+use crate::import::{FailedFile, GROUP_FILES, failed_file};
+
+/// Bytes after which a batch takes no further entry.
+const BATCH_BYTES: u64 = 64 << 20;
+/// So much of each entry is unpacked to tell its kind. The rest follows only for photos and videos.
+const HEAD_BYTES: u64 = 64 << 10;
+const PIECE_BYTES: u64 = 1 << 20;
+/// The unpacking of a larger entry shows its own progress.
+const REPORTED_BYTES_MIN: u64 = 256 << 20;
+
+/// The archives that a path of `add-image` means: the ZIP file that it names, or the parts of Google's export in the folder that it names.
+pub fn archives_at(path: &Path) -> Vec<PathBuf> {
+    let is_zip =
+        |path: &Path| path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip")) && path.is_file();
+    if is_zip(path) {
+        return vec![path.to_owned()];
+    }
+    let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+    let parts = entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"takeout-"));
+    parts.map(|entry| entry.path()).filter(|path| is_zip(path)).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+#[derive(Clone)]
+struct Entry {
+    archive: usize,
+    index: usize,
+    /// Its path in the archive, without what could lead out of a folder.
+    path: PathBuf,
+    size: u64,
+}
+
+/// The archives of one import. An entry is unpacked to `FOLDER/N/PATH`, where N is the number of its archive.
+#[derive(Default)]
+pub struct Archives {
+    folder: PathBuf,
+    zips: Vec<(PathBuf, Mutex<ZipArchive<BufReader<File>>>)>,
+    /// All but the sidecars.
+    entries: Vec<Entry>,
+    sidecars: BTreeMap<PathBuf, Entry>,
+    /// Of each folder in the archives, all taken together.
+    listings: BTreeMap<PathBuf, Arc<Listing>>,
+}
+
+/// Some entries of one archive, unpacked. They are deleted when it is dropped.
+pub struct Batch {
+    pub folder: PathBuf,
+    /// How many entries it stands for.
+    pub entry_count: usize,
+    /// The photos and videos among them.
+    pub files: Vec<PathBuf>,
+    pub failed: Vec<FailedFile>,
+}
+
+impl Drop for Batch {
+    fn drop(&mut self) {
+        // What stays is deleted at the next start.
+        let _ = std::fs::remove_dir_all(&self.folder);
+    }
+}
+
+impl Archives {
+    /// Reads their tables of contents. `folder` is an empty one to unpack into. Also returns those that cannot be opened.
+    pub fn open(paths: Vec<PathBuf>, folder: PathBuf) -> (Archives, Vec<FailedFile>) {
+        let (mut archives, mut failed) = (Archives { folder, ..Archives::default() }, Vec::new());
+        let mut listings = BTreeMap::<PathBuf, Listing>::new();
+        for path in paths {
+            let zip = match File::open(&path).and_then(|file| Ok(ZipArchive::new(BufReader::new(file))?)) {
+                Ok(zip) => zip,
+                Err(error) => {
+                    let message = format!("it cannot be opened as a ZIP archive: {error}");
+                    failed.push(failed_file(
+                        &path,
+                        Code::Damaged,
+                        message,
+                        "see whether its download is complete",
+                    ));
+                    continue;
+                }
+            };
+            let mut entries: Vec<Entry> =
+                (0..zip.len()).filter_map(|index| entry(&zip, archives.zips.len(), index)).collect();
+            entries.sort_by(|one, other| one.path.cmp(&other.path));
+            for entry in entries {
+                let Some((folder, name)) = entry.path.parent().zip(entry.path.file_name()) else { continue };
+                listings.entry(folder.to_owned()).or_default().add(name);
+                match is_sidecar(name) {
+                    true => _ = archives.sidecars.insert(entry.path.clone(), entry),
+                    false => archives.entries.push(entry),
+                }
+            }
+            archives.zips.push((path, Mutex::new(zip)));
+        }
+        archives.listings =
+            listings.into_iter().map(|(folder, listing)| (folder, Arc::new(listing))).collect();
+        (archives, failed)
+    }
+
+    /// How many entries are to be unpacked.
+    pub fn entry_count(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// For the path of an unpacked entry: its archive, and its path in that.
+    pub fn origin<'a>(&self, unpacked: &'a Path) -> Option<(&Path, &'a Path)> {
+        let mut parts = unpacked.strip_prefix(&self.folder).ok()?.iter();
+        let number: usize = parts.next()?.to_str()?.parse().ok()?;
+        Some((&self.zips.get(number)?.0, parts.as_path()))
+    }
+
+    /// `None` unless it is a folder of unpacked entries.
+    pub(super) fn listing(&self, folder: &Path) -> Option<Arc<Listing>> {
+        self.listings.get(self.origin(folder)?.1).cloned()
+    }
+
+    /// Reads a sidecar that would lie among unpacked entries. Also returns the path that it would have if its archive were unpacked.
+    pub(super) fn read_sidecar(&self, path: &Path, bytes_max: u64) -> Option<(PathBuf, io::Result<Vec<u8>>)> {
+        let entry = self.sidecars.get(self.origin(path)?.1)?;
+        let read = || {
+            let mut bytes = Vec::new();
+            lock(&self.zips[entry.archive].1)
+                .by_index(entry.index)?
+                .take(bytes_max)
+                .read_to_end(&mut bytes)?;
+            Ok(bytes)
+        };
+        Some((self.unpacked_path(entry), read()))
+    }
+
+    fn unpacked_path(&self, entry: &Entry) -> PathBuf {
+        self.folder.join(entry.archive.to_string()).join(&entry.path)
+    }
+
+    /// Unpacks at least one entry, beginning with that at position `first`. `find_files` gets a folder with the beginning of each, and
+    /// returns those that are wanted.
+    pub fn unpack_batch(
+        &self,
+        first: usize,
+        find_files: impl FnOnce(&Path) -> Vec<PathBuf>,
+        progress_sender: &ProgressSender,
+    ) -> Batch {
+        let archive = self.entries[first].archive;
+        let folder = self.folder.join(archive.to_string());
+        let mut batch = Batch { folder, entry_count: 0, files: Vec::new(), failed: Vec::new() };
+        let (mut begun, mut batch_bytes) = (BTreeMap::new(), 0_u64);
+        for entry in self.entries[first..].iter().take(GROUP_FILES).take_while(|it| it.archive == archive) {
+            let path = self.unpacked_path(entry);
+            // Two entries may have one name, at least for this disk.
+            if batch_bytes > BATCH_BYTES || batch.entry_count > 0 && path.exists() {
+                break;
+            }
+            batch.entry_count += 1;
+            batch_bytes = batch_bytes.saturating_add(entry.size);
+            match self.unpack(entry, &path, HEAD_BYTES, progress_sender) {
+                Ok(()) => _ = begun.insert(path, entry),
+                Err(error) => batch.failed.push(discard(&path, &error)),
+            }
+        }
+        for path in if begun.is_empty() { Vec::new() } else { find_files(&batch.folder) } {
+            let unfinished = begun.get(&path).filter(|entry| entry.size > HEAD_BYTES);
+            match unfinished.map_or(Ok(()), |entry| self.unpack(entry, &path, entry.size, progress_sender)) {
+                _ if progress_sender.is_closed() => break,
+                Ok(()) => batch.files.push(path),
+                Err(error) => batch.failed.push(discard(&path, &error)),
+            }
+        }
+        batch
+    }
+
+    fn unpack(
+        &self,
+        entry: &Entry,
+        path: &Path,
+        bytes_max: u64,
+        progress_sender: &ProgressSender,
+    ) -> io::Result<()> {
+        let len = entry.size.min(bytes_max);
+        if len > store::FILM_BYTES_MAX {
+            return Err(ErrorKind::FileTooLarge.into());
+        }
+        // The import makes a second copy.
+        if platform::disk::space(&self.folder).is_some_and(|space| space.free_bytes / 2 < len) {
+            return Err(ErrorKind::StorageFull.into());
+        }
+        let mut zip = lock(&self.zips[entry.archive].1);
+        let mut source = zip.by_index(entry.index)?;
+        std::fs::create_dir_all(path.parent().unwrap_or(&self.folder))?;
+        let (mut file, mut done, mut piece) = (File::create(path)?, 0, Vec::new());
+        while done < len && !progress_sender.is_closed() {
+            piece.clear();
+            if (&mut source).take(PIECE_BYTES.min(len - done)).read_to_end(&mut piece)? == 0 {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
+            file.write_all(&piece)?;
+            done += piece.len() as u64;
+            if len >= REPORTED_BYTES_MIN {
+                let activity = format!("unpacking {}", path.file_name().unwrap_or_default().display());
+                let _ = progress_sender.try_send(Progress::new(&activity, done, len, "bytes"));
+            }
+        }
+        // The checksum is compared when a read meets the end.
+        if done == entry.size && source.read(&mut [0])? > 0 {
+            return Err(io::Error::other("it is longer than the archive says"));
+        }
+        // The import would wait to see whether a damaged file that is so new is still being written.
+        file.set_modified(SystemTime::now() - Duration::from_secs(60))
+    }
+}
+
+/// `None` for a folder or a link.
+fn entry(zip: &ZipArchive<BufReader<File>>, archive: usize, index: usize) -> Option<Entry> {
+    let data = zip.by_index_data(index).ok().filter(|data| data.is_file())?;
+    // Many programs write UTF-8 without saying so.
+    let name = std::str::from_utf8(data.name_raw()).map_or_else(|_| data.name(), |name| Ok(name.into()));
+    let name = name.unwrap_or_else(|_| String::from_utf8_lossy(data.name_raw())).replace('\\', "/");
+    let path = Path::new(&name).components().filter(|part| matches!(part, Component::Normal(_))).collect();
+    Some(Entry { archive, index, path, size: data.size() })
+}
+
+/// Deletes what was unpacked of an entry that failed, and says why.
+fn discard(path: &Path, error: &io::Error) -> FailedFile {
+    let _ = std::fs::remove_file(path);
+    let (code, hint) = match error.kind() {
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+            (Code::DiskFull, "free some space: while a file is added, it needs its size twice")
+        }
+        ErrorKind::FileTooLarge => (Code::TooLarge, "unpack it yourself, and cut it into shorter videos"),
+        _ => (Code::Damaged, "unpack the archive with another program, or download it again"),
+    };
+    failed_file(path, code, format!("it cannot be unpacked: {error}"), hint)
+}

@@ -1,0 +1,181 @@
+//! Finds the sidecars of a photo among the names in its folder: `x.jpg.xmp` and `x.xmp`, which photo programs write, and the JSON
+//! of Google's export (Takeout). Letter case does not matter.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+use unicode_normalization::UnicodeNormalization as _;
+
+/// After this many characters Google's export cuts the name of a JSON file, the ending not counted. That of a photo keeps one more.
+const GOOGLE_NAME_CHARS_MAX: usize = 46;
+const GOOGLE_SUFFIX: &str = ".supplemental-metadata";
+/// What Google's export puts behind the name of an edited copy, in the language of the account.
+const EDITED: [&str; 30] = [
+    "edited", "bearbeitet", "modifié", "editado", "editada", "ha editado", "editat", "modificato", "bewerkt",
+    "edytowane", "redigerad", "redigeret", "redigert", "muokattu", "upraveno", "upravené", "szerkesztett",
+    "düzenlendi", "diedit", "изменено", "измененный", "відредаговано", "επεξεργασμένο", "編集済み", "已修改",
+    "已编辑", "已編輯", "수정됨", "effects", "smile",
+];
+/// The film of a Live Photo or a motion photo has no JSON of its own.
+const FILM_ENDINGS: [&str; 3] = ["mov", "mp4", "mp"];
+const PHOTO_ENDINGS: [&str; 5] = ["heic", "jpg", "jpeg", "heif", "png"];
+
+/// Whether a file is a sidecar by its name.
+pub(super) fn is_sidecar(name: &OsStr) -> bool {
+    Path::new(name)
+        .extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case("xmp") || it.eq_ignore_ascii_case("json"))
+}
+
+/// The same for names that differ by letter case, or as macOS and other systems compose their accents.
+fn caseless(name: &OsStr) -> String {
+    let escaped = || name.as_encoded_bytes().escape_ascii().to_string();
+    name.to_str().map_or_else(escaped, |name| name.nfc().collect()).to_lowercase()
+}
+
+fn split_ending(name: &str) -> (&str, &str) {
+    name.rsplit_once('.').unwrap_or((name, ""))
+}
+
+/// What has to be known of a folder to find sidecars in it.
+#[derive(Default)]
+pub(super) struct Listing {
+    /// By their caseless names.
+    sidecars: BTreeMap<String, Vec<OsString>>,
+    /// How many other files have each caseless name without its ending.
+    stem_counts: BTreeMap<String, usize>,
+}
+
+/// An XMP sidecar of a photo.
+pub(super) struct XmpSidecar<'a> {
+    pub(super) name: &'a OsStr,
+    /// Whether it belongs to other files too, as `a.xmp` does to `a.nef` and `a.jpg`.
+    pub(super) is_shared: bool,
+}
+
+impl Listing {
+    pub(super) fn of_folder(folder: &Path) -> Listing {
+        let mut listing = Listing::default();
+        std::fs::read_dir(folder)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .for_each(|entry| listing.add(&entry.file_name()));
+        if listing.sidecars.is_empty() { Listing::default() } else { listing }
+    }
+
+    pub(super) fn add(&mut self, name: &OsStr) {
+        match is_sidecar(name) {
+            true => self.sidecars.entry(caseless(name)).or_default().push(name.to_owned()),
+            false => *self.stem_counts.entry(split_ending(&caseless(name)).0.to_owned()).or_default() += 1,
+        }
+    }
+
+    /// Of names that differ only by letter case, the one that begins most like the photo's.
+    fn find(&self, wanted: &str, photo: &OsStr) -> Option<&OsStr> {
+        let common_len = |name: &&OsString| {
+            name.as_encoded_bytes().iter().zip(photo.as_encoded_bytes()).take_while(|(a, b)| a == b).count()
+        };
+        self.sidecars.get(wanted)?.iter().max_by_key(common_len).map(OsString::as_os_str)
+    }
+
+    /// The more specific first.
+    pub(super) fn xmp_sidecars(&self, photo: &OsStr) -> Vec<XmpSidecar<'_>> {
+        let name = caseless(photo);
+        let stem = split_ending(&name).0;
+        let is_stem_shared = self.stem_counts.get(stem).is_some_and(|count| *count > 1);
+        let sidecar = |base: &str, is_shared| {
+            Some(XmpSidecar { name: self.find(&format!("{base}.xmp"), photo)?, is_shared })
+        };
+        sidecar(&name, false)
+            .into_iter()
+            .chain(sidecar(stem, is_stem_shared).filter(|_| stem != name))
+            .collect()
+    }
+
+    pub(super) fn google_sidecar(&self, photo: &OsStr) -> Option<&OsStr> {
+        if self.sidecars.is_empty() {
+            return None;
+        }
+        let find = |(original, number): &(String, String)| {
+            json_stems(original).iter().find_map(|stem| self.find(&format!("{stem}{number}.json"), photo))
+        };
+        google_originals(&caseless(photo)).iter().find_map(find)
+    }
+}
+
+/// The names after which the JSON of a file may be named, the likeliest first, each with its number. Of two photos with one name the
+/// export calls the second `a(1).jpg`, and its JSON `a.jpg(1).json`.
+fn google_originals(name: &str) -> Vec<(String, String)> {
+    let (stem, ending) = split_ending(name);
+    let (unnumbered, number) = split_number(stem);
+    let mut stems = vec![(stem, ""), (unnumbered, number)];
+    let original = without_edited(unnumbered);
+    match original {
+        Some(original) if number.is_empty() => stems.extend([(original, ""), split_number(original)]),
+        Some(original) => stems.push((original, number)),
+        None => {}
+    }
+    stems.dedup();
+    let mut endings = vec![ending];
+    if original.is_some() || FILM_ENDINGS.contains(&ending) {
+        endings.extend(PHOTO_ENDINGS);
+    }
+    // Without an ending: some uploads had none.
+    endings.push("");
+    let mut originals = vec![(name.to_owned(), String::new())];
+    for (stem, number) in stems {
+        let name = |ending: &&str| format!("{stem}.{ending}").trim_end_matches('.').to_owned();
+        originals.extend(endings.iter().map(|ending| (name(ending), number.to_owned())));
+    }
+    // The film `a.MP` belongs to `a.MP.jpg`.
+    originals.extend((ending == "mp").then(|| (format!("{name}.jpg"), String::new())));
+    originals
+}
+
+/// The names without `.json` that the export makes of a photo's name: with the suffix, without it, and cut.
+fn json_stems(original: &str) -> [String; 5] {
+    let whole = format!("{original}{GOOGLE_SUFFIX}");
+    let cut_to = |chars| whole.chars().take(chars).collect();
+    let cut_by_bytes = whole[..whole.floor_char_boundary(GOOGLE_NAME_CHARS_MAX)].to_owned();
+    [
+        whole.clone(),
+        cut_to(GOOGLE_NAME_CHARS_MAX),
+        original.to_owned(),
+        cut_to(GOOGLE_NAME_CHARS_MAX + 1),
+        cut_by_bytes,
+    ]
+}
+
+/// `a` for `a-edited`. In a name that was cut, a beginning of the word is enough.
+fn without_edited(stem: &str) -> Option<&str> {
+    let (original, word) = stem.rsplit_once('-')?;
+    let is_cut = stem.chars().count() >= GOOGLE_NAME_CHARS_MAX;
+    EDITED.iter().any(|edited| *edited == word || is_cut && edited.starts_with(word)).then_some(original)
+}
+
+/// Splits `a(1)` into `a` and `(1)`.
+fn split_number(stem: &str) -> (&str, &str) {
+    let is_number =
+        |text: &str| text[1..].strip_suffix(')').is_some_and(|digits| digits.parse::<u32>().is_ok());
+    stem.rfind('(').map(|at| stem.split_at(at)).filter(|(_, number)| is_number(number)).unwrap_or((stem, ""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn listing(names: &[&str]) -> Listing {
+        let mut listing = Listing::default();
+        names.iter().for_each(|name| listing.add(name.as_ref()));
+        listing
+    }
+
+    #[test]
+    fn of_names_that_differ_by_letter_case_the_photos_own_is_taken() {
+        let listing = listing(&["A.jpg", "a.jpg", "A.jpg.xmp", "a.jpg.XMP"]);
+        let first = |photo: &str| listing.xmp_sidecars(photo.as_ref())[0].name.to_owned();
+        assert_eq!([first("A.jpg"), first("a.jpg")], ["A.jpg.xmp", "a.jpg.XMP"]);
+    }
+}
