@@ -166,7 +166,7 @@ impl World {
         ask(&guest.control, Join { code: invite.code, host: None, account: None, timeout_ms: 60_000 }.into());
         wait_for(|| {
             let select = SelectFlags { limit: Some(1), ..SelectFlags::default() };
-            match ask(&guest.control, GetImages { album: None, select }.into()) {
+            match ask(&guest.control, GetImages { select, ..GetImages::default() }.into()) {
                 Reply::Images(it) if it.total == ENTRIES as u64 => Some(()),
                 _ => None,
             }
@@ -243,7 +243,9 @@ impl World {
                     limit: Some(40),
                     ..SelectFlags::default()
                 };
-                let Reply::Images(page) = ask(&erin.control, GetImages { album: None, select }.into()) else {
+                let Reply::Images(page) =
+                    ask(&erin.control, GetImages { select, ..GetImages::default() }.into())
+                else {
                     panic!("no images")
                 };
                 assert_eq!(page.images.len(), 40);

@@ -57,14 +57,25 @@ clicks() { python3 "$here/lib/gallery.py" "$1" "$BROWSER" "$WORLD/profile-$1" "$
 say "alice looks, and bob adds something, in $("$BROWSER" --version | cut -d ' ' -f 1,2)"
 shows alice
 late="$(python3 "$here/lib/gallery.py" paint "$WORLD/late" 1)"
-clicks click $((${#images[@]} + 1)) "$shots" "${PID[gallery]}" \
+clicks click ${#images[@]} "$shots" "${PID[gallery]}" \
   "$CALOTYPE" --home "$WORLD/bob" "${CENTRAL[@]}" --json add-image "$late" --as late.png
 ended
 
 say "alice does what she may"
 python3 "$here/lib/gallery.py" paint "$WORLD/new" 5 >"$WORLD/last"
 shows alice
-clicks act $((${#images[@]} + 2)) "$shots" "$WORLD/new"
+clicks act $((${#images[@]} + 1)) "$shots" "$WORLD/new"
+ends
+
+say "bob turns, describes and renames the picture that alice looks at"
+in_sync alice bob
+does bob add-image "$here/../crates/codec/tests/media/like-a.nef" --as bay.nef
+does bob add-image "$(python3 "$here/lib/gallery.py" paint "$WORLD/bay" 2)" --as bay.png
+does bob set-date 'bay.*' --to '2024-07-14 18:30'
+does bob filter bay.png sepia
+in_sync alice bob
+shows alice
+clicks words "$shots" "$CALOTYPE" --home "$WORLD/bob" "${CENTRAL[@]}"
 ends
 
 say "both choose a filter together"

@@ -3,6 +3,7 @@
     gallery.py paint FOLDER N                                     N pictures; the path of the last one
     gallery.py click BROWSER PROFILE URL N SHOTS PID COMMAND…     N images are there, COMMAND adds late.png, PID is the gallery
     gallery.py act BROWSER PROFILE URL N SHOTS PHOTOS             does all that the page can do; PHOTOS has new ones
+    gallery.py words BROWSER PROFILE URL SHOTS PROGRAM…           PROGRAM is another member's, who changes the stack of bay.png
     gallery.py viewer BROWSER PROFILE URL SHOTS                   of somebody who may see, rate and chat
 """
 
@@ -261,6 +262,7 @@ def sideways(it, shots, name):
 
 NOTICE = "document.querySelector('#notice-text').innerText"
 IMAGES = "document.querySelector('#album-summary').innerText"
+MARKS = "[...document.querySelectorAll('.tile-stack:not(:empty)')].map((mark) => mark.innerText).join('|')"
 CHOSEN = "document.querySelector('#choice-text').innerText"
 
 
@@ -306,9 +308,9 @@ def act(program, profile, url, n, shots, photos):
         it.heard()
         it.shoot(shots, "act-filter")
         it.click("#confirm-filter-button")
-        it.until("three versions", f"{NOTICE}.startsWith('Made 3 versions') && {IMAGES}.startsWith('{n + 3} images')")
+        it.until("three versions", f"{NOTICE}.startsWith('Made 3 versions') && {MARKS} === '+ 2 versions|+ 1 version|+ 1 version'")
         it.click("#notice-button")
-        it.until("and none again", f"{IMAGES}.startsWith('{n} images')")
+        it.until("and none again", f"{MARKS} === '+ 1 version'")
 
         it.eval("document.querySelector('.tile').focus()")
         it.key("a", CONTROL)
@@ -317,9 +319,9 @@ def act(program, profile, url, n, shots, photos):
         archive = os.path.join(fetched, "Isle of Skye.zip")
         wait("the archive", lambda: os.path.exists(archive))
         with zipfile.ZipFile(archive) as zipped:
-            assert len(zipped.namelist()) == n and zipped.testzip() is None
+            assert len(zipped.namelist()) == n + 1 and zipped.testzip() is None
         it.click("#remove-choice-button")
-        it.until("all removed", f"{NOTICE}.startsWith('Removed {n} pictures') && {IMAGES}.startsWith('0 images')")
+        it.until("all removed", f"{NOTICE}.startsWith('Removed {n} pictures, with 1 more file') && {IMAGES}.startsWith('0 images')")
         it.shoot(shots, "act-removed")
         it.click("#notice-button")
         it.until("all back", f"{IMAGES}.startsWith('{n} images') && {HERE} >= 8")
@@ -449,6 +451,47 @@ def stage(program, profile, url, shots, phones_url):
             it.process.wait()
 
 
+def words(program, profile, url, shots, *other):
+    """A stack with a RAW and a version. Another member's notes appear while it is open, and their markup stays text."""
+    it = Browser(program, profile)
+    does = lambda *words: subprocess.run([*other, *words], check=True, capture_output=True, stdin=subprocess.DEVNULL)
+    text = lambda selector: f"document.querySelector('{selector}').innerText"
+    is_upright = lambda selector: f"((i) => i.naturalHeight > i.naturalWidth)(document.querySelector('{selector}'))"
+    markup = "<img src=x onerror=alert(1)><b>&amp;</b>"
+    try:
+        it.width(1280, 800)
+        it.ask("Page.navigate", url=url)
+        it.until("the grid", f"{HERE} >= 8")
+        it.eval("document.querySelector('#search-text').value = 'bay'; document.querySelector('#search-text').oninput()")
+        it.until("three files as one", f"{HERE} === 1 && {MARKS} === '+ RAW, 1 version'")
+        it.click(".tile")
+        it.until("the RAW is offered", f"{text('#stack-files')}.includes('bay.nef') && !{is_upright('#viewer-picture')}")
+        it.until("the mended date", f"{text('#image-facts')}.includes('2024-07-14 18:30:00 (mended)')")
+        does("caption", "bay.png", f"The bay\n{markup}")
+        does("tag", markup, "bay.png")
+        does("comment", "bay.png", markup)
+        does("turn", "bay.png", "90")
+        does("rename-image", "bay.png", "bay at noon")
+        for part in ("#image-caption", "#image-tags", "#comments"):
+            it.until(f"markup as text in {part}", f"{text(part)}.includes({json.dumps(markup)}) && !document.querySelector('{part} :is(img, b)')")
+        it.until("it is turned", f"{is_upright('#viewer-picture')} && {text('#image-facts')}.includes('400 × 600')")
+        it.until("its new name", f"{text('#image-name')} === 'bay at noon.png'")
+        it.heard()
+        it.shoot(shots, "words")
+        it.click("#stack-files button")
+        it.until("the RAW, and the way back", f"{text('#image-name')} === 'bay at noon.nef' && {text('#stack-files')}.includes('the photo')")
+        it.key("Escape")
+        it.until("the tile is turned", is_upright(".frame img"))
+        it.eval("document.querySelector('#search-text').value = ''; document.querySelector('#search-text').oninput()")
+        it.eval("document.querySelector('#sort-order').value = 'newest'; document.querySelector('#sort-order').onchange()")
+        it.until("all of them again", f"{HERE} >= 8")
+        it.shoot(shots, "stacks")
+        assert not it.complaints, it.complaints
+    finally:
+        it.process.terminate()
+        it.process.wait()
+
+
 def viewer(program, profile, url, shots):
     it = Browser(program, profile)
     try:
@@ -478,4 +521,4 @@ def wait(what, is_so):
 
 if __name__ == "__main__":
     paint_them = lambda folder, n: paint(folder, int(n))
-    {"paint": paint_them, "click": click, "act": act, "stage": stage, "viewer": viewer}[sys.argv[1]](*sys.argv[2:])
+    {"paint": paint_them, "click": click, "act": act, "stage": stage, "words": words, "viewer": viewer}[sys.argv[1]](*sys.argv[2:])

@@ -56,7 +56,7 @@ use dates::{set_date, timeline};
 pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
 use history::{get_or_set, log, restore, seen, trash, undo, why};
-pub use images::show::load_recipe;
+pub use images::show::{load_recipe, turned};
 use images::{
     add_image, export, get_images, get_metadata, image_choice, open, rate_image, remove_image, save, select,
     show, watch_folder,

@@ -18,6 +18,7 @@
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | deleting images for good | [`purge`] |
 //! | importing and listing images | `images`: [`import`], [`library`], [`view`] |
+//! | files that belong together | [`stacks`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
 //!
@@ -40,6 +41,7 @@ pub mod keep;
 pub mod news;
 pub mod purge;
 pub mod run;
+pub mod stacks;
 pub mod stage;
 mod startup;
 mod storage;

@@ -11,7 +11,7 @@ const RETRY_DELAY = 3000; // ms until a lost connection is tried again
 const MEMBERS_SHOWN_MAX = 8; // members who are shown by name
 
 /**
- * What the page shows. `total`: number of images that the search finds. `inAlbum`: number of all images. `album`: its name.
+ * What the page shows. `total`: number of images that the search finds. `inAlbum`: number of all, a stack as one. `album`: its name.
  * `isLoaded`: whether a first answer has come. `showsTrash`: whether the trash is shown instead of the album.
  */
 export const state = { total: 0, inAlbum: 0, album: "", isLoaded: false, membersText: "", showsTrash: false };
@@ -27,7 +27,7 @@ let refusal = "";
 let retryTimer = 0;
 
 function searchParameters() {
-  const parameters = new URLSearchParams({ limit: PAGE_IMAGES });
+  const parameters = new URLSearchParams({ limit: PAGE_IMAGES, stacks: true });
   const text = $("search-text").value.trim();
   // The server compares the pattern with whole names. A word without wildcards should match any part of a name.
   if (text) parameters.set("name", /[*?[]/.test(text) ? text : `*${text}*`);
@@ -62,7 +62,7 @@ export function loadPage(number) {
     .then((reply) => {
       if (searchOfRequest !== searchNumber) return;
       pages.set(number, { images: reply.images, stale: false });
-      Object.assign(state, { total: reply.total, inAlbum: reply.in_album, album: reply.album, isLoaded: true });
+      Object.assign(state, { total: reply.total, inAlbum: reply.stacked ?? reply.in_album, album: reply.album, isLoaded: true });
       showBanner("");
       refusal = "";
     })

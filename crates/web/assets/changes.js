@@ -59,14 +59,20 @@ export async function rate(images, stars) {
   }
 }
 
+/** Which images were removed or restored, with the other files of their stacks. */
+function doneText(images, { done }) {
+  if (done <= images.length) return images.length === 1 ? imagesText(images) : countText(done, "picture");
+  return `${imagesText(images)}, with ${countText(done - images.length, "more file")}`;
+}
+
 /** Removes those images that the user may remove. Returns whether that worked. */
 export async function remove(images) {
   const removable = images.filter(mayRemove);
   if (!removable.length || state.showsTrash) return false;
   try {
-    const reply = await requestChange({ do: "remove", images: imageIds(removable) });
+    const reply = await requestChange({ do: "remove", images: imageIds(removable), stacks: true });
     clearChoice();
-    showChange(reply, `Removed ${removable.length === 1 ? imagesText(removable) : countText(reply.done, "picture")}`);
+    showChange(reply, `Removed ${doneText(removable, reply)}`);
     reload();
     return true;
   } catch (error) {
@@ -80,20 +86,20 @@ export async function restore(chosen) {
   const images = chosen.some(mayRestore) ? chosen.filter(mayRestore) : chosen;
   if (!images.length) return;
   try {
-    const reply = await requestChange({ do: "restore", images: imageIds(images) });
+    const reply = await requestChange({ do: "restore", images: imageIds(images), stacks: true });
     clearChoice();
-    showChange(reply, `Brought back ${images.length === 1 ? imagesText(images) : countText(reply.done, "picture")}`);
+    showChange(reply, `Brought back ${doneText(images, reply)}`);
     reload();
   } catch (error) {
     showError(error, "Not brought back");
   }
 }
 
-/** Lets the browser download the originals, with its own display of the progress. */
-export async function download(images) {
+/** Lets the browser download the originals, with its own display of the progress. `stacks`: with what lies beneath them. */
+export async function download(images, stacks = true) {
   if (!images.length || state.showsTrash) return;
   try {
-    const { path, missing } = await postJson("api/download", { images: imageIds(images) });
+    const { path, missing } = await postJson("api/download", { images: imageIds(images), stacks });
     const link = document.createElement("a");
     link.href = path;
     link.download = "";

@@ -3,7 +3,7 @@
 import { loadJson } from "./api.js";
 import { addVersions } from "./changes.js";
 import { moveNotices } from "./news.js";
-import { $, cleanText, imagesText, isHash, makeElement } from "./text.js";
+import { $, cleanText, imagesText, isHash, makeElement, pictureAddress } from "./text.js";
 
 const SAMPLES_MAX = 3; // number of images that show the effect
 const TRY_DELAY = 400; // ms after the last key until the recipe is tried
@@ -44,7 +44,7 @@ async function openDialog(newDialog) {
     ...dialog.images.slice(0, SAMPLES_MAX).map((image) => {
       const picture = makeElement("img");
       picture.alt = cleanText(image.name);
-      if (isHash(image.hash)) picture.src = `small/${image.hash}`;
+      if (isHash(image.hash)) picture.src = pictureAddress("small", image);
       return picture;
     }),
   );
@@ -94,14 +94,14 @@ function showSamples() {
   $("confirm-filter-button").disabled = !recipe;
   $("recipe-error").textContent = "";
   [...$("filter-samples").children].forEach((picture, index) => {
-    const { hash } = dialog.images[index];
+    const { hash, turn = 0 } = dialog.images[index];
     picture.classList.toggle("loading", !!recipe);
     picture.onload = () => picture.classList.remove("loading");
     picture.onerror = () => {
       picture.classList.remove("loading");
       if (recipe && recipe === typedRecipes().at(-1)) explainFailure(picture, recipe);
     };
-    picture.src = recipe ? `filtered/${hash}?${new URLSearchParams({ recipe })}` : `small/${hash}`;
+    picture.src = recipe ? `filtered/${hash}?${new URLSearchParams({ recipe, ...(turn && { turn }) })}` : pictureAddress("small", { hash, turn });
   });
 }
 

@@ -6,7 +6,7 @@ import { isAtLeast } from "./api.js";
 import { rate } from "./changes.js";
 import { choice, chooseTile, chooseByTouch, isChosen } from "./choice.js";
 import { addStars } from "./stars.js";
-import { $, cleanText, isHash, makeElement, verifiedMark } from "./text.js";
+import { $, cleanText, isHash, makeElement, pictureAddress, stackText, verifiedMark } from "./text.js";
 import { viewer } from "./viewer.js";
 
 const PAGE_IMAGES = 60; // images in one request, as in album.js
@@ -82,6 +82,7 @@ function newTile(key) {
     frame: makeElement("span", "frame"),
     picture: makeElement("img"),
     missingReason: makeElement("span", "missing-reason"),
+    stack: makeElement("span", "tile-stack"),
     name: makeElement("bdi", "tile-name"),
     rating: makeElement("span", "tile-rating"),
     author: makeElement("bdi", "tile-author"),
@@ -98,7 +99,7 @@ function newTile(key) {
   captionTop.append(tile.name, tile.rating);
   captionBottom.append(tile.author, tile.recipe);
   caption.append(captionTop, captionBottom);
-  tile.frame.append(tile.picture, tile.missingReason);
+  tile.frame.append(tile.picture, tile.missingReason, tile.stack);
   tile.button.append(tile.frame, caption);
   tile.item.append(tile.button, tile.check, tile.stars.element);
   tile.picture.alt = "";
@@ -145,12 +146,13 @@ function fillTile(tile, image, index) {
   else tile.button.removeAttribute("aria-pressed");
   tile.stars.element.hidden = !isAtLeast("viewer") || state.showsTrash || choice.isActive;
   if (!image || (tile.image === image && !tile.isMissing)) return;
-  const isNew = !tile.image;
+  const isNew = !tile.image || tile.image.turn !== image.turn;
   // The page has loaded the image's data again, so its picture may be here now.
   const mayHaveArrived = tile.isMissing && tile.image !== image;
   tile.image = image;
   tile.name.textContent = cleanText(image.name);
   tile.name.title = cleanText(image.name);
+  tile.stack.textContent = stackText(image);
   tile.rating.textContent = ratingText(image.rating);
   tile.stars.show(image.rating.mine);
   tile.check.ariaLabel = `Choose ${cleanText(image.name)}`;
@@ -159,13 +161,13 @@ function fillTile(tile, image, index) {
   tile.recipe.classList.toggle("bad", image.verified === false);
   tile.recipe.title = image.recipe ? `${cleanText(image.recipe)} of ${cleanText(image.source ?? "an image that is gone")}` : "";
   tile.picture.alt = `${cleanText(image.name)} by ${cleanText(image.author)}`;
-  if ((isNew || mayHaveArrived) && isHash(image.hash)) tile.picture.src = `small/${image.hash}`;
+  if ((isNew || mayHaveArrived) && isHash(image.hash)) tile.picture.src = pictureAddress("small", image);
   else if (tile.isMissing) tile.missingReason.textContent = missingText(image);
 }
 
 function retryMissingPictures() {
   for (const tile of tiles.values()) {
-    if (tile.isMissing && tile.image.state !== "ready") tile.picture.src = `small/${tile.image.hash}`;
+    if (tile.isMissing && tile.image.state !== "ready") tile.picture.src = pictureAddress("small", tile.image);
   }
 }
 

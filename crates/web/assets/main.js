@@ -48,7 +48,7 @@ const removeTargets = () => (viewer.isOpen ? viewer.remove() : remove(targetImag
 const KEY_ACTIONS = {
   "?": openHelp,
   "/": () => viewer.isOpen || $("search-text").focus(),
-  d: () => download(targetImages()),
+  d: () => download(targetImages(), !viewer.isOpen),
   f: () => isAtLeast("contributor") && !state.showsTrash && openFilter(targetImages()),
   Delete: removeTargets,
   Backspace: removeTargets,

@@ -81,6 +81,7 @@ const NEWS_TEXTS = {
   "image-removed": (news) => `${news.by} removed ${news.name}`,
   "version-false": (news) => `${news.name} is not what its recipe gives`,
   rated: (news) => `${news.by} rated ${news.name}`,
+  noted: (news) => news.field === "comment" && !news.taken_back && `${news.by} commented on ${news.name}`,
   "member-added": (news) => `${news.user} is a member now`,
   "member-removed": (news) => `${news.user} is no member any more`,
   "peer-joined": (news) => `${news.user} is here`,

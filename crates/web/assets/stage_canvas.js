@@ -12,7 +12,7 @@ const requestedStrips = new Set();
 
 export function drawResult(stage) {
   const [canvas, picture, result] = [$("stage-canvas"), $("stage-picture"), stage.made];
-  const hasRows = !!result && result.rows.length > 0 && isHash(stage.hash);
+  const hasRows = !!result && result.rows.length > 0 && isHash(stage.hash) && !stage.is_turned;
   canvas.hidden = !hasRows;
   picture.hidden = hasRows;
   if (!hasRows) return;

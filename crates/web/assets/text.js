@@ -42,6 +42,20 @@ export function dateText(text) {
   return isNaN(date) ? cleanText(text, 30) : date.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
 }
 
+/** The address of an image's picture; `size` is `small` or `large`. It changes with the turn, so that the browser asks again. */
+export const pictureAddress = (size, image) => `${size}/${image.hash}${image.turn ? `?turn=${image.turn}` : ""}`;
+
+/** Width and height of an image as it is shown. */
+export const shownSize = ({ width, height, turn }) => (turn % 180 ? [height, width] : [width, height]);
+
+/** For the top of a stack, what lies beneath it: `+ RAW, 2 versions`. Else an empty text. */
+export function stackText({ stack }) {
+  if (stack?.part !== "top") return "";
+  const counted = (count, word) => (count === 1 ? word : count && countText(count, word));
+  const parts = [counted(stack.raws, "RAW"), counted(stack.films, "film"), stack.versions && countText(stack.versions, "version")];
+  return `+ ${parts.filter(Boolean).join(", ")}`;
+}
+
 /** Shows whether the image was verified: `✓`, `✗ false`, or nothing if nobody has checked it. */
 export function verifiedMark(image) {
   if (image.recipe?.startsWith("algorithm:")) return " (not verifiable)";

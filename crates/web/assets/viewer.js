@@ -8,7 +8,10 @@ import { focusTile, missingText } from "./grid.js";
 import { moveNotices } from "./news.js";
 import { openStage } from "./stage.js";
 import { addStars } from "./stars.js";
-import { $, cleanText, countText, dateText, isHash, makeBdi, makeElement, sizeText, verifiedMark } from "./text.js";
+import { $, cleanText, countText, dateText, isHash, makeBdi, makeElement, pictureAddress, shownSize, sizeText, verifiedMark } from "./text.js";
+
+const WORDS_MAX = 2000; // characters of a caption or a comment
+const PART_NAMES = { top: "the photo", raw: "RAW", film: "film of the Live Photo", version: "version" };
 
 export const viewer = {
   isOpen: false,
@@ -42,7 +45,7 @@ export const viewer = {
     }
     this.image = image;
     this.showPicture(image);
-    showDetails({ image, source: undefined, versions: [], ratings: [] });
+    showDetails({ image, source: undefined, versions: [], others: [], ratings: [] });
     $("previous-button").disabled = this.index === 0;
     $("next-button").disabled = this.index === state.total - 1;
     loadDetails();
@@ -62,13 +65,13 @@ export const viewer = {
       $("missing-text").hidden = false;
     };
     picture.onload = () => ($("missing-text").hidden = true);
-    picture.src = `small/${image.hash}`;
-    const largePicture = new Image();
+    picture.src = pictureAddress("small", image);
+    const [largePicture, turn] = [new Image(), image.turn];
     largePicture.onload = () => {
       // The user may have gone on to another image meanwhile.
-      if (this.image?.hash === image.hash) picture.src = largePicture.src;
+      if (this.image?.hash === image.hash && this.image.turn === turn) picture.src = largePicture.src;
     };
-    largePicture.src = `large/${image.hash}`;
+    largePicture.src = pictureAddress("large", image);
   },
 
   /** Removes the image and shows the one that followed it. */
@@ -109,13 +112,14 @@ function hideComparison() {
 /** Shows the source over the version, from the left up to the position of the slider, if both have the same proportions. */
 function compareWithSource(source, version) {
   hideComparison();
-  const hasSameProportions = source.width * version.height === source.height * version.width;
+  const [[sourceWidth, sourceHeight], [width, height]] = [source, version].map(shownSize);
+  const hasSameProportions = sourceWidth * height === sourceHeight * width;
   if (!hasSameProportions) return;
   $("comparison").hidden = false;
   $("source-picture").hidden = false;
   if (!isHash(source.hash)) return;
   $("source-picture").onerror = hideComparison;
-  $("source-picture").src = `large/${source.hash}`;
+  $("source-picture").src = pictureAddress("large", source);
   $("source-picture").alt = `${cleanText(source.name)}, the source`;
   moveSlider(50);
 }
@@ -133,7 +137,12 @@ export async function loadDetails() {
     const reply = await loadJson(`api/image/${image.hash}`);
     if (viewer.image !== image) return;
     // The answer is about the image's bytes. An album may have the same bytes under several names, so keep the one that was opened.
+    if (reply.names && !reply.names.includes(image.name)) image.name = reply.image.name; // it was renamed
     reply.image = { ...reply.image, name: image.name, author: image.author, restored_by: image.restored_by, added: image.added };
+    if (image.turn !== reply.image.turn) {
+      image.turn = reply.image.turn;
+      viewer.showPicture(image);
+    }
     showDetails(reply);
   } catch (error) {
     if (error.status === 404 && viewer.image === image) $("image-author").textContent = "not in the album any more";
@@ -144,10 +153,12 @@ export async function loadDetails() {
  * Shows the details of the image in the viewer. `source`: the image that it was made of, null if that is not in the album any more,
  * or undefined if it is not known yet.
  */
-function showDetails({ image, source, versions, ratings }) {
+function showDetails({ image, source, versions, others, ratings, is_date_mended: isDateMended }) {
   $("image-name").textContent = cleanText(image.name);
   const restoredText = image.restored_by ? `; restored by ${cleanText(image.restored_by)}, who can remove it, as curators can` : "";
   $("image-author").textContent = `by ${cleanText(image.author)}, ${dateText(image.added)}${restoredText}`;
+  showWords(image);
+  showStack(image, others);
   $("recipe-section").hidden = !image.recipe;
   if (image.recipe) {
     const steps = cleanText(image.recipe).split("+");
@@ -172,7 +183,38 @@ function showDetails({ image, source, versions, ratings }) {
       return item;
     }),
   );
-  showFileFacts(image);
+  showFileFacts(image, isDateMended);
+}
+
+/** Shows the caption, the tags and the comments. */
+function showWords({ caption, tags, comments }) {
+  $("image-caption").replaceChildren(...textLines(caption));
+  $("image-tags").replaceChildren(...(tags ?? []).map((tag) => makeElement("li", "", tag)));
+  $("comments-section").hidden = !comments?.length;
+  const items = (comments ?? []).map(({ user, at, text }) => {
+    const [item, head] = [makeElement("li"), makeElement("small")];
+    head.append(makeBdi(user), `, ${dateText(at)}`);
+    item.append(head, ...textLines(text));
+    return item;
+  });
+  $("comments").replaceChildren(...items);
+}
+
+/** A paragraph for each line of a member's text. */
+function textLines(text) {
+  return (text ? text.split("\n") : []).map((line) => Object.assign(makeElement("p"), { dir: "auto", textContent: cleanText(line, WORDS_MAX) }));
+}
+
+/** Offers the files of its stack that are neither its source nor its versions. */
+function showStack(image, others) {
+  $("download-stack-button").hidden = image.stack?.part !== "top";
+  $("stack-section").hidden = !others.length;
+  const items = others.map((other) => {
+    const item = makeElement("li");
+    item.append(imageButton(other, other.name, `${PART_NAMES[other.stack?.part] ?? ""}, ${sizeText(other.size)}`));
+    return item;
+  });
+  $("stack-files").replaceChildren(...items);
 }
 
 /** Shows whether the recipe gives this version: true, false, or null if nobody has checked it. */
@@ -204,7 +246,7 @@ function showRatings(rating, memberRatings) {
 function imageButton(image, text, smallText) {
   const [button, picture, label] = [makeElement("button", "image-link"), makeElement("img"), makeElement("span")];
   picture.alt = "";
-  if (isHash(image.hash)) picture.src = `small/${image.hash}`;
+  if (isHash(image.hash)) picture.src = pictureAddress("small", image);
   label.append(makeBdi(text));
   if (smallText) label.append(makeElement("small", "", smallText));
   button.append(picture, label);
@@ -212,11 +254,12 @@ function imageButton(image, text, smallText) {
   return button;
 }
 
-function showFileFacts(image) {
+function showFileFacts(image, isDateMended) {
   const facts = [
-    ["size", image.width && `${image.width} × ${image.height}`],
+    ["size", image.width && shownSize(image).join(" × ")],
+    ["turned", image.turn && `${image.turn}°; the file is as it was added`],
     ["file", `${sizeText(image.size)}${image.media ? `, ${cleanText(image.media).replace("image/", "")}` : ""}`],
-    ["taken", image.taken && cleanText(image.taken, 30).replace("T", " ")],
+    ["taken", image.taken && cleanText(image.taken, 30).replace("T", " ") + (isDateMended ? " (mended)" : "")],
     ["added", dateText(image.added)],
     ["bytes", image.local ? "here" : image.state === "fetching" ? "on their way" : "with another member"],
     ["damaged", image.damaged && "yes"],
@@ -229,7 +272,8 @@ function showFileFacts(image) {
 }
 
 const stars = addStars($("image-stars"), (newRating) => rate([viewer.image], newRating).then(loadDetails));
-$("download-button").onclick = () => download([viewer.image]);
+$("download-button").onclick = () => download([viewer.image], false);
+$("download-stack-button").onclick = () => download([viewer.image]);
 $("filter-button").onclick = () => openFilter([viewer.image]);
 $("remove-button").onclick = () => viewer.remove();
 $("stage-button").onclick = () => {

@@ -39,9 +39,13 @@ enum Change {
     },
     Remove {
         images: Vec<PageImage>,
+        #[serde(default)]
+        stacks: bool,
     },
     Restore {
         images: Vec<PageImage>,
+        #[serde(default)]
+        stacks: bool,
     },
     Filter {
         images: Vec<PageImage>,
@@ -121,8 +125,8 @@ async fn make_change(
     let mut uploaded_files = Vec::new();
     let deed = match change {
         Change::Rate { images, stars } => GalleryChange::Rate { images, stars },
-        Change::Remove { images } => GalleryChange::Remove { images },
-        Change::Restore { images } => GalleryChange::Restore { images },
+        Change::Remove { images, stacks } => GalleryChange::Remove { images, stacks },
+        Change::Restore { images, stacks } => GalleryChange::Restore { images, stacks },
         Change::Filter { images, recipe } => GalleryChange::Filter { images, recipe },
         Change::Undo { commands } => GalleryChange::Undo { commands },
         Change::Stage { act } => {

@@ -68,6 +68,7 @@ impl Clips {
             true => Some(final_recipe(node, &shown, &self.decoder).await.ok()?),
             false => None,
         };
+        let turn = shown.image.turn;
         let (path, bytes_max) = (shown.image.path, self.decoder.limits().codec.file_bytes_max);
         let file =
             run_blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await.ok()?.ok()?;
@@ -77,17 +78,17 @@ impl Clips {
         let response_ended = async move || response_end.closed().await;
         // `open` returns `None` for a still picture.
         let clip = versions::clip::open(&self.decoder, &file, response_ended).await.ok()??;
-        tokio::task::spawn_blocking(move || send_gif(clip, recipe, gif_sender));
+        tokio::task::spawn_blocking(move || send_gif(clip, recipe, turn, gif_sender));
         Some(Body::from_stream(GifStream { gif_parts, _permit: permit }))
     }
 }
 
 /// Sends all frames of a clip. After an error the GIF just ends early: the browser cannot be told the reason.
-fn send_gif(clip: OpenedClip, recipe: Option<Recipe>, gif_sender: mpsc::Sender<Bytes>) {
+fn send_gif(clip: OpenedClip, recipe: Option<Recipe>, turn: u16, gif_sender: mpsc::Sender<Bytes>) {
     let OpenedClip { info, mut frames, .. } = clip;
     let unsent = UnsentBytes::default();
     let gif_writer = GifWriter::new(unsent.clone(), info.plays);
-    let mut gif = StreamedGif { gif_writer, unsent, gif_sender: gif_sender.clone() };
+    let mut gif = StreamedGif { gif_writer, unsent, gif_sender: gif_sender.clone(), turn };
     let result = match recipe {
         Some(recipe) => {
             let mut on_progress = |_, _| {
@@ -130,6 +131,8 @@ struct StreamedGif {
     gif_writer: GifWriter<UnsentBytes>,
     unsent: UnsentBytes,
     gif_sender: mpsc::Sender<Bytes>,
+    /// Degrees by which each frame is turned.
+    turn: u16,
 }
 
 impl StreamedGif {
@@ -146,6 +149,9 @@ impl StreamedGif {
 
 impl ClipWriter for StreamedGif {
     fn add(&mut self, frame: &Raster, ms: u32) -> Result<(), ClipError> {
+        let turned =
+            commands::turned(frame, self.turn).map_err(|failure| io::Error::other(failure.message))?;
+        let frame = turned.as_ref();
         if frame.width.max(frame.height) > PICTURE_SIDE_MAX {
             let resize: Recipe = format!("resize:{PICTURE_SIDE_MAX}").parse().map_err(io::Error::other)?;
             let small_frame =

@@ -43,6 +43,8 @@ struct DownloadTable {
 #[serde(deny_unknown_fields)]
 struct DownloadRequest {
     images: Vec<PageImage>,
+    #[serde(default)]
+    stacks: bool,
 }
 
 /// The answer to [`DownloadRequest`].
@@ -59,8 +61,8 @@ struct PreparedDownload {
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
 pub async fn prepare(State(gallery): State<Arc<Gallery>>, body: Body) -> Answer {
     let answer = async {
-        let DownloadRequest { images } = read_json(body).await?;
-        let request = Originals { album: gallery.album(), images };
+        let DownloadRequest { images, stacks } = read_json(body).await?;
+        let request = Originals { album: gallery.album(), images, stacks };
         let originals: OriginalFiles = gallery.node.ask(request.into()).await?.try_into()?;
         if originals.files.is_empty() {
             let name = originals.missing.first().map_or("the image", String::as_str);

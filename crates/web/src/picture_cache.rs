@@ -7,8 +7,8 @@ use axum::body::Bytes;
 
 use super::pictures::Size;
 
-/// An image's hash, and the size of the picture.
-pub type Key = (String, Size);
+/// An image's hash, the size of the picture, and the degrees by which it is turned.
+pub type Key = (String, Size, u16);
 
 #[derive(Default)]
 pub struct Cache {
@@ -38,8 +38,10 @@ impl Cache {
 
     /// Drops the pictures of an image.
     pub fn forget(&mut self, hash: &str) {
-        for size in [Size::Small, Size::Large] {
-            if let Some(picture) = self.pictures.remove(&(hash.to_owned(), size)) {
+        let keys = [0, 90, 180, 270]
+            .map(|turn| [Size::Small, Size::Large].map(|size| (hash.to_owned(), size, turn)));
+        for key in keys.as_flattened() {
+            if let Some(picture) = self.pictures.remove(key) {
                 self.by_last_use.remove(&picture.last_use);
                 self.bytes -= picture.jpeg.len();
             }
@@ -71,7 +73,7 @@ mod tests {
     /// Pictures used last stay in the cache, and it never exceeds its size.
     #[test]
     fn the_longest_unused_goes_first() {
-        let key = |name: &str| (name.to_owned(), Size::Small);
+        let key = |name: &str| (name.to_owned(), Size::Small, 0);
         let picture = |len| Bytes::from(vec![0; len]);
         let mut cache = Cache::default();
         for name in ["a", "b", "c"] {

@@ -27,6 +27,9 @@ pub struct FilteredQuery {
     /// Whether a clip shall play. Otherwise only its first frame is sent.
     #[serde(default, rename = "moves")]
     plays_clip: bool,
+    /// Only makes the browser ask again after a turn; the album says how the picture is turned.
+    #[serde(rename = "turn")]
+    _turn: Option<u16>,
 }
 
 pub async fn send_filtered_picture(
@@ -34,7 +37,7 @@ pub async fn send_filtered_picture(
     Path(hash): Path<String>,
     query: Result<Query<FilteredQuery>, QueryRejection>,
 ) -> Answer {
-    let Ok(Query(FilteredQuery { recipe, plays_clip })) = query else {
+    let Ok(Query(FilteredQuery { recipe, plays_clip, .. })) = query else {
         return refuse_query("there is no recipe");
     };
     if plays_clip {

@@ -20,6 +20,7 @@ use super::node_connection::NodeConnection;
 use super::picture_cache::Cache;
 use commands::api::{Code, Failure, PictureOf, Result, ShownImage};
 use commands::host::run_blocking;
+use commands::turned;
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
 
@@ -49,38 +50,36 @@ impl Pictures {
     ///
     /// Fails with `not_found` if the image's bytes are not here, or with the decoder's failure.
     pub async fn get(&self, node: &NodeConnection, album: &str, hash: &str, size: Size) -> Result<Bytes> {
-        let key = (hash.to_owned(), size);
-        let cached = self.cache().get(&key);
-        if let Some(picture) = cached {
-            // The image may have been purged since.
-            return match find_file(node, album, hash, Wanted::Preview).await {
-                Err(failure) if failure.code == Code::NotFound => {
-                    self.cache().forget(hash);
-                    Err(failure)
-                }
-                _ => Ok(picture),
-            };
+        // The node is asked even for a cached picture: the image may have been turned or purged since.
+        let preview = find_file(node, album, hash, Wanted::Preview).await;
+        if matches!(&preview, Err(failure) if failure.code == Code::NotFound) {
+            self.cache().forget(hash);
         }
-        let wanted = match size {
-            Size::Small => Wanted::Preview,
-            Size::Large => Wanted::Original,
+        let key_of = |file: &ImageFile| (hash.to_owned(), size, file.turn);
+        let cached = preview.as_ref().ok().and_then(|file| self.cache().get(&key_of(file)));
+        if let Some(picture) = cached {
+            return Ok(picture);
+        }
+        let file = match size {
+            Size::Small => preview?,
+            // This may wait for a download, so it holds no permit.
+            Size::Large => find_file(node, album, hash, Wanted::Original).await?,
         };
-        // This may wait for a download, so it holds no permit.
-        let file = find_file(node, album, hash, wanted).await?;
+        let key = key_of(&file);
         let _permit = self.decode_permits.acquire().await;
         // While this request waited, another one may have made the same picture.
         if let Some(picture) = self.cache().get(&key) {
             return Ok(picture);
         }
-        let result = match self.make_jpeg(file.path, size).await {
+        let result = match self.make_jpeg(file.path, size, file.turn).await {
             // Previews come from the image's author and may be damaged while the image itself is good.
             Err(_) if size == Size::Small && file.is_preview => {
                 let original = find_file(node, album, hash, Wanted::Original).await?;
-                self.make_jpeg(original.path, size).await
+                self.make_jpeg(original.path, size, file.turn).await
             }
             // The image may have more pixels than the decoder accepts here. Then its preview is shown.
             Err(failure) if !file.is_preview => match find_file(node, album, hash, Wanted::Preview).await {
-                Ok(preview) if preview.is_preview => self.make_jpeg(preview.path, size).await,
+                Ok(preview) if preview.is_preview => self.make_jpeg(preview.path, size, file.turn).await,
                 _ => Err(failure),
             },
             result => result,
@@ -95,14 +94,16 @@ impl Pictures {
 
     /// Decodes a file in a separate process and encodes the pixels here. Even if the file takes over its decoder, the browser
     /// gets a JPEG that this process wrote.
-    async fn make_jpeg(&self, path: String, size: Size) -> Result<Vec<u8>> {
+    async fn make_jpeg(&self, path: String, size: Size, turn: u16) -> Result<Vec<u8>> {
         let picture = self.decode(path).await?;
         let side_max = if size == Size::Small { codec::PREVIEW_SIDE_MAX } else { PICTURE_SIDE_MAX };
         let jpeg = run_blocking(move || {
             let decoded = &picture.decoded;
-            codec::preview_with_profile(&decoded.raster, side_max, decoded.metadata.icc.as_deref())
+            let raster = turned(&decoded.raster, turn)?;
+            codec::preview_with_profile(&raster, side_max, decoded.metadata.icc.as_deref())
+                .map_err(|error| error.failure())
         });
-        jpeg.await?.map_err(|error| error.failure())
+        jpeg.await?
     }
 
     async fn decode(&self, path: String) -> Result<decoder::Picture> {
@@ -131,6 +132,7 @@ impl Pictures {
         let shown: ShownImage = node.ask(request.into()).await?.try_into()?;
         // A typed recipe may name other images of the album. The node returns the final recipe.
         let recipe = final_recipe(node, &shown, &self.decoder).await?;
+        let turn = shown.image.turn;
         let picture = self.decode(shown.image.path).await?;
         // If the browser drops this request, because the user chose another filter, the work stops too.
         let stop = CancellationToken::new();
@@ -139,6 +141,7 @@ impl Pictures {
             let on_progress =
                 &mut |_| if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
             let filtered = recipe.apply(&picture.decoded.raster, on_progress).map_err(|e| e.failure())?;
+            let filtered = turned(&filtered, turn)?;
             let icc = picture.decoded.metadata.icc.as_deref();
             codec::preview_with_profile(&filtered, codec::PREVIEW_SIDE_MAX, icc)
                 .map_err(|error| error.failure())
@@ -161,6 +164,8 @@ pub enum Wanted {
 pub struct ImageFile {
     pub path: String,
     pub is_preview: bool,
+    /// Degrees by which the album shows it turned.
+    pub turn: u16,
 }
 
 /// The recipe in an answer of the node, ready to be applied.
@@ -174,5 +179,5 @@ pub async fn find_file(node: &NodeConnection, album: &str, hash: &str, wanted: W
     let whole = wanted == Wanted::Original;
     let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole, recipe: None };
     let shown: ShownImage = node.ask(request.into()).await?.try_into()?;
-    Ok(ImageFile { path: shown.image.path, is_preview: shown.image.preview })
+    Ok(ImageFile { path: shown.image.path, is_preview: shown.image.preview, turn: shown.image.turn })
 }

@@ -32,6 +32,8 @@ pub struct ImagesQuery {
     limit: Option<usize>,
     #[serde(default)]
     offset: usize,
+    #[serde(default)]
+    stacks: bool,
 }
 
 pub async fn list_images(
@@ -52,10 +54,11 @@ pub async fn list_images(
         name: query.name.filter(|name| !name.is_empty()),
         limit: Some(limit),
         offset: query.offset,
+        stacks: query.stacks,
         ..SelectFlags::default()
     };
     let album = gallery.album();
-    json_response(gallery.node.ask(GetImages { album, select }.into()).await)
+    json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }.into()).await)
 }
 
 pub async fn show_image(State(gallery): GalleryState, Path(hash): Path<String>) -> Answer {

@@ -89,7 +89,8 @@ fn compare_decoded(
     if ui.json {
         return Ok((report, None));
     }
-    let pictures = [for_display(&a)?, for_display(&b)?, for_display(&difference)?];
+    let as_seen = |raster| for_display(commands::turned(raster, entry_a.turn)?.as_ref());
+    let pictures = [as_seen(&a)?, as_seen(&b)?, as_seen(&difference)?];
     // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands/src/editing/compare.rs`).
     let lines_below = 22;
     Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))

@@ -132,6 +132,9 @@ async fn run_door_task(
                 ui.print_remark(
                     "the system's viewer has a read-only copy; to edit the picture, /save it first",
                 );
+                if matches!(&reply, Reply::Saved(saved) if saved.lacks_turn) {
+                    ui.print_remark("it is not turned there: only photos that calotype can draw are");
+                }
             }
         }
         DoorTask::Show { request, width } => {

@@ -15,6 +15,7 @@ use super::image_file::media_for;
 use super::new_file::replace_file;
 use super::run_blocking;
 use commands::api::{PreviewReport, Result, ShownImage};
+use commands::turned;
 use commands::ui::{Meter, Ui, picture};
 use decoder::explain::ExplainedError as _;
 use decoder::{self, Decoder};
@@ -63,7 +64,9 @@ fn filter_for_preview(
         if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
     drop(meter);
-    let raster = result.map_err(|error| error.failure())?;
+    // As for the version that `filter` adds: the recipe works on the file, and what comes out is turned.
+    let filtered = result.map_err(|error| error.failure())?;
+    let raster = turned(&filtered, shown.image.turn)?;
     let mut report = PreviewReport {
         album: shown.album.clone(),
         source: shown.image.name.clone(),
@@ -88,7 +91,7 @@ fn filter_for_preview(
     }
     let mut pictures = vec![for_display(&raster)?];
     if options.beside {
-        pictures.push(for_display(&source.raster)?);
+        pictures.push(for_display(turned(&source.raster, shown.image.turn)?.as_ref())?);
     }
     // The drawing leaves room below it for the report, which is one line, and for a line that names the next command.
     let lines_below = 2;

@@ -562,6 +562,7 @@ async fn what_cannot_be_drawn_is_told() {
             recipe: None,
             path: path.display().to_string(),
             preview: false,
+            turn: 0,
         };
         let shown = ShownImage { recipe: None, album: "trip".into(), image, source: None };
         picture::draw(&shown, Some(10), &ui, &decoder(Limits::default())).await

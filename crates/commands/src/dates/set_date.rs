@@ -3,12 +3,13 @@
 use crdt::note::Field;
 use jiff::Span;
 use jiff::civil::DateTime;
+use node::stacks::Reach;
 
 use super::typed::{first_moment, parse_date};
 use crate::image_choice::ImageChoice;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Length of `YYYY-MM-DD`.
 const DAY_LENGTH: usize = 10;
@@ -39,6 +40,8 @@ pub struct SetDate {
     pub clear: bool,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 fn parse_shift(text: &str) -> Result<Span, String> {
@@ -57,11 +60,25 @@ impl Command for SetDate {
         let refusal = |hint| Failure::new(Code::Usage, "the date cannot be read", hint);
         let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
         let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
-        let which = ImageChoice { names: self.names, select: self.select };
+        let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
         let which = which.refuse_if_empty("/setDate scan.jpg --to 1974-08-17")?;
         write_notes(node, self.album, Field::Taken, move |node, album, plan| {
-            for view in which.find(node, album)? {
-                let taken = view.image.taken.as_deref();
+            let stacks = which.select.stacks_that_count(node, album);
+            let mut views = which.find_chosen(node, album)?;
+            // A film without a date, or with one in UTC, is selected by that of its photo.
+            if which.select.taken.is_some() {
+                views.retain(|view| {
+                    stacks.photo_of_pair(&view.image.hash).is_none_or(|it| it == view.image.hash)
+                });
+            }
+            let views = which.select.add_stacked(node, album, views, Reach::Beneath);
+            let times: BTreeMap<_, _> =
+                views.iter().map(|it| (it.image.hash, it.image.taken.as_deref())).collect();
+            for view in &views {
+                // The files of a pair stay one only if they get one time of day.
+                let photo = stacks.photo_of_pair(&view.image.hash).filter(|_| to.is_some());
+                let taken =
+                    photo.and_then(|it| times.get(&it).copied()).unwrap_or(view.image.taken.as_deref());
                 let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {
                     (Some(day), _, Some(was)) if day.len() == DAY_LENGTH => {
                         Some(format!("{day}T{}", was.time()))
@@ -69,12 +86,12 @@ impl Command for SetDate {
                     (Some(beginning), ..) => Some(first_moment(beginning)),
                     (None, Some(shift), Some(was)) => Some(shifted(was, shift, &view.name)?),
                     (None, Some(_), None) => {
-                        plan.leave_undated(&view);
+                        plan.leave_undated(view);
                         continue;
                     }
                     (None, None, _) => None,
                 };
-                plan.set(album, &view, time);
+                plan.set(album, view, time);
             }
             Ok(())
         })

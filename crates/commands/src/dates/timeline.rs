@@ -2,7 +2,7 @@
 
 use crate::images::entries::heads;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -19,6 +19,17 @@ pub struct Timeline {
     pub album: Option<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    /// The request has what these mean in `select`.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub stacks: StackFlags,
+}
+
+impl Timeline {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        (self.album, self.select.stacks) = (context.album(), self.stacks.in_list(context));
+        Ok(DoorTask::Ask(self.into()))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -54,7 +65,11 @@ impl Command for Timeline {
                     .iter()
                     .for_each(|view| counts.add(view.image.taken.as_deref()));
             } else {
-                album.glances().for_each(|image| counts.add(image.taken.as_deref()));
+                let stacks = self.select.stacks_that_count(node, album);
+                album
+                    .glances()
+                    .filter(|image| !stacks.is_beneath(&image.file))
+                    .for_each(|image| counts.add(image.taken.as_deref()));
             }
             Ok(Reply::Timeline(counts))
         };

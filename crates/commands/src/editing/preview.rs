@@ -14,7 +14,8 @@ use crate::show::Picture;
 /// steps only change colours smoothly (grayscale, sepia, invert, brightness, contrast, gamma, levels), the image's small
 /// preview is filtered instead, which looks the same and is faster.
 ///
-/// -o writes the result into a file, in full size. If the ending is the same, it is the file that /filter would add.
+/// -o writes the result into a file, in full size. If the ending is the same, it is the file that /filter would add;
+/// but that of a turned image is turned.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype preview sunset.jpg sepia

@@ -2,18 +2,21 @@
 
 use crdt::story::GoneView;
 use crdt::{FactId, Found, ImageView};
+use node::stacks::{Reach, Stacks};
 use node::view::ambiguous_name_failure;
 
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::prelude::*;
 use crate::purge::call_back;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 /// Bring removed images back into the album, for all members
 ///
 /// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
 /// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of
 /// get-images: all of them come back or none. The name of a purged image calls its purge back, while its delay lasts.
+///
+/// A photo brings back the RAW, the film and the versions that were removed with it; with --json only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype restore sunset.jpg
@@ -26,15 +29,18 @@ pub struct Arguments {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
 }
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
         let ImageChoice { names, select } = which.refuse_if_empty("/restore sunset.jpg")?;
+        let stacks = self.stacks.in_action(context);
         Ok(DoorTask::Ask(match select == SelectFlags::default() {
-            true => Restore { album, names }.into(),
-            false => RestoreImages { album, which: ImageChoice { names, select } }.into(),
+            true => Restore { album, names, stacks }.into(),
+            false => RestoreImages { album, which: ImageChoice { names, select }.with_stacks(stacks) }.into(),
         }))
     }
 }
@@ -44,6 +50,9 @@ impl Arguments {
 pub struct Restore {
     pub album: Option<String>,
     pub names: Vec<String>,
+    /// Whether what was removed with them comes back too.
+    #[serde(default)]
+    pub stacks: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -60,9 +69,12 @@ pub struct RestoredImages {
 
 impl Command for Restore {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        RestoreImages { album: self.album, which: ImageChoice::from_names(self.names) }
-            .run(node, progress_sender)
-            .await
+        RestoreImages {
+            album: self.album,
+            which: ImageChoice::from_names(self.names).with_stacks(self.stacks),
+        }
+        .run(node, progress_sender)
+        .await
     }
 }
 
@@ -84,9 +96,17 @@ impl RestoreImages {
             return call_back::call_back(node, album.id(), &purges);
         }
         let find_named = |name: &str| find_in_trash(album, &removed_images, name);
-        let chosen = which.find_removed(node, album, &removed_images, find_named)?;
-        let ids: Vec<_> = chosen.iter().map(|view| view.id).collect();
+        let mut chosen =
+            which.clone().with_stacks(false).find_removed(node, album, &removed_images, find_named)?;
+        let mut ids: Vec<_> = chosen.iter().map(|view| view.id).collect();
         require_right_to_restore(node, album, &removed_images, &ids)?;
+        if which.select.stacks {
+            let others = removed_with(&removed_images, &ids, which.select.limit_reach(Reach::Beneath));
+            for image in others.into_iter().filter(|image| rights::may_restore(node, album, image)) {
+                ids.push(image.id);
+                chosen.push(view_of_removed(image));
+            }
+        }
         let Some(revision) = album.restore(&ids) else {
             let hint = "/trash lists what can be restored";
             return Err(Failure::new(Code::Usage, "no image is named", hint));
@@ -103,6 +123,26 @@ impl RestoreImages {
         });
         Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, edit))
     }
+}
+
+/// What lies beneath the chosen images in the trash's stacks, unless it was removed before them or by somebody else.
+fn removed_with<'a>(gone: &'a [GoneView], chosen: &[FactId], reach: Reach) -> Vec<&'a GoneView> {
+    let chosen: BTreeSet<&FactId> = chosen.iter().collect();
+    let chosen = gone.iter().filter(|image| chosen.contains(&image.id));
+    let stacks = Stacks::among(gone.iter().map(view_of_removed));
+    let stack_and_remover = |image: &GoneView| {
+        (stacks.top_above(&image.image.hash).unwrap_or(image.image.hash), image.removed_by)
+    };
+    // The trash has the last removed first, so the earliest time stays. A large removal is several ops, each with its own time.
+    let times: BTreeMap<_, u64> =
+        chosen.clone().map(|image| (stack_and_remover(image), image.lamport)).collect();
+    let others: BTreeSet<BlobHash> =
+        stacks.others(chosen.map(|image| image.image.hash), reach).into_iter().collect();
+    let went_along = |image: &&GoneView| {
+        others.contains(&image.image.hash)
+            && times.get(&stack_and_remover(image)).is_some_and(|time| image.lamport >= *time)
+    };
+    gone.iter().filter(went_along).collect()
 }
 
 /// Errors: `denied`, with who can restore the first of the `chosen` images that the user cannot.

@@ -106,7 +106,9 @@ pub fn start_adding_with_words(
             None => {
                 new_names.insert(hash, image.name.clone());
                 outcome.added.push(hash);
+                let turn = turn_of_source(album, &image);
                 facts.push(Fact::Image(image));
+                facts.extend(turn);
             }
         }
     }
@@ -121,6 +123,14 @@ pub fn start_adding_with_words(
     let edit = write_edit(node, album_id, facts, no_removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
+}
+
+/// For a version, the note by which it is seen turned as its source is. A version that was here before may have a turn of its own.
+fn turn_of_source(album: &Album, image: &Image) -> Option<Fact> {
+    use crdt::note::{Field, Note};
+    let turn = album.noted(&image.version.as_ref()?.source, Field::Turn);
+    let note = || Note::of_file(image.hash, Field::Turn, turn.map(str::to_owned), image.at).into();
+    (turn != album.noted(&image.hash, Field::Turn)).then(note)
 }
 
 /// The entries of images that this user has just added.

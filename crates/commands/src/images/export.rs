@@ -2,9 +2,11 @@
 
 use std::ffi::OsString;
 
+use node::stacks::Reach;
+
 use crate::images::writing::{ArchiveWriter, FolderWriter, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 /// Write all images into a folder, byte for byte
 ///
@@ -16,7 +18,8 @@ use crate::select::SelectFlags;
 /// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date and turn. Other photo
 /// programs read these files, and add-image gives it all back.
 ///
-/// Flags write only some of the images; get-images --help explains them.
+/// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
+/// its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
@@ -37,6 +40,8 @@ pub struct Arguments {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -51,7 +56,9 @@ pub struct ExportLayout {
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, select, layout) = (context.album(), self.select, self.layout);
+        let (album, select) =
+            (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
+        let layout = self.layout;
         Ok(DoorTask::Ask(match self.zip {
             Some(zip) => ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout }.into(),
             None => Export {
@@ -101,6 +108,9 @@ pub struct ExportReport {
     /// Files that are there with other bytes, and stayed.
     #[serde(default)]
     pub clashes: Vec<String>,
+    /// How many of the images the album shows turned. Their files are not.
+    #[serde(default)]
+    pub turned: u64,
 }
 
 impl Command for Export {
@@ -133,7 +143,7 @@ async fn export<W: ImageWriter>(
     let find_images = move |node: &mut Node| {
         let album = node.album(label.as_deref())?;
         let found = select.find(node, album)?;
-        let mut images = images_to_write(album, found.views);
+        let mut images = images_to_write(album, select.add_stacked(node, album, found.views, Reach::Beneath));
         images.iter_mut().for_each(|image| image.lay_out(node, album, layout));
         Ok::<_, Failure>((album.name().to_owned(), images))
     };
@@ -157,7 +167,8 @@ impl Show for ExportReport {
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
         let notes = note(&self.missing, "not downloaded yet, so not written")
-            + &note(&self.clashes, "another file of that name is there, so not written");
+            + &note(&self.clashes, "another file of that name is there, so not written")
+            + &crate::save::turned_note(self.turned);
         Page { out: format!("wrote {written} to {}{already_text}\n", clean(&self.dir)), notes, next: None }
     }
 }

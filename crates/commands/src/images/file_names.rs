@@ -25,7 +25,13 @@ pub struct FileName {
 
 /// The file names of all images of an album, from the names that the images were added with. If names are the same, or
 /// differ only by capital letters, all but the first get digits of their hash, as in `DSC_0001~56ef31.jpg`.
-pub fn file_names(images: &[(String, BlobHash)]) -> Vec<FileName> {
+///
+/// Other programs know a pair by its stem. So if one of its files needs digits, all get those of its photo, which `photo_of_pair`
+/// tells.
+pub fn file_names(
+    images: &[(String, BlobHash)],
+    photo_of_pair: &dyn Fn(&BlobHash) -> Option<BlobHash>,
+) -> Vec<FileName> {
     let portable_names: Vec<PortableName> =
         images.iter().map(|(name, hash)| PortableName::new(name, *hash)).collect();
     let mut namesakes: BTreeMap<&str, Namesakes> = BTreeMap::new();
@@ -34,8 +40,29 @@ pub fn file_names(images: &[(String, BlobHash)]) -> Vec<FileName> {
             namesakes.entry(caseless).or_insert_with(|| Namesakes { first: *hash, all: BTreeSet::new() });
         group.all.insert(*hash);
     }
+    // Files that share their marks: those of a pair, by its photo and stem; else a file by itself, by its hash and name.
+    let group_of = |image: &PortableName| match photo_of_pair(&image.hash) {
+        Some(photo) => (photo, image.caseless.rsplit_once('.').map_or("", |(stem, _)| stem).to_owned()),
+        None => (image.hash, image.caseless.clone()),
+    };
+    let mut marks: BTreeMap<(BlobHash, String), Marks> = BTreeMap::new();
+    for image in &portable_names {
+        let (namesakes, group) = (&namesakes[image.caseless.as_str()], group_of(image));
+        let digits = distinguishing_digits(&group.0, &namesakes.all);
+        let marks = marks.entry(group).or_default();
+        marks.needs_digits |= namesakes.first != image.hash;
+        // Each is a beginning of the same hash, so the greatest is the longest.
+        marks.digits = digits.max(std::mem::take(&mut marks.digits));
+    }
     let mut taken = TakenNames::default();
-    portable_names.iter().map(|image| taken.choose_name(image, &namesakes[image.caseless.as_str()])).collect()
+    portable_names.iter().map(|image| taken.choose_name(image, &marks[&group_of(image)])).collect()
+}
+
+/// What tells a file, or the files of a pair, from others with the same name.
+#[derive(Default)]
+struct Marks {
+    digits: String,
+    needs_digits: bool,
 }
 
 /// An image with a name that every disk takes, but that other images may have too.
@@ -67,10 +94,10 @@ impl TakenNames {
     /// Gives an image the first name that is free: `a.jpg` (only for the first of its namesakes), `a~56ef31.jpg`,
     /// `a~56ef31-2.jpg`, and so on. Even a name with digits may be taken, as when somebody has edited an exported file and
     /// added it.
-    fn choose_name(&mut self, image: &PortableName, namesakes: &Namesakes) -> FileName {
+    fn choose_name(&mut self, image: &PortableName, marks: &Marks) -> FileName {
         let PortableName { name, hash, .. } = image;
-        let name_with_digits = insert_digits(name, &distinguishing_digits(hash, &namesakes.all));
-        if namesakes.first == *hash && self.claim(name, hash) {
+        let name_with_digits = insert_digits(name, &marks.digits);
+        if !marks.needs_digits && self.claim(name, hash) {
             return FileName { name: name.clone(), former_name: name_with_digits };
         }
         let (mut free_name, mut number) = (name_with_digits.clone(), 1);
@@ -190,7 +217,7 @@ mod tests {
         };
         let names = |images: &[(&str, BlobHash)]| -> Vec<String> {
             let images: Vec<_> = images.iter().map(|(name, hash)| ((*name).to_owned(), *hash)).collect();
-            file_names(&images).into_iter().map(|it| it.name).collect()
+            file_names(&images, &|_| None).into_iter().map(|it| it.name).collect()
         };
         let (a, b) = (hash(0xaa, 0), hash(0xbb, 0));
         assert_eq!(names(&[("DSC_1.jpg", a), ("DSC_2.jpg", b)]), ["DSC_1.jpg", "DSC_2.jpg"]);
@@ -215,7 +242,7 @@ mod tests {
         let long = format!("{}.jpeg", "é".repeat(125));
         let long = names(&[(&long, a), (&long, b)]);
         assert!(long[1].len() <= FILE_NAME_BYTES_MAX && long[1].ends_with("é~bbbbbb.jpeg"), "{long:?}");
-        let former = file_names(&[("a.jpg".into(), a), ("b.jpg".into(), a), ("b.jpg".into(), b)]);
+        let former = file_names(&[("a.jpg".into(), a), ("b.jpg".into(), a), ("b.jpg".into(), b)], &|_| None);
         let former: Vec<&str> = former.iter().map(|it| it.former_name.as_str()).collect();
         assert_eq!(former, ["a~aaaaaa.jpg", "b~aaaaaa.jpg", "b.jpg"]);
     }

@@ -19,6 +19,8 @@ pub struct LocalImage {
     /// The name that it was added with. Other images of the album may have the same one.
     pub file_name: String,
     pub hash: BlobHash,
+    /// Degrees by which the album shows it turned.
+    pub turn: u16,
 }
 
 /// Finds an image of an album by its name.
@@ -30,8 +32,15 @@ pub async fn find_local_image(
     progress_sender: &ProgressSender,
 ) -> Result<LocalImage> {
     let find_image = move |node: &mut Node| {
-        let view = image_named(node.album(album_label.as_deref())?, &name)?;
-        Ok::<_, Failure>(LocalImage { name: view.name, file_name: view.image.name, hash: view.image.hash })
+        let album = node.album(album_label.as_deref())?;
+        let view = image_named(album, &name)?;
+        let turn = album.turn(&view.image.hash);
+        Ok::<_, Failure>(LocalImage {
+            name: view.name,
+            file_name: view.image.name,
+            hash: view.image.hash,
+            turn,
+        })
     };
     let image = node.with(find_image).await??;
     crate::transfers::require(node, image.hash, &image.name, progress_sender).await?;

@@ -2,12 +2,12 @@
 
 use crate::images::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags, stack_remark};
 
 /// List the images with their day and average rating
 ///
 /// Oldest first. If two images have the same name, the second one shows as NAME~1a2b3c. At the prompt you see a page at
-/// a time: /more shows the next one.
+/// a time: /more shows the next one. On a terminal a photo with its RAW, its film and its versions is one line.
 ///
 /// --sort puts the best rating and the largest size first, names and members from A, dates from the oldest; images
 /// without a rating or without a date come last, also with --reverse. --name has to match the whole name: * stands for
@@ -25,12 +25,17 @@ pub struct GetImages {
     #[command(flatten)]
     #[serde(default)]
     pub select: SelectFlags,
+    /// The request has what these mean in `select`.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub stacks: StackFlags,
 }
 
 impl GetImages {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select.limit = self.select.limit.or(context.lines_per_page());
+        self.select.stacks = self.stacks.in_list(context);
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -45,6 +50,9 @@ pub struct Images {
     /// How many matching images were left out before the first one here.
     pub offset: u64,
     pub in_album: u64,
+    /// If stacks count as one: the number of images that the album then has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stacked: Option<u64>,
     /// Number of images on hold: their authors had no right to add them.
     #[serde(default)]
     pub held: u64,
@@ -57,7 +65,7 @@ impl Command for GetImages {
         let Reply::Images(page) = reply else { return None };
         let select = self.select.next_page(page.images.len(), page.total)?;
         let album = self.album.clone();
-        Some(Self { album, select })
+        Some(Self { album, select, ..*self })
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -70,6 +78,9 @@ impl Command for GetImages {
                 total: selected.total,
                 offset: selected.offset,
                 in_album: album.image_count() as u64,
+                stacked: self.select.stacks.then(|| {
+                    (album.image_count() - node::stacks::current(node, album).entries_beneath()) as u64
+                }),
                 held: album.held_images(),
             }))
         };
@@ -79,19 +90,31 @@ impl Command for GetImages {
 
 impl Show for Images {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let Self { offset, total, in_album, .. } = *self;
+        let Self { offset, total, .. } = *self;
+        let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
         let shown_count = self.images.len() as u64;
         let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
         let (note, next) = part.note_and_next();
-        Page { out: image_table(&self.images, paint), notes: note + &hold_note(self.held), next }
+        let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
+        let next = next.or_else(|| hides_files.then(|| "/getImages --no-stacks lists every file".to_owned()));
+        Page { out: image_table(&self.images, is_stacked, paint), notes: note + &hold_note(self.held), next }
     }
 }
 
-/// A table of images with their ratings.
-pub fn image_table<'a>(images: impl IntoIterator<Item = &'a ImageEntry>, paint: Paint) -> String {
+/// A table of images with their ratings. `is_stacked`: what lies beneath a top has no line of its own.
+pub fn image_table<'a>(
+    images: impl IntoIterator<Item = &'a ImageEntry>,
+    is_stacked: bool,
+    paint: Paint,
+) -> String {
     let row = |image: &ImageEntry| {
         let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
-        let remarks: Vec<String> = caption.chain(Some(remarks(image)).filter(|it| !it.is_empty())).collect();
+        let beneath = stack_remark(image).filter(|_| is_stacked);
+        let remarks: Vec<String> = beneath
+            .into_iter()
+            .chain(caption)
+            .chain(Some(remarks(image)).filter(|it| !it.is_empty()))
+            .collect();
         vec![
             left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
             left(rating_text(&image.rating)).paint(|t| paint.good(t)),

@@ -1,16 +1,21 @@
 //! `remove-image`: removes images from an album. It removes the entries that this device has; one that another member
 //! adds at the same moment stays.
 
-use crdt::ImageView;
+use crdt::story::GoneView;
+use crdt::{Found, ImageView};
+use node::stacks::{self, Reach, Stacks};
 
-use crate::image_choice::{ImageChoice, means_one_image};
+use crate::image_choice::{ImageChoice, means_one_image, removed_image_named, view_of_removed};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 /// Remove images from the album, for all members
 ///
 /// Choose them by names, patterns such as 'IMG*', and the flags of get-images: all of them go or none, and one /undo
 /// brings them back. An image that another member adds at the same moment stays.
+///
+/// A photo takes its RAW, its film and its versions along, as far as you may remove them. None of these takes the photo.
+/// With --json only the chosen files go, unless you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype remove-image sunset.jpg
@@ -23,14 +28,18 @@ pub struct Arguments {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
 }
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
+        let (stacks, which) =
+            (self.stacks.in_action(context), which.refuse_if_empty("/removeImage sunset.jpg")?);
         Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => RemoveImage { album, name: name.to_owned() }.into(),
-            None => RemoveImages { album, which: which.refuse_if_empty("/removeImage sunset.jpg")? }.into(),
+            Some(name) => RemoveImage { album, name: name.to_owned(), stacks }.into(),
+            None => RemoveImages { album, which: which.with_stacks(stacks) }.into(),
         }))
     }
 }
@@ -41,6 +50,9 @@ impl Arguments {
 pub struct RemoveImage {
     pub album: Option<String>,
     pub name: String,
+    /// Whether what lies beneath it in its stack goes too.
+    #[serde(default)]
+    pub stacks: bool,
 }
 
 /// The request for any other choice of images. The reply is always a list.
@@ -55,12 +67,21 @@ pub struct RemovedImage {
     pub album: String,
     pub name: String,
     pub hash: String,
+    /// The files of its stack that went with it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub with: Vec<RemovedEntry>,
+    /// As in [`RemovedImages`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RemovedImages {
     pub album: String,
     pub removed: Vec<RemovedEntry>,
+    /// Names of the files of their stacks that stay, because the user may not remove them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -72,16 +93,38 @@ pub struct RemovedEntry {
 impl Command for RemoveImage {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
-        let which = ImageChoice::from_names(vec![self.name]);
-        let (mut removal, _) = remove_images(node, self.album, which).await?;
-        Ok(match removal.removed.pop() {
-            Some(RemovedEntry { name, hash }) if is_single_name => {
-                Reply::Removed(RemovedImage { album: removal.album, name, hash })
+        let which = ImageChoice::from_names(vec![self.name.clone()]).with_stacks(self.stacks);
+        let removal = match remove_images(node, self.album.clone(), which).await {
+            Err(failure) if failure.code == Code::NotFound && self.stacks => {
+                node.with(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
+            }
+            result => result?.0,
+        };
+        Ok(match removal.removed.split_first() {
+            Some((RemovedEntry { name, hash }, with)) if is_single_name => {
+                let (name, hash, with) = (name.clone(), hash.clone(), with.to_vec());
+                Reply::Removed(RemovedImage { album: removal.album, name, hash, with, left: removal.left })
             }
             // The answer to a pattern is a list, also if it matches a single image.
-            last_entry => {
-                removal.removed.extend(last_entry);
-                Reply::RemovedMany(removal)
+            _ => Reply::RemovedMany(removal),
+        })
+    }
+}
+
+impl RemoveImage {
+    /// The removal in which this user took the file along with its top. A script that removes each file of a list in turn must
+    /// not fail at the second one of a stack.
+    fn earlier_removal(&self, node: &Node) -> Option<RemovedImages> {
+        let album = node.album(self.album.as_deref()).ok()?;
+        let gone = album.gone();
+        let Found::One(image) = removed_image_named(&gone, &self.name) else { return None };
+        let is_with_it = |other: &&GoneView| other.removal == image.removal;
+        let stacks = Stacks::among(gone.iter().filter(is_with_it).map(view_of_removed));
+        (Some(image.removed_by) == node.user() && stacks.is_beneath(&image.image.hash)).then(|| {
+            RemovedImages {
+                album: album.name().to_owned(),
+                removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.hex() }],
+                left: Vec::new(),
             }
         })
     }
@@ -102,17 +145,37 @@ pub(crate) async fn remove_images(
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
         rights::require_role(node, album, Role::Viewer)?;
-        let views = which.find(node, album)?;
+        let mut views = which.find_chosen(node, album)?;
         require_right_to_remove(node, album, &views)?;
+        let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
+        let (taken_along, left): (Vec<_>, Vec<_>) = find_beneath(node, album, &which.select, &views)
+            .into_iter()
+            .partition(|view| is_curator || Some(view.user) == node.user());
+        views.extend(taken_along);
         let ids = views.iter().map(|view| view.id).collect();
         let removed_entries =
             views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
-        let removal = RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect() };
+        let left = left.into_iter().map(|view| view.name).collect();
+        let removal =
+            RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect(), left };
         let edit = write_edit(node, album.id(), Vec::new(), ids)?;
         Ok::<_, Failure>((removal, edit))
     };
     let (removal, edit) = node.with(write_removal).await??;
     Ok((removal, stored_command(edit).await?))
+}
+
+/// What lies beneath the chosen images, if stacks count. A file that stays in the album under another name keeps its stack.
+fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[ImageView]) -> Vec<ImageView> {
+    if !select.stacks {
+        return Vec::new();
+    }
+    let ids: BTreeSet<_> = chosen.iter().map(|view| view.id).collect();
+    let mut files: BTreeSet<BlobHash> = chosen.iter().map(|view| view.image.hash).collect();
+    files.retain(|file| album.images_of_blob(file).iter().all(|view| ids.contains(&view.id)));
+    let others = stacks::current(node, album).others(files, select.limit_reach(Reach::Beneath));
+    let views = others.iter().flat_map(|file| album.images_of_blob(file));
+    views.filter(|view| !ids.contains(&view.id)).collect()
 }
 
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.
@@ -145,7 +208,16 @@ fn require_right_to_remove(node: &Node, album: &Album, views: &[ImageView]) -> R
 
 impl Show for RemovedImage {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        page_with_next(format!("removed {} from {}", clean(&self.name), clean(&self.album)), "/getImages")
+        let out = format!("removed {} from {}", clean(&self.name), clean(&self.album));
+        let names: Vec<String> = self.with.iter().map(|image| image.name.clone()).collect();
+        let page = match names.is_empty() {
+            true => page_with_next(out, "/getImages"),
+            false => page_with_next(
+                format!("{out}, and with it {}", human::list_names(&names, 5)),
+                "/undo brings them back; --no-stacks removes one file alone",
+            ),
+        };
+        Page { notes: left_note(&self.left), ..page }
     }
 }
 
@@ -155,6 +227,13 @@ impl Show for RemovedImages {
         let count = human::count(names.len() as u64, "image", "images");
         // `list_names` cleans the names.
         let out = format!("removed {count} from {}: {}", clean(&self.album), human::list_names(&names, 5));
-        page_with_next(out, "/undo brings them back, /getImages")
+        Page { notes: left_note(&self.left), ..page_with_next(out, "/undo brings them back, /getImages") }
+    }
+}
+
+fn left_note(names: &[String]) -> String {
+    match names {
+        [] => String::new(),
+        _ => format!("of other members, so not removed: {}\n", human::list_names(names, 5)),
     }
 }

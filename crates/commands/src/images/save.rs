@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use node::blobs::{discard_if_damaged, reporting_bytes};
+use node::stacks::{self, Reach};
 use store::BlobError;
 
 use crate::export::ExportReport;
@@ -12,12 +13,14 @@ use crate::images::file_names::file_name_of_one;
 use crate::images::files::{LocalImage, find_local_image, write_failure};
 use crate::images::writing::{FolderWriter, create_folder, images_to_write, write_images};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 /// Save images to a file or into a folder, byte for byte
 ///
 /// Choose several images by names, patterns such as 'IMG*', and the flags of get-images: they go into a folder. A
 /// folder that does not exist is made; for a single image end its path with a slash.
+///
+/// Into a folder a photo takes its RAW, its film and its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
 #[command(after_help = "Example:
@@ -35,11 +38,13 @@ pub struct Arguments {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
 }
 
 impl Arguments {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        let (album, force) = (context.album(), self.force);
+        let (album, force, stacks) = (context.album(), self.force, self.stacks.in_action(context));
         let typed_path = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
             // Only one word was typed. It is more likely an image than a path.
@@ -60,8 +65,8 @@ impl Arguments {
         let names = self.words.into_iter().map(to_image_name).collect::<Result<_>>()?;
         let which = ImageChoice { names, select: self.select };
         Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => Save { album, name: name.to_owned(), path, force }.into(),
-            None => SaveImages { album, which, dir: path, force }.into(),
+            Some(name) => Save { album, name: name.to_owned(), path, force, stacks }.into(),
+            None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force }.into(),
         }))
     }
 }
@@ -79,6 +84,9 @@ pub struct Save {
     /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
     pub path: PathBuf,
     pub force: bool,
+    /// Whether what lies beneath it in its stack is wanted too.
+    #[serde(default)]
+    pub stacks: bool,
 }
 
 /// The request for several images, which go into a folder.
@@ -96,22 +104,34 @@ pub struct SavedFile {
     pub name: String,
     pub path: String,
     pub size: u64,
+    /// Whether the album shows the image turned, and this file is not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_turn: bool,
+    /// Names of the files of its stack that were left out, because the path is that of one file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left: Vec<String>,
 }
 
 impl Command for Save {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        if !means_one_image(node, self.album.as_deref(), &self.name).await? {
-            // The name is a pattern, which may match several images.
-            let which = ImageChoice::from_names(vec![self.name]);
+        let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
+        let request = self.clone();
+        let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
+            true => StackOfOne::default(),
+            false => node.with(move |node| request.find_stack(node)).await??,
+        };
+        if is_pattern || (self.is_into_folder() && !left.is_empty()) {
+            let which = ImageChoice::from_names(vec![self.name]).with_stacks(self.stacks);
             let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
             return request.run(node, progress_sender).await;
         }
-        let LocalImage { name, file_name, hash } =
+        let is_into_folder = self.is_into_folder();
+        let LocalImage { name, file_name, hash, turn } =
             find_local_image(node, self.album, self.name, progress_sender).await?;
         let mut path = self.path;
-        if ends_with_slash(&path) || path.is_dir() {
+        if is_into_folder {
             create_folder(&path)?;
-            path.push(file_name_of_one(&name, &file_name));
+            path.push(name_in_pair.unwrap_or_else(|| file_name_of_one(&name, &file_name)));
         }
         let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {name}"));
         let target_path = path.clone();
@@ -124,7 +144,34 @@ impl Command for Save {
             name,
             path: path.display().to_string(),
             size: written_bytes.map_err(|error| write_failure(&error))?,
+            lacks_turn: turn != 0,
+            left,
         }))
+    }
+}
+
+/// What its stack means for a single image that is saved.
+#[derive(Default)]
+struct StackOfOne {
+    /// Names of the files that go with it.
+    beneath: Vec<String>,
+    /// For a file of a pair, its name with the stem that both have.
+    name_in_pair: Option<String>,
+}
+
+impl Save {
+    fn is_into_folder(&self) -> bool {
+        ends_with_slash(&self.path) || self.path.is_dir()
+    }
+
+    fn find_stack(&self, node: &Node) -> Result<StackOfOne> {
+        let album = node.album(self.album.as_deref())?;
+        let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
+        let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
+        let beneath = beneath.filter(|_| self.stacks).map(|view| view.name).collect();
+        let in_pair =
+            stacks.photo_of_pair(&view.image.hash).and_then(|_| images_to_write(album, vec![view]).pop());
+        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name) })
     }
 }
 
@@ -133,7 +180,7 @@ impl Command for SaveImages {
         let (album_label, which) = (self.album, self.which);
         let find_images = move |node: &mut Node| {
             let album = node.album(album_label.as_deref())?;
-            let chosen = which.find(node, album)?;
+            let chosen = which.find_stacked(node, album, Reach::Beneath)?;
             Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, chosen)))
         };
         let (album, images) = node.with(find_images).await??;
@@ -146,6 +193,21 @@ impl Command for SaveImages {
 impl Show for SavedFile {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (name, path) = (clean(&self.name), clean(&self.path));
-        format!("saved {name} as {path} ({})\n", human::bytes(self.size)).into()
+        let mut notes = turned_note(self.lacks_turn.into());
+        if !self.left.is_empty() {
+            notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
+        }
+        Page { out: format!("saved {name} as {path} ({})\n", human::bytes(self.size)), notes, next: None }
+    }
+}
+
+/// A note that the files of so many turned images are not turned; empty if there are none.
+pub fn turned_note(count: u64) -> String {
+    match count {
+        0 => String::new(),
+        _ => format!(
+            "the album shows {} turned; files are written as they were added\n",
+            human::count(count, "image", "images")
+        ),
     }
 }

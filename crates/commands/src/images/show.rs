@@ -1,10 +1,13 @@
 //! `show`: draws an image in the terminal. The node only tells where the image's file is; the process of the shell or the
 //! prompt draws it. `preview`, `compare` and the gallery ask for files in the same way.
 
+use std::borrow::Cow;
+use std::ops::ControlFlow;
+
 use crdt::ImageView;
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
-use filters::{Recipe, RecipeError};
+use filters::{Raster, Recipe, RecipeError};
 use node::blobs::discard_if_damaged;
 
 use crate::api::PictureOf;
@@ -88,6 +91,9 @@ pub struct PictureFile {
     pub path: String,
     /// Whether the file is the preview, with at most 512 pixels a side, and not the image itself.
     pub preview: bool,
+    /// Degrees by which it is to be shown turned, clockwise. The file, `width` and `height` are not turned.
+    #[serde(default)]
+    pub turn: u16,
 }
 
 impl Command for Picture {
@@ -109,9 +115,11 @@ impl Command for Picture {
                 }
                 None => None,
             };
-            Ok::<_, Failure>((album.name().to_owned(), view, second_image))
+            let turn_of = |view: &ImageView| album.turn(&view.image.hash);
+            let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
+            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns))
         };
-        let (album, view, second_image) = node.with(find_images).await??;
+        let (album, view, second_image, (turn, second_turn)) = node.with(find_images).await??;
         for view in std::iter::once(&view).chain(&second_image) {
             let preview =
                 view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));
@@ -121,9 +129,9 @@ impl Command for Picture {
                 false => _ = transfers::download(node, vec![blob], &view.name, progress_sender).await?,
             }
         }
-        let image = picture_file(node, &view, file_choice).await?;
+        let image = picture_file(node, &view, turn, file_choice).await?;
         let source = match second_image {
-            Some(second_image) => Some(picture_file(node, &second_image, file_choice).await?),
+            Some(second_image) => Some(picture_file(node, &second_image, second_turn, file_choice).await?),
             None => None,
         };
         let mut files = std::iter::once(&image).chain(&source);
@@ -159,7 +167,12 @@ pub struct FileChoice {
 }
 
 /// Finds the wanted file of an image, or if that is not here the other one: the preview, or the image itself.
-pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -> Result<PictureFile> {
+pub async fn picture_file(
+    node: &Handle,
+    view: &ImageView,
+    turn: u16,
+    choice: FileChoice,
+) -> Result<PictureFile> {
     let preview = view.image.preview.as_ref().map(|preview| (preview.hash, true));
     let mut files: Vec<_> = preview.into_iter().chain([(view.image.hash, false)]).collect();
     if choice.whole {
@@ -181,10 +194,20 @@ pub async fn picture_file(node: &Handle, view: &ImageView, choice: FileChoice) -
                 recipe: view.image.version.as_ref().map(|version| version.recipe.clone()),
                 path: path.display().to_string(),
                 preview: is_preview,
+                turn,
             });
         }
     }
     Err(not_downloaded(&view.name))
+}
+
+/// A picture turned clockwise by 0, 90, 180 or 270 degrees.
+pub fn turned(raster: &Raster, degrees: u16) -> Result<Cow<'_, Raster>> {
+    if degrees == 0 {
+        return Ok(Cow::Borrowed(raster));
+    }
+    let recipe: Recipe = format!("rotate:{degrees}").parse().map_err(|error: RecipeError| error.failure())?;
+    recipe.apply(raster, &mut |_| ControlFlow::Continue(())).map(Cow::Owned).map_err(|error| error.failure())
 }
 
 fn not_downloaded(name: &str) -> Failure {
@@ -212,6 +235,7 @@ impl ShownImage {
     pub fn caption(&self) -> String {
         let mut text = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         if let (Some(width), Some(height)) = (self.image.width, self.image.height) {
+            let (width, height) = if self.image.turn % 180 == 90 { (height, width) } else { (width, height) };
             text.push_str(&format!("  {width}×{height}"));
         }
         if let Some(recipe) = &self.image.recipe {

@@ -1,11 +1,12 @@
 //! `caption`: gives images a caption, or clears it.
 
 use crdt::note::Field;
+use node::stacks::Reach;
 
 use super::writing::{checked_words, images_and_text, write_notes};
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Give images a caption
 ///
@@ -28,12 +29,15 @@ pub struct Caption {
     pub clear: bool,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl Command for Caption {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, words, clear, select } = self;
+        let Self { album, words, clear, select, stacks } = self;
         write_notes(node, album, Field::Caption, move |node, album, plan| {
+            let stacked = stacks.apply(SelectFlags::default());
             let (views, caption) = if clear {
                 let which =
                     ImageChoice { names: words, select }.refuse_if_empty("/caption sunset.jpg --clear")?;
@@ -45,6 +49,8 @@ impl Command for Caption {
                 let caption = checked_words("caption", &text);
                 (views, Some(if text.trim().is_empty() { caption.map_err(with_hint)? } else { caption? }))
             };
+            // A version may show something else, and keeps its own caption.
+            let views = stacked.add_stacked(node, album, views, Reach::PairBeneath);
             views.iter().for_each(|view| plan.set(album, view, caption.clone()));
             Ok(())
         })

@@ -3,7 +3,7 @@
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
-use node::view::describe;
+use node::stacks::Part;
 use terminal::clean::clean_uncut;
 
 use super::comments::comment_lines;
@@ -59,8 +59,7 @@ impl Command for Info {
         let read_details = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
-            let mut details = details_of(node, album, &view);
-            describe(node, album, &mut details.image);
+            let details = details_of(node, album, &view);
             let added = match album.fact(&view.id).map(|element| element.fact) {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
@@ -120,7 +119,7 @@ impl Exposure {
 
 impl Show for ImageInfo {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let ImageDetails { album, image, versions, ratings, .. } = &self.details;
+        let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
         if image.taken != self.taken_by_file {
@@ -138,7 +137,16 @@ impl Show for ImageInfo {
         let stars =
             (!votes.is_empty()).then(|| format!("{}: {}", rating_text(&image.rating), votes.join(", ")));
         let version = |it: &ImageEntry| format!("{} ({})", it.name, it.recipe.as_deref().unwrap_or_default());
-        let fields: [(&str, Vec<String>); 11] = [
+        let other = |it: &ImageEntry| {
+            let part = match it.stack.as_ref().map(|place| place.part) {
+                Some(Part::Top) => "the photo",
+                Some(Part::Raw) => "RAW",
+                Some(Part::Film) => "film",
+                _ => "version",
+            };
+            format!("{} ({part}, {})", it.name, human::bytes(it.size))
+        };
+        let fields: [(&str, Vec<String>); 12] = [
             (
                 "caption",
                 image.caption.iter().flatten().flat_map(|it| it.lines()).map(str::to_owned).collect(),
@@ -154,6 +162,7 @@ impl Show for ImageInfo {
                 vec![format!("{} by {}{as_name}", terminal::time::date_and_time(&image.added), image.author)],
             ),
             ("stars", stars.into_iter().collect()),
+            ("stack", others.iter().map(other).collect()),
             ("versions", versions.iter().map(version).collect()),
             ("blake3", vec![image.hash.clone()]),
         ];

@@ -2,17 +2,18 @@
 
 use crdt::note::Field;
 use crdt::{Found, ImageView};
+use node::stacks::Reach;
 
 use super::writing::write_notes;
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Rename images
 ///
 /// An image keeps its ending, its author, its stars and its words. Several images get numbers, in the order of their
 /// dates: rome makes rome-1.jpg, rome-2.jpg; or put # where the number belongs, as in 2024-###. Members with an older
-/// calotype go on seeing the old name.
+/// calotype go on seeing the old name. A photo and its RAW or film are renamed together, and get one number.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype rename-image [OPTIONS] <NAME>... <NEW>")]
 #[command(after_help = "Example:
@@ -25,6 +26,8 @@ pub struct Arguments {
     pub words: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl Arguments {
@@ -34,7 +37,7 @@ impl Arguments {
             let hint = "the new name comes last: /renameImage IMG_0042.jpg sunset";
             return Err(Failure::new(Code::Usage, "an image and its new name are needed", hint));
         }
-        let which = ImageChoice { names: self.words, select: self.select };
+        let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) };
         Ok(DoorTask::Ask(RenameImage { album: context.album(), which, new_name }.into()))
     }
 }
@@ -51,15 +54,16 @@ impl Command for RenameImage {
         let Self { album, which, new_name } = self;
         let typed = check::image_name(&new_name)?;
         write_notes(node, album, Field::Name, move |node, album, plan| {
-            let mut views = which.find(node, album)?;
+            let mut views = which.find_chosen(node, album)?;
             if which.select.sort.is_none() {
                 views.sort_by_cached_key(|view| (view.image.taken.is_none(), view.image.taken.clone()));
             }
+            let (numbers, views) = number_pairs(node, album, &which.select, views);
+            let count = numbers.iter().copied().max().unwrap_or(0);
             let renamed: BTreeSet<_> = views.iter().map(|view| view.id).collect();
             let (stem, ending) = split_typed(&typed, &views);
-            for (index, view) in views.iter().enumerate() {
-                let stem =
-                    if views.len() == 1 { stem.to_owned() } else { numbered(stem, index + 1, views.len()) };
+            for (number, view) in numbers.into_iter().zip(&views) {
+                let stem = if count == 1 { stem.to_owned() } else { numbered(stem, number, count) };
                 let own_ending = ending_of(&view.image.name);
                 let ending =
                     Some(ending).filter(|typed| is_same_ending(typed, own_ending)).unwrap_or(own_ending);
@@ -86,6 +90,35 @@ impl Command for RenameImage {
         })
         .await
     }
+}
+
+/// Numbers the images from 1. If stacks count, the other files of their pairs are added, each with the number of its pair.
+fn number_pairs(
+    node: &Node,
+    album: &Album,
+    select: &SelectFlags,
+    chosen: Vec<ImageView>,
+) -> (Vec<usize>, Vec<ImageView>) {
+    let stacks = select.stacks_that_count(node, album);
+    // The album may have a file of the pair under another name too, which is not meant.
+    let pair_of = |view: &ImageView| {
+        let stem = view.image.name.rsplit_once('.')?.0;
+        Some((stacks.photo_of_pair(&view.image.hash)?, stem.to_owned()))
+    };
+    let (chosen_count, mut count, mut numbers_of_pairs) = (chosen.len(), 0, BTreeMap::new());
+    let numbered =
+        stacks.extend(album, chosen, Reach::Pair).into_iter().enumerate().filter_map(|(index, view)| {
+            let pair = pair_of(&view);
+            if let Some(number) = pair.as_ref().and_then(|pair| numbers_of_pairs.get(pair)) {
+                return Some((*number, view));
+            }
+            (index < chosen_count).then(|| {
+                count += 1;
+                numbers_of_pairs.extend(pair.map(|pair| (pair, count)));
+                (count, view)
+            })
+        });
+    numbered.unzip()
 }
 
 /// The ending of a file's name, with its dot; empty if it has none.

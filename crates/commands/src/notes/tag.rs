@@ -1,11 +1,12 @@
 //! `tag`: puts a tag on images.
 
 use crdt::note::{Field, YES, is_same_tag};
+use node::stacks::Reach;
 
 use super::writing::{checked_tag, write_notes};
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Put a tag on images
 ///
@@ -26,18 +27,20 @@ pub struct Tag {
     pub names: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl Command for Tag {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let typed = checked_tag(&self.word)?;
-        let which = ImageChoice { names: self.names, select: self.select }
+        let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("/tag beach sunset.jpg")?;
         write_notes(node, self.album, Field::Tag, move |node, album, plan| {
             // The album keeps one spelling.
             let mut known = album.glances().flat_map(|image| album.tags(&image.file));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
-            for view in which.find(node, album)? {
+            for view in which.find_stacked(node, album, Reach::Beneath)? {
                 // Also an image that has the tag gets it again, so that it stays if somebody takes it off meanwhile.
                 plan.write(&view, tag, Some(YES.to_owned()));
             }

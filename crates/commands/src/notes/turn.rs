@@ -1,11 +1,12 @@
 //! `turn`: has images shown turned.
 
 use crdt::note::Field;
+use node::stacks::Reach;
 
 use super::writing::write_notes;
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Turn images, without changing their files
 ///
@@ -24,6 +25,8 @@ pub struct Arguments {
     pub words: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl Arguments {
@@ -38,8 +41,8 @@ impl Arguments {
                 return Err(Failure::new(Code::Usage, message, "the turn comes last: /turn sunset.jpg 90"));
             }
         };
-        let which =
-            ImageChoice { names: self.words, select: self.select }.refuse_if_empty("/turn sunset.jpg 90")?;
+        let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
+            .refuse_if_empty("/turn sunset.jpg 90")?;
         Ok(DoorTask::Ask(Turn { album: context.album(), which, quarters }.into()))
     }
 }
@@ -56,7 +59,7 @@ impl Command for Turn {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, which, quarters } = self;
         write_notes(node, album, Field::Turn, move |node, album, plan| {
-            for view in which.find(node, album)? {
+            for view in which.find_stacked(node, album, Reach::Beneath)? {
                 let degrees = (album.turn(&view.image.hash) + u16::from(quarters) * 90) % 360;
                 plan.set(album, &view, (degrees > 0).then(|| degrees.to_string()));
             }

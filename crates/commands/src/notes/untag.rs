@@ -1,12 +1,13 @@
 //! `untag`: takes a tag off images.
 
 use crdt::note::{Field, is_same_tag};
+use node::stacks::Reach;
 
 use super::tags::count_tags;
 use super::writing::{checked_tag, write_notes};
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{NoStacksFlag, SelectFlags};
 
 /// Take a tag off images
 ///
@@ -26,12 +27,14 @@ pub struct Untag {
     pub names: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl Command for Untag {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let typed = checked_tag(&self.word)?;
-        let which = ImageChoice { names: self.names, select: self.select }
+        let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("/untag beach sunset.jpg")?;
         write_notes(node, self.album, Field::Tag, move |node, album, plan| {
             let known: Vec<String> = count_tags(album).into_iter().map(|tag| tag.tag).collect();
@@ -43,7 +46,7 @@ impl Command for Untag {
                     did_you_mean(&typed, &known, "/tags lists them"),
                 ));
             }
-            for view in which.find(node, album)? {
+            for view in which.find_stacked(node, album, Reach::Beneath)? {
                 let mut spellings =
                     album.tags(&view.image.hash).filter(|tag| is_same_tag(tag, &typed)).peekable();
                 if spellings.peek().is_none() {

@@ -4,12 +4,13 @@
 use crdt::purge::{PurgePlan, PurgedEntry};
 use crdt::{Found, ImageView};
 use engine::purge::{Progress, draft, plans_for_trash};
+use node::stacks::{Reach, Stacks};
 
 use super::period;
 use super::purges::{DeviceState, device_rows, device_states};
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::select::{SelectFlags, StackFlags};
 
 /// How long the reply waits for the members' devices to confirm.
 const CONFIRM_WAIT: Duration = Duration::from_secs(2);
@@ -21,6 +22,8 @@ const CONFIRM_INTERVAL: Duration = Duration::from_millis(100);
 /// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can
 /// call it back with /restore. You can purge what you first added; curators and the owner can purge all. Asks whether
 /// you are sure.
+///
+/// A photo takes its RAW or film along; with --yes only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype purge 'IMG_00*' --by bob --yes
@@ -32,11 +35,15 @@ pub struct Arguments {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: StackFlags,
 }
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let which = ImageChoice { names: self.names, select: self.select };
+        // A file that was not named is deleted for good only if somebody has seen it listed, or has asked for it.
+        let stacks = self.stacks.or(!context.flags.yes);
+        let which = ImageChoice { names: self.names, select: self.select }.with_stacks(stacks);
         Purge::task(Some(which.refuse_if_empty("/purge sunset.jpg")?), context)
     }
 }
@@ -211,8 +218,15 @@ fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) ->
         }
         (view, _) => view,
     };
-    let views: Vec<ImageView> =
-        which.refuse_if_empty("/purge sunset.jpg")?.find_among(node, album, list_all, find_one)?;
+    let (takes_pairs, which) =
+        (which.select.stacks, which.with_stacks(false).refuse_if_empty("/purge sunset.jpg")?);
+    let mut views: Vec<ImageView> = which.find_among(node, album, list_all, find_one)?;
+    if takes_pairs {
+        let all: Vec<ImageView> = list_all();
+        let others = Stacks::among(&all).others(views.iter().map(|view| view.image.hash), Reach::PairBeneath);
+        let others: BTreeSet<BlobHash> = others.into_iter().collect();
+        views.extend(all.into_iter().filter(|view| others.contains(&view.image.hash)));
+    }
     let plans = album.plan_purges(user, &views.iter().map(|view| view.image.hash).collect());
     let refused: Vec<&PurgePlan> = plans.iter().filter(|plan| !plan.is_allowed).collect();
     let Some(plan) = refused.first() else { return Ok(plans) };

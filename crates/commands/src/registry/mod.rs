@@ -102,7 +102,7 @@ commands! {
 
     // Dates, words and order.
     info: in_album Info asks Info answers Info(Box<ImageInfo>);
-    timeline: in_album Timeline asks Timeline answers Timeline(ImageCounts);
+    timeline: typed Timeline(Timeline) asks Timeline answers Timeline(ImageCounts);
     set_date: in_album SetDate changes SetDate;
     caption: in_album Caption changes Caption;
     tag: in_album Tag changes Tag;

@@ -168,6 +168,7 @@ fn long_texts_of_others_stay_short_in_tables() {
     let reply = Reply::Images(crate::api::Images {
         album: "trip".into(),
         images: vec![entry],
+        stacked: None,
         total: 1,
         offset: 0,
         in_album: 1,

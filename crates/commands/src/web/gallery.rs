@@ -3,17 +3,21 @@
 //! that change something are in `gallery_acts/mod.rs`. A version is an image that a recipe of filters made of another one.
 
 use crdt::ImageView;
+use crdt::note::Field;
+use node::stacks::{self, Reach};
+use node::view::describe;
 
 use crate::editing::versions::read_recipe;
 use crate::get_images::image_table;
 use crate::image_choice::view_of_removed;
 use crate::prelude::*;
+use crate::select::placed_entries;
 use crate::show::{FileChoice, ShownImage, picture_file};
 use crate::when;
 
 pub use crate::images::writing::archive_time;
 
-/// Largest number of versions that an image's details list.
+/// Largest number of versions that an image's details list, and of other files of its stack.
 const VERSIONS_MAX: usize = 100;
 /// The longest time that a phone's page may last: a week.
 const PHONE_PAGE_LIFETIME_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -93,6 +97,15 @@ pub struct ImageDetails {
     /// The versions made from it, the oldest first; at most a hundred.
     pub versions: Vec<ImageEntry>,
     pub ratings: Vec<UserRating>,
+    /// The rest of its stack, without `source` and `versions`.
+    #[serde(default)]
+    pub others: Vec<ImageEntry>,
+    /// All names under which the album has this file.
+    #[serde(default)]
+    pub names: Vec<String>,
+    /// Whether a member has set when it was taken.
+    #[serde(default)]
+    pub is_date_mended: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -143,7 +156,13 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
     let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
     let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
     let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
-    let mut versions: Vec<ImageView> = album.images().filter(is_version_of_this).collect();
+    let stack = stacks::current(node, album).extend(album, vec![view.clone()], Reach::Whole);
+    let (mut versions, mut others): (Vec<_>, Vec<_>) =
+        stack.into_iter().skip(1).partition(is_version_of_this);
+    others.retain(|other| Some(other.image.hash) != source_of(view));
+    others.truncate(VERSIONS_MAX);
+    let mut image = placed_entries(node, album, vec![view.clone()]).swap_remove(0);
+    describe(node, album, &mut image);
     // The oldest first: by Lamport time, and then by id, so that every device has the same order.
     versions.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
     versions.truncate(VERSIONS_MAX);
@@ -153,10 +172,13 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
     ratings.sort_by(|a, b| a.user.cmp(&b.user));
     ImageDetails {
         album: album.name().to_owned(),
-        image: entry_of(view),
+        image,
         source: source.as_ref().map(entry_of),
         versions: versions.iter().map(entry_of).collect(),
         ratings,
+        others: placed_entries(node, album, others),
+        names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),
+        is_date_mended: album.noted(&view.image.hash, Field::Taken).is_some(),
     }
 }
 
@@ -173,9 +195,9 @@ impl Command for PictureOf {
                 let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
-            Ok::<_, Failure>((album.name().to_owned(), view))
+            Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view))
         };
-        let (album, view) = node.with(find_image).await??;
+        let (album, turn, view) = node.with(find_image).await??;
         let blob = view.image.hash;
         let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
         if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {
@@ -184,7 +206,7 @@ impl Command for PictureOf {
         let file_choice = FileChoice { whole: self.whole, copy: false };
         Ok(Reply::Shown(ShownImage {
             album,
-            image: picture_file(node, &view, file_choice).await?,
+            image: picture_file(node, &view, turn, file_choice).await?,
             source: None,
             recipe,
         }))
@@ -203,7 +225,7 @@ fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
 impl Show for ImageDetails {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let images = self.source.iter().chain([&self.image]).chain(&self.versions);
-        let mut out = image_table(images, paint);
+        let mut out = image_table(images, false, paint);
         for rating in &self.ratings {
             out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
         }

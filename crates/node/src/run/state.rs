@@ -35,6 +35,7 @@ use crate::purge::Purging;
 use crate::refused::Refusals;
 use crate::returning::AlbumSources;
 use crate::small_blobs::SmallBlobs;
+use crate::stacks::LastStacks;
 use crate::stage::Stages;
 use crate::swarm::Swarm;
 use crate::together::{HelperService, KnownHelpers, StageResults};
@@ -109,6 +110,7 @@ pub struct Node {
     pub checkpoints: Checkpoints,
     /// For each album the *stage*, where members choose a filter together by vote.
     pub stages: Stages,
+    pub(crate) last_stacks: LastStacks,
     /// The results of stages, which members who share work make together.
     pub stage_results: StageResults,
     /// The devices that make parts of images for this one.
@@ -217,6 +219,7 @@ impl Node {
             purging: Purging::default(),
             checkpoints: Checkpoints::default(),
             stages: Stages::default(),
+            last_stacks: LastStacks::default(),
             stage_results: StageResults::default(),
             known_helpers: KnownHelpers::default(),
             helper_service: Arc::default(),

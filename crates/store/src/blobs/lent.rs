@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 use std::time::{Duration, SystemTime};
@@ -34,6 +34,15 @@ impl Blobs {
     /// Makes a verified copy of a blob for another program, and returns the copy's path. The copy is read-only and
     /// called `name`. It is removed a day after it was last asked for, unless somebody changed it.
     pub fn lend(&self, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
+        self.lend_file(hash, name, None)
+    }
+
+    /// As [`Blobs::lend`], for a file that was made of the blob. [`Blobs::remove_copies`] counts it as a copy of that blob.
+    pub fn lend_made(&self, hash: &Hash, name: &str, bytes: &[u8]) -> Result<PathBuf, BlobError> {
+        self.lend_file(hash, name, Some(bytes))
+    }
+
+    fn lend_file(&self, hash: &Hash, name: &str, made: Option<&[u8]>) -> Result<PathBuf, BlobError> {
         // Only one call at a time works in the folder.
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         let paths = &self.paths;
@@ -41,9 +50,9 @@ impl Blobs {
             return Err(BlobError::Io { path: name.into(), source: io::ErrorKind::InvalidFilename.into() });
         }
         remove_unused_copies(paths, COPY_LIFETIME);
-        match find_or_make_copy(self, hash, name) {
+        match find_or_make_copy(self, hash, name, made) {
             Err(BlobError::DiskFull { .. }) if remove_unused_copies(paths, OPENING_TIME) > 0 => {
-                find_or_make_copy(self, hash, name)
+                find_or_make_copy(self, hash, name, made)
             }
             copied => copied,
         }
@@ -108,9 +117,15 @@ fn copy_key(hash: &Hash, name: &str) -> String {
 }
 
 /// Finds an unchanged copy or makes one.
-fn find_or_make_copy(blobs: &Blobs, hash: &Hash, name: &str) -> Result<PathBuf, BlobError> {
+fn find_or_make_copy(
+    blobs: &Blobs,
+    hash: &Hash,
+    name: &str,
+    made: Option<&[u8]>,
+) -> Result<PathBuf, BlobError> {
     let paths = &blobs.paths;
     let key = copy_key(hash, name);
+    let content_hash = made.map_or(*hash, |bytes| *blake3::hash(bytes).as_bytes());
     let mut number = 1;
     loop {
         let folder = match number {
@@ -120,12 +135,15 @@ fn find_or_make_copy(blobs: &Blobs, hash: &Hash, name: &str) -> Result<PathBuf, 
         let file = folder.join(name);
         let write_failed = write_error(&file, paths.size(hash).unwrap_or(0));
         if folder.symlink_metadata().is_err() {
-            make_copy(blobs, hash, &folder, name)?;
+            match made {
+                Some(bytes) => write_copy(paths, bytes, &folder, name).map_err(&write_failed)?,
+                None => make_copy(blobs, hash, &folder, name)?,
+            }
         } else if unchanged_copy(&folder).as_ref() != Some(&file) {
             // Somebody has changed this copy. The next folder is tried.
             number += 1;
             continue;
-        } else if let Err(error) = blobs.read_copy_in_pieces(&file, hash, &mut |_| Ok(())) {
+        } else if let Err(error) = blobs.read_copy_in_pieces(&file, &content_hash, &mut |_| Ok(())) {
             if error.is_stop() {
                 return Err(error);
             }
@@ -155,6 +173,14 @@ fn make_copy(blobs: &Blobs, hash: &Hash, folder: &Path, name: &str) -> Result<()
     blobs.copy_file(&from, &mut to, &folder.join(name), size)?;
     blobs.read_copy_in_pieces(&file, hash, &mut |_| Ok(()))?;
     fs::rename(temp_folder.path(), folder).map_err(&write_failed)
+}
+
+/// Makes a folder with a file of these bytes, whole or not at all.
+fn write_copy(paths: &BlobPaths, bytes: &[u8], folder: &Path, name: &str) -> io::Result<()> {
+    private_dir(&paths.opened())?;
+    let temp_folder = platform::private::temp_folder(&paths.tmp())?;
+    platform::private::create_read_only(&temp_folder.path().join(name))?.write_all(bytes)?;
+    fs::rename(temp_folder.path(), folder)
 }
 
 /// Sets the times that mark a copy as unchanged and handed out now.

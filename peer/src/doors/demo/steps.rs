@@ -143,7 +143,8 @@ pub async fn filter_image(world: &mut World, report: &mut Report) -> Result<()> 
     );
     report.check(received.recipe.as_deref() == Some("sepia"), "its recipe is sepia, in its signed entry");
     let path = world.picture_path("saved-version");
-    let save = Save { album: None, name: received.name.clone(), path: path.clone(), force: false };
+    let save =
+        Save { album: None, name: received.name.clone(), path: path.clone(), force: false, stacks: false };
     alice.ask(save).await?;
     let saved = std::fs::read(&path).unwrap_or_default();
     let has_same_hash = blake3::hash(&saved).to_hex().as_str() == version.hash;

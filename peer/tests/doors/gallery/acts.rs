@@ -12,7 +12,7 @@ const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The largest file that an import takes.
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 
-const JSON: &str = "Content-Type: application/json";
+pub(super) const JSON: &str = "Content-Type: application/json";
 const BYTES: &str = "Content-Type: application/octet-stream";
 
 impl Browser<'_> {
@@ -32,14 +32,14 @@ impl Browser<'_> {
     }
 
     /// As the page itself sends it.
-    fn post(&self, path: &str, kind: &str, body: &[u8]) -> Answer {
+    pub(super) fn post(&self, path: &str, kind: &str, body: &[u8]) -> Answer {
         let word = format!("Calotype-Word: {}", self.me()["word"].as_str().unwrap());
         let origin = format!("Origin: http://{}", self.gallery.host);
         self.send(path, &[&self.cookie, &word, &origin, "Sec-Fetch-Site: same-origin", kind], body)
     }
 
     /// The last line of what the page is answered.
-    fn act(&self, wish: &Value) -> Value {
+    pub(super) fn act(&self, wish: &Value) -> Value {
         let answer = self.post("api/act", JSON, wish.to_string().as_bytes());
         serde_json::from_str(answer.text().lines().last().unwrap()).unwrap()
     }
@@ -56,7 +56,7 @@ impl Browser<'_> {
 }
 
 /// The images of that name, as the page names them.
-fn these(home: &Home<'_>, names: &[&str]) -> Vec<Value> {
+pub(super) fn these(home: &Home<'_>, names: &[&str]) -> Vec<Value> {
     let all = home.json(&["get-images", "--album", "trip"]);
     let all = all["images"].as_array().unwrap();
     let one = |name: &&str| {
@@ -66,7 +66,7 @@ fn these(home: &Home<'_>, names: &[&str]) -> Vec<Value> {
     names.iter().map(one).collect()
 }
 
-fn alone(world: &World) -> Home<'_> {
+pub(super) fn alone(world: &World) -> Home<'_> {
     let alice = world.home("alice");
     alice.ok(&["register", "alice", "--password-file", "pw"]);
     alice.ok(&["create-album", "trip"]);

@@ -11,6 +11,7 @@ use serde_json::Value;
 mod acts;
 mod moving;
 mod phone;
+mod stacks;
 
 /// As in `crates/web/src/limits.rs`.
 const CONNECTIONS_MAX: usize = 64;

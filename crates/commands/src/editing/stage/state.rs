@@ -17,6 +17,9 @@ pub struct StageState {
     /// Name of the image on the stage; `null`: none is open.
     pub image: Option<String>,
     pub hash: Option<String>,
+    /// Whether the album shows it turned. The rows of `made` are those of its file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_turned: bool,
     /// Grows with each election of a coordinator.
     pub term: u64,
     /// The device that puts all events in their order.
@@ -117,6 +120,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
         album,
         image: Some(show.name.clone()),
         hash: Some(show.image.hex()),
+        is_turned: album_here(node, id)?.turn(&show.image) != 0,
         term,
         coordinator,
         performer: show.performer.as_ref().map(name_of),

@@ -4,11 +4,13 @@
 //! An `ImageView` is one entry of the album: an image, with its id and who added it.
 
 use std::cmp::Reverse;
+use std::collections::HashSet;
 
 use crdt::fact::Image;
 use crdt::note::is_same_tag;
 use crdt::{Glance, ImageView, RatingView};
 use node::pattern::Pattern;
+use node::stacks::Stacks;
 
 use super::{FilterChoice, SelectFlags, Sort};
 use crate::prelude::*;
@@ -25,7 +27,7 @@ pub struct SelectedImages {
 impl SelectedImages {
     /// Turns the views into entries of a reply, and leaves none.
     pub fn take_entries(&mut self, node: &Node, album: &Album) -> Vec<ImageEntry> {
-        node.image_entries(album, std::mem::take(&mut self.views))
+        super::placed_entries(node, album, std::mem::take(&mut self.views))
     }
 }
 
@@ -33,25 +35,48 @@ impl SelectFlags {
     /// Finds the images of an album that these flags select.
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
-        let SelectFlags { reverse, limit, offset, .. } = *self;
+        let SelectFlags { reverse, limit, offset, stacks, .. } = *self;
+        let (taken, tags) = (self.taken.clone(), self.tags.clone());
+        let asks_only_glances =
+            *self == (Self { reverse, limit, offset, stacks, taken, tags, ..Self::default() });
+        if stacks && asks_only_glances {
+            let stacks = node::stacks::current(node, album);
+            if stacks.entries_beneath() > 0 {
+                return Ok(self.page_of_stacks(album, &stacks));
+            }
+        }
         // If the flags only ask for a page of all images, the album finds it without looking at the other images.
         if let Some(limit) = limit
-            && *self == (Self { reverse, limit: Some(limit), offset, ..Self::default() })
+            && asks_only_glances
+            && !self.asks_date_or_tags()
         {
             let views = album.images_page(reverse, offset, limit);
             return Ok(SelectedImages { views, total: album.image_count() as u64, offset: offset as u64 });
         }
         // So it does for dates and tags.
-        let (taken, tags) = (self.taken.clone(), self.tags.clone());
-        if self.asks_date_or_tags()
-            && *self == (Self { reverse, limit, offset, taken, tags, ..Self::default() })
-        {
+        if asks_only_glances && self.asks_date_or_tags() {
             let is_wanted =
                 |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
             let (views, total) = album.images_where(&is_wanted, reverse, offset, limit.unwrap_or(usize::MAX));
             return Ok(SelectedImages { views, total: total as u64, offset: offset as u64 });
         }
         self.select_from(node, album, self.possible_images(album))
+    }
+
+    /// The page of the images with the date and the tags, without those whose top has them too.
+    fn page_of_stacks(&self, album: &Album, stacks: &Stacks) -> SelectedImages {
+        let matching: Option<HashSet<BlobHash>> = self.asks_date_or_tags().then(|| {
+            let glances =
+                album.glances().filter(|it| self.has_date_and_tags(album, &it.file, it.taken.as_deref()));
+            glances.map(|image| image.file).collect()
+        });
+        let matches = |file: &BlobHash| matching.as_ref().is_none_or(|files| files.contains(file));
+        let is_wanted = |image: &Glance<'_>| {
+            matches(&image.file) && !stacks.top_above(&image.file).is_some_and(|top| matches(&top))
+        };
+        let (views, total) =
+            album.images_where(&is_wanted, self.reverse, self.offset, self.limit.unwrap_or(usize::MAX));
+        SelectedImages { views, total: total as u64, offset: self.offset as u64 }
     }
 
     fn asks_date_or_tags(&self) -> bool {
@@ -116,7 +141,10 @@ impl SelectFlags {
                 && self.copies.is_none_or(|most| copies.count(&view.image.hash) as usize <= most)
                 && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
         };
-        let views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
+        let mut views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
+        if self.stacks {
+            Self::keep_tops(node, album, &mut views);
+        }
         // Views are large, so their positions are sorted, and only the wanted ones move. First by age: by Lamport time, and then by
         // id, so that every device has the same order.
         let id_of = |position: usize| &views[position].id;

@@ -5,11 +5,13 @@
 //! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
 
 mod find;
+mod stacks;
 
 use crdt::FactId;
 use node::pattern::Pattern;
 
 pub use self::find::{name_matches, users_named};
+pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 use crate::dates::typed::{TakenChoice, parse_taken};
 use crate::prelude::*;
 use crate::when;
@@ -59,6 +61,10 @@ pub struct SelectFlags {
     #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
     #[arg(allow_negative_numbers = true)]
     pub offset: usize,
+    /// Whether a stack counts as one image. Commands that know stacks set it by their [`StackFlags`].
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stacks: bool,
     /// Selects only these entries, each by the hash of its file and its id in the album. The gallery's requests set it,
     /// within the node. It never travels over the socket: a node that did not know the field would take all images.
     #[arg(skip)]
@@ -105,7 +111,7 @@ impl SelectFlags {
 
     /// Whether images are left out, and not only put in order.
     pub fn narrows(&self) -> bool {
-        *self != Self { sort: self.sort, reverse: self.reverse, ..Self::default() }
+        *self != Self { sort: self.sort, reverse: self.reverse, stacks: self.stacks, ..Self::default() }
     }
 }
 

@@ -12,6 +12,7 @@ mod sidecars;
 use std::collections::VecDeque;
 
 use node::blobs::{discard_if_damaged, reporting_bytes};
+use node::stacks::Stacks;
 use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
@@ -40,6 +41,7 @@ pub struct ImageToWrite {
     pub size: u64,
     /// When the photo was taken, or if that is not known when it was added.
     pub time: String,
+    is_turned: bool,
     id: crdt::FactId,
     /// What its sidecar says, if it gets one.
     words: Option<Box<metadata::Words>>,
@@ -65,11 +67,15 @@ impl ImageToWrite {
 /// Lists the images to write. File names depend on all images of the album, so that a file always has the same name,
 /// whichever images are chosen.
 pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<ImageToWrite> {
-    let all: Vec<_> = album.images().map(|view| (view.id, (view.image.name, view.image.hash))).collect();
-    let (ids, names): (Vec<_>, Vec<_>) = all.into_iter().unzip();
-    let mut files: BTreeMap<_, _> = ids.into_iter().zip(file_names(&names)).collect();
+    let (mut ids, mut names) = (Vec::new(), Vec::new());
+    let stacks = Stacks::among(album.images().inspect(|view| {
+        ids.push(view.id);
+        names.push((view.image.name.clone(), view.image.hash));
+    }));
+    let mut files: BTreeMap<_, _> =
+        ids.into_iter().zip(file_names(&names, &|file| stacks.photo_of_pair(file))).collect();
     let image_to_write = |view: crdt::ImageView| {
-        let file = files.remove(&view.id)?;
+        let (file, is_turned) = (files.remove(&view.id)?, album.turn(&view.image.hash) != 0);
         let time = view.image.taken.unwrap_or_else(|| rfc3339(view.image.at));
         Some(ImageToWrite {
             shown_name: view.name,
@@ -79,6 +85,7 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
             time,
             id: view.id,
             words: None,
+            is_turned,
         })
     };
     chosen.into_iter().filter_map(image_to_write).collect()
@@ -125,6 +132,7 @@ pub async fn write_images<W: ImageWriter>(
 ) -> Result<Reply> {
     let mut writer = blocking(open_writer).await?;
     let total = images.len() as u64;
+    report.turned = images.iter().filter(|image| image.is_turned).count() as u64;
     let write = |mut writer: W, mut report: ExportReport, images| {
         let (blobs, progress_sender) = (node.blobs.clone(), progress_sender.clone());
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.

@@ -47,6 +47,6 @@ pub(super) async fn read_pixels(picture: &PictureFile, decoder: &Decoder) -> Res
         bytes = decoder.preview(&bytes).await.map_err(decode_failure)?;
     }
     let preview = decoder.decode(&bytes).await.map_err(decode_failure)?;
-    to_pixels(&preview.decoded.raster)
+    to_pixels(crate::turned(&preview.decoded.raster, picture.turn)?.as_ref())
         .ok_or_else(|| drawing_failure(picture, Code::Internal, &"its preview has an unknown form"))
 }

@@ -43,6 +43,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         taken: Some("2026-11-20T18:12:44".into()),
         rating: Rating { mean: Some(4.5), count: 2, mine: Some(5) },
         version_of: None,
+        stack: None,
         source: None,
         recipe: None,
         verified: None,
@@ -232,7 +233,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         })
     };
     let list = |images, offset, total, in_album| {
-        Reply::Images(Images { album: album(), images, total, offset, in_album, held: 0 })
+        Reply::Images(Images { album: album(), images, total, offset, in_album, stacked: None, held: 0 })
     };
     let filtered = |new| {
         Reply::Filtered(FilteredImage {
@@ -307,12 +308,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("or-set of an empty album", Reply::OrSet(OrSet::default())),
         ("added", added(3, 0)),
         ("added in part", added(1, 1)),
-        ("removed", Reply::Removed(RemovedImage { album: album(), name: evil(), hash: HASH.into() })),
+        (
+            "removed",
+            Reply::Removed(RemovedImage {
+                album: album(),
+                name: evil(),
+                hash: HASH.into(),
+                with: vec![],
+                left: vec![],
+            }),
+        ),
         (
             "removed many",
             Reply::RemovedMany(RemovedImages {
                 album: album(),
                 removed: [evil(), "b.jpg".into()].map(|name| RemovedEntry { name, hash: HASH.into() }).into(),
+                left: vec![],
             }),
         ),
         ("rated many", rated_many(Some(5))),
@@ -426,11 +437,18 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 sidecars: 15,
                 missing: vec!["写真 1.jpg".into(), evil()],
                 clashes: vec!["sunset.jpg".into()],
+                turned: 0,
             }),
         ),
         (
             "saved",
-            Reply::Saved(SavedFile { name: evil(), path: "/home/alice/sunset.jpg".into(), size: 1_250_000 }),
+            Reply::Saved(SavedFile {
+                name: evil(),
+                path: "/home/alice/sunset.jpg".into(),
+                size: 1_250_000,
+                lacks_turn: false,
+                left: vec![],
+            }),
         ),
         (
             "applied",
@@ -485,6 +503,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 image: images().remove(1),
                 source: images().into_iter().next(),
                 versions: vec![image(HOSTILE_TEXT, HASH)],
+                others: vec![],
+                names: vec![],
+                is_date_mended: false,
                 ratings: vec![
                     UserRating { user: evil(), stars: 5 },
                     UserRating { user: "bob".into(), stars: 0 },
@@ -550,6 +571,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 recipe: None,
                 album: album(),
                 image: PictureFile {
+                    turn: 0,
                     name: "dusk.jpg".into(),
                     width: Some(768),
                     height: Some(512),
@@ -558,6 +580,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     preview: true,
                 },
                 source: Some(PictureFile {
+                    turn: 0,
                     name: evil(),
                     width: None,
                     height: None,

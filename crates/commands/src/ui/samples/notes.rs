@@ -31,6 +31,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let details = ImageDetails {
         album: "trip".into(),
         image: described,
+        others: vec![],
+        names: vec![],
+        is_date_mended: true,
         source: None,
         versions: vec![ImageEntry { recipe: Some("sepia".into()), ..image(HOSTILE_TEXT, OTHER_HASH) }],
         ratings: vec![UserRating { user: "alice".into(), stars: 5 }, UserRating { user: evil(), stars: 4 }],

@@ -58,6 +58,7 @@ fn voting() -> StageState {
         album: "trip".into(),
         image: Some("sunset.jpg".into()),
         hash: Some(OTHER_HASH.into()),
+        is_turned: false,
         term: 2,
         coordinator: Some(Coordinator { user: "carol".into(), device: HASH.into() }),
         performer: Some("bob".into()),

@@ -49,11 +49,16 @@ pub enum GalleryChange {
         images: Vec<PageImage>,
         stars: Option<u8>,
     },
+    /// With `stacks`, what lies beneath them goes too.
     Remove {
         images: Vec<PageImage>,
+        #[serde(default)]
+        stacks: bool,
     },
     Restore {
         images: Vec<PageImage>,
+        #[serde(default)]
+        stacks: bool,
     },
     Filter {
         images: Vec<PageImage>,
@@ -109,14 +114,14 @@ impl Command for GalleryAct {
                 let (added, command) = add.add_files(found_by, node, progress_sender).await?;
                 (added.into_result(), command)
             }
-            GalleryChange::Restore { images } => {
-                let which = report.find_images(node, id, images, Section::Trash).await?;
+            GalleryChange::Restore { images, stacks } => {
+                let which = report.find_images(node, id, images, Section::Trash).await?.with_stacks(stacks);
                 let (restored, edit) =
                     node.with(|node| RestoreImages { album, which }.restore(node)).await??;
                 (Ok(Reply::Restored(restored)), stored_command(edit).await?)
             }
-            GalleryChange::Remove { images } => {
-                let which = report.find_images(node, id, images, Section::Album).await?;
+            GalleryChange::Remove { images, stacks } => {
+                let which = report.find_images(node, id, images, Section::Album).await?.with_stacks(stacks);
                 let (removed, command) = remove_images(node, album, which).await?;
                 (Ok(Reply::RemovedMany(removed)), command)
             }
@@ -201,7 +206,12 @@ impl ChangeReport {
     fn take_reply(&mut self, reply: Reply) -> Result<()> {
         let changed_count = match reply {
             Reply::RatedMany(reply) => reply.rated.len(),
-            Reply::RemovedMany(reply) => reply.removed.len(),
+            Reply::RemovedMany(reply) => {
+                let (message, hint) = ("it is another member's", "they and curators can remove it");
+                let left = |name| FailedImage { name, message: message.into(), hint: hint.into() };
+                self.failed.extend(reply.left.into_iter().map(left));
+                reply.removed.len()
+            }
             Reply::Restored(reply) => reply.restored.len(),
             Reply::FilteredMany(reply) => {
                 self.already = reply.already.into_iter().map(|image| image.name).collect();

@@ -1,6 +1,8 @@
 //! Lists the files for a download from the gallery, an album's page in a browser. The page names the images; the reply says which
 //! file each one is, and what to call it. The bytes are not part of the reply.
 
+use node::stacks::{self, Reach};
+
 use super::{PageImage, entries_with_hashes};
 use crate::images::writing::images_to_write;
 use crate::prelude::*;
@@ -11,6 +13,9 @@ use crate::transfers::{is_within_reach, not_here};
 pub struct Originals {
     pub album: Option<String>,
     pub images: Vec<PageImage>,
+    /// Whether what lies beneath them in their stacks is wanted too.
+    #[serde(default)]
+    pub stacks: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -36,7 +41,11 @@ impl Command for Originals {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let list_files = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
-            let (views, mut missing) = entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
+            let (mut views, mut missing) =
+                entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
+            if self.stacks {
+                views = stacks::current(node, album).extend(album, views, Reach::Beneath);
+            }
             let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
                 views.into_iter().partition(|view| is_within_reach(node, &view.image.hash));
             if let ([], [view, ..]) = (&downloaded[..], &missing_bytes[..])

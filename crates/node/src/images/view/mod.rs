@@ -15,6 +15,7 @@ use engine::Copies;
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Node, rfc3339};
+use crate::stacks::StackPlace;
 
 pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album};
 pub use words::{CommentEntry, comment_entries, describe};
@@ -45,6 +46,9 @@ pub struct ImageEntry {
     pub rating: Rating,
     /// For a version: hash of its original, hex.
     pub version_of: Option<String>,
+    /// Its place among the files that belong with it. Only lists and details tell it, since it takes a look at the whole album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stack: Option<Box<StackPlace>>,
     /// For a version: name of its original, if that is in the album.
     pub source: Option<String>,
     /// For a version: its recipe in normal form.
@@ -158,6 +162,7 @@ impl Node {
             taken: image.taken.clone(),
             rating: self.rating(album, &image.hash),
             version_of: version.map(|version| version.source.hex()),
+            stack: None,
             source: source.map(|source| source.name),
             recipe: version.map(|version| version.recipe.clone()),
             verified: version.and_then(|version| self.findings.get(version, &image.hash)),

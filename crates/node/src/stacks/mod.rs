@@ -1,0 +1,237 @@
+//! *Stacks*: files that belong together, and that people see as one image. A stack's *top* is a photo. Beneath it lie the other
+//! files of its *pair* (its RAW, or the film of a Live Photo; `pairs`), and the versions that were made of any of them.
+//!
+//! No fact states a stack. They follow from the entries, so every member finds the same ones, whichever program added the files.
+//! Finding them takes one pass over the album; [`current`] keeps the result until the album changes.
+
+mod pairs;
+
+use std::borrow::Borrow;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use crdt::id::{AlbumId, BlobHash, Digest};
+use crdt::{Album, ImageView};
+use serde::{Deserialize, Serialize};
+
+use self::pairs::PairFinder;
+use crate::run::Node;
+
+/// The chosen images, and after them the rest of their stacks.
+pub fn whole(album: &Album, views: Vec<ImageView>) -> Vec<ImageView> {
+    Stacks::of(album).extend(album, views, Reach::Whole)
+}
+
+/// What a file is in its stack.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Part {
+    Top,
+    Raw,
+    Film,
+    Version,
+}
+
+/// Which files of its stack go with a chosen one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reach {
+    /// With the top all; with any other file only the versions made of it. So `*.NEF` never means a JPEG.
+    Beneath,
+    /// As `Beneath`, without versions.
+    PairBeneath,
+    /// The other files of its pair.
+    Pair,
+    /// All.
+    Whole,
+}
+
+/// A file's place in its stack, as replies tell it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StackPlace {
+    /// Hash of the top, hex. It is the same for all files of a stack.
+    pub top: String,
+    pub part: Part,
+    /// What the stack has besides its top.
+    #[serde(flatten)]
+    pub beneath: PartCounts,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub struct PartCounts {
+    pub raws: u32,
+    pub films: u32,
+    pub versions: u32,
+}
+
+/// The stacks among some entries. A file that belongs with no other is in none.
+#[derive(Debug, Default)]
+pub struct Stacks {
+    /// Stack after stack. Each file is followed by all that lie beneath it.
+    members: Vec<Member>,
+    positions: HashMap<BlobHash, usize>,
+    entries_beneath: usize,
+}
+
+#[derive(Debug)]
+struct Member {
+    file: BlobHash,
+    part: Part,
+    /// Position of its stack's top.
+    top: usize,
+    /// Position after the last file beneath it.
+    end: usize,
+    /// Counted only for a top.
+    beneath: PartCounts,
+}
+
+impl Stacks {
+    pub fn of(album: &Album) -> Self {
+        Self::among(album.images())
+    }
+
+    /// The stacks among these entries, which may be removed ones. Their order does not matter.
+    pub fn among(views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
+        let (mut files, mut pair_finder) = (Vec::new(), PairFinder::default());
+        // A file, its part, and the file that it lies beneath.
+        let mut links = Vec::new();
+        for view in views {
+            let view = view.borrow();
+            files.push(view.image.hash);
+            match &view.image.version {
+                Some(version) => links.push((view.image.hash, Part::Version, version.source)),
+                None => pair_finder.add(view),
+            }
+        }
+        if !links.is_empty() {
+            let present: HashSet<&BlobHash> = files.iter().collect();
+            links.retain(|(file, _, source)| file != source && present.contains(source));
+        }
+        links.extend(pair_finder.finish());
+        // Several entries may say different things about one file.
+        links.sort_unstable();
+        links.dedup_by_key(|(file, ..)| *file);
+        let mut beneath: BTreeMap<BlobHash, Vec<(BlobHash, Part)>> = BTreeMap::new();
+        for (file, part, above) in &links {
+            beneath.entry(*above).or_default().push((*file, *part));
+        }
+        let mut stacks = Self::default();
+        // Versions that claim to be made of each other have no top, and so stay single.
+        for top in beneath.keys().filter(|top| links.binary_search_by_key(top, |(file, ..)| file).is_err()) {
+            stacks.add_stack(*top, &beneath);
+        }
+        if !links.is_empty() {
+            stacks.entries_beneath = files.iter().filter(|file| stacks.is_beneath(file)).count();
+        }
+        stacks
+    }
+
+    /// Does not recurse, since a member may make a chain of versions of any length.
+    fn add_stack(&mut self, top_file: BlobHash, beneath: &BTreeMap<BlobHash, Vec<(BlobHash, Part)>>) {
+        let (top, mut counts) = (self.members.len(), PartCounts::default());
+        let (mut waiting, mut positions_above) = (vec![(top_file, Part::Top, top)], Vec::new());
+        while let Some((file, part, above)) = waiting.pop() {
+            let position = self.members.len();
+            self.members.push(Member { file, part, top, end: position + 1, beneath: PartCounts::default() });
+            self.positions.insert(file, position);
+            positions_above.push(above);
+            waiting.extend(
+                beneath.get(&file).into_iter().flatten().map(|(file, part)| (*file, *part, position)),
+            );
+            counts.raws += u32::from(part == Part::Raw);
+            counts.films += u32::from(part == Part::Film);
+            counts.versions += u32::from(part == Part::Version);
+        }
+        for (offset, above) in positions_above.into_iter().enumerate().rev() {
+            self.members[above].end = self.members[above].end.max(self.members[top + offset].end);
+        }
+        self.members[top].beneath = counts;
+    }
+
+    fn member(&self, file: &BlobHash) -> Option<&Member> {
+        self.positions.get(file).map(|position| &self.members[*position])
+    }
+
+    /// The top of the stack in which a file lies, unless it is that top.
+    pub fn top_above(&self, file: &BlobHash) -> Option<BlobHash> {
+        let member = self.member(file).filter(|member| member.part != Part::Top)?;
+        Some(self.members[member.top].file)
+    }
+
+    pub fn is_beneath(&self, file: &BlobHash) -> bool {
+        self.top_above(file).is_some()
+    }
+
+    /// How many entries lie beneath a top.
+    pub fn entries_beneath(&self) -> usize {
+        self.entries_beneath
+    }
+
+    /// For each file of a pair, the pair's photo.
+    pub fn photo_of_pair(&self, file: &BlobHash) -> Option<BlobHash> {
+        let top = &self.members[self.member(file).filter(|member| member.part != Part::Version)?.top];
+        (top.beneath.raws + top.beneath.films > 0).then_some(top.file)
+    }
+
+    pub fn place(&self, file: &BlobHash) -> Option<StackPlace> {
+        let member = self.member(file)?;
+        let top = &self.members[member.top];
+        Some(StackPlace { top: top.file.hex(), part: member.part, beneath: top.beneath })
+    }
+
+    /// The files that go with the chosen ones, and are not among them.
+    pub fn others(&self, chosen: impl IntoIterator<Item = BlobHash>, reach: Reach) -> Vec<BlobHash> {
+        let chosen: BTreeSet<usize> =
+            chosen.into_iter().filter_map(|file| self.positions.get(&file).copied()).collect();
+        let start_of = |position: &usize| match (reach, &self.members[*position]) {
+            (Reach::Beneath | Reach::PairBeneath, _) => *position,
+            (Reach::Pair, Member { part: Part::Version, .. }) => *position,
+            (_, member) => member.top,
+        };
+        let takes_versions = !matches!(reach, Reach::Pair | Reach::PairBeneath);
+        let (mut others, mut done) = (Vec::new(), 0);
+        for start in chosen.iter().map(start_of).collect::<BTreeSet<_>>() {
+            let end = self.members[start].end;
+            let unchosen = (start.max(done)..end).filter(|position| !chosen.contains(position));
+            let members = unchosen.map(|position| &self.members[position]);
+            others.extend(members.filter(|it| takes_versions || it.part != Part::Version).map(|it| it.file));
+            done = done.max(end);
+        }
+        others
+    }
+
+    /// The chosen images, and after them the entries of the files that go with them.
+    pub fn extend(&self, album: &Album, mut views: Vec<ImageView>, reach: Reach) -> Vec<ImageView> {
+        let others = self.others(views.iter().map(|view| view.image.hash), reach);
+        views.extend(others.iter().flat_map(|file| album.images_of_blob(file)));
+        views
+    }
+}
+
+/// The stacks that were found last, with the album and its state at that time.
+#[derive(Default)]
+pub(crate) struct LastStacks(Mutex<Option<(AlbumState, Arc<Stacks>)>>);
+
+/// An album, and a hash of the newest ops of each device in it.
+type AlbumState = (AlbumId, Digest);
+
+impl LastStacks {
+    fn get_or(&self, album: &Album, find: impl FnOnce() -> Stacks) -> Arc<Stacks> {
+        let state = (album.id(), album.heads_root());
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|(last_state, _)| *last_state != state);
+        last.get_or_insert_with(|| (state, Arc::new(find()))).1.clone()
+    }
+}
+
+/// The stacks of an album as it is now.
+pub fn current(node: &Node, album: &Album) -> Arc<Stacks> {
+    node.last_stacks.get_or(album, || Stacks::of(album))
+}
+
+/// As [`current`], for a caller who has read some of the album's entries, each once. If these are all, they are not read again.
+pub fn current_with(node: &Node, album: &Album, views: &[ImageView]) -> Arc<Stacks> {
+    match views.len() == album.image_count() {
+        true => node.last_stacks.get_or(album, || Stacks::among(views)),
+        false => current(node, album),
+    }
+}

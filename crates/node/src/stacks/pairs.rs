@@ -1,0 +1,127 @@
+//! Finds *pairs*: a photo with the RAW of the same shot, or with the film of a Live Photo. Cameras give both files one *stem*, the
+//! name without its ending. But every camera has an `IMG_0001`, so the files must also be of one member and one moment.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::time::UNIX_EPOCH;
+
+use crdt::ImageView;
+use crdt::fact::Image;
+use crdt::id::BlobHash;
+
+use super::Part;
+
+/// How far apart the times of a pair may be, in seconds. The film of a Live Photo begins before the photo.
+const APART_SECONDS_MAX: u64 = 5;
+/// The film of a Live Photo lasts three seconds. A larger one is never hidden beneath a photo.
+const FILM_BYTES_MAX: u64 = 32_000_000;
+/// Among more files of one member with one stem no pairs are sought, as each is held against each.
+const STEM_FILES_MAX: usize = 400;
+/// Time zones differ from UTC by quarters of an hour, and by at most 14 hours.
+const ZONE_STEP_SECONDS: u64 = 15 * 60;
+const ZONE_SECONDS_MAX: u64 = 14 * 60 * 60;
+
+#[derive(Default)]
+pub(super) struct PairFinder {
+    hasher: RandomState,
+    files: Vec<Candidate>,
+}
+
+struct Candidate {
+    /// A hash of the stem and of who added the file.
+    group: u64,
+    file: BlobHash,
+    /// `Top` for a photo.
+    part: Part,
+    /// All files of one import have the same.
+    added_ms: u64,
+    taken_seconds: Option<u64>,
+}
+
+impl PairFinder {
+    pub(super) fn add(&mut self, view: &ImageView) {
+        let image = &view.image;
+        let Some((stem, ending)) = image.name.rsplit_once('.') else { return };
+        let Some(part) = part_of(image, ending) else { return };
+        self.files.push(Candidate {
+            group: self.hasher.hash_one((stem, view.added_by.0)),
+            file: image.hash,
+            part,
+            added_ms: image.at,
+            taken_seconds: image.taken.as_deref().map(seconds_since_1970),
+        });
+    }
+
+    /// Each RAW and film that has a photo, with its part and that photo.
+    pub(super) fn finish(mut self) -> Vec<(BlobHash, Part, BlobHash)> {
+        let mut pairs = Vec::new();
+        if self.files.iter().all(|file| file.part == Part::Top) {
+            return pairs;
+        }
+        self.files.sort_unstable_by_key(|file| file.group);
+        for group in self.files.chunk_by(|one, other| one.group == other.group) {
+            if (2..=STEM_FILES_MAX).contains(&group.len()) {
+                pair_within(group, &mut pairs);
+            }
+        }
+        pairs
+    }
+}
+
+fn pair_within(group: &[Candidate], pairs: &mut Vec<(BlobHash, Part, BlobHash)>) {
+    let photos = || group.iter().filter(|file| file.part == Part::Top);
+    let (mut paired, mut unpaired) = (Vec::new(), Vec::new());
+    for other in group.iter().filter(|file| file.part != Part::Top) {
+        let distances = photos().filter_map(|photo| Some((seconds_apart(photo, other)?, photo.file)));
+        match distances.min().filter(|(seconds, _)| *seconds <= APART_SECONDS_MAX) {
+            Some((_, photo)) => paired.push((other.file, other.part, photo)),
+            None => unpaired.push(other),
+        }
+    }
+    // Where the times cannot tell, the files must have come in one import, and leave no choice.
+    for other in &unpaired {
+        let is_with_it = |file: &&Candidate| file.added_ms == other.added_ms;
+        let is_free =
+            |photo: &&Candidate| !paired.iter().any(|pair| (pair.1, pair.2) == (other.part, photo.file));
+        if unpaired.iter().copied().filter(is_with_it).filter(|file| file.part == other.part).count() > 1 {
+            continue;
+        }
+        let mut fitting =
+            photos().filter(is_with_it).filter(|photo| may_be_one_moment(photo, other)).filter(is_free);
+        if let (Some(photo), None) = (fitting.next(), fitting.next()) {
+            pairs.push((other.file, other.part, photo.file));
+        }
+    }
+    pairs.append(&mut paired);
+}
+
+fn seconds_apart(one: &Candidate, other: &Candidate) -> Option<u64> {
+    Some(one.taken_seconds?.abs_diff(other.taken_seconds?))
+}
+
+/// A file may have lost its date, and a film often states only UTC.
+fn may_be_one_moment(photo: &Candidate, other: &Candidate) -> bool {
+    seconds_apart(photo, other).is_none_or(|seconds| {
+        other.part == Part::Film
+            && seconds <= ZONE_SECONDS_MAX + APART_SECONDS_MAX
+            && (seconds + APART_SECONDS_MAX) % ZONE_STEP_SECONDS <= 2 * APART_SECONDS_MAX
+    })
+}
+
+fn part_of(image: &Image, ending: &str) -> Option<Part> {
+    match image.shape.as_ref()?.media.split_once('/')? {
+        ("video", "quicktime" | "mp4") => (image.size <= FILM_BYTES_MAX).then_some(Part::Film),
+        // Only the types of RAW files are not registered.
+        ("image", kind) if kind.starts_with("x-") => Some(Part::Raw),
+        // Most RAW files are built like a TIFF, and a program that does not know the maker takes them for one.
+        ("image", "tiff") if !ending.to_ascii_lowercase().starts_with("tif") => Some(Part::Raw),
+        ("image", _) => Some(Part::Top),
+        _ => None,
+    }
+}
+
+/// Earlier times count as 0: no camera that makes pairs is older.
+fn seconds_since_1970(taken: &str) -> u64 {
+    let time =
+        humantime::parse_rfc3339_weak(taken).ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    time.map_or(0, |time| time.as_secs())
+}
