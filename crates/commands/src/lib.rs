@@ -25,6 +25,7 @@ pub mod backup;
 mod cli;
 mod command;
 pub mod control;
+mod copying;
 mod dates;
 mod editing;
 pub mod edits;
@@ -49,9 +50,13 @@ use account::{
     approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
     revoke_device,
 };
-use albums::{create_album, enter_album, leave_album, list};
+use albums::{
+    create_album, delete_album, describe_album, enter_album, leave_album, list, quit_album, rename_album,
+    set_cover,
+};
 pub use cli::{bare, command_line, names, paths, usage};
 use cli::{check, door_task, parse, when};
+use copying::{copy_image, move_image};
 use dates::{set_date, timeline};
 pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};

@@ -7,9 +7,31 @@ use crdt::story::GoneView;
 
 use crate::prelude::*;
 
-/// Checks that the user who is logged in has a role, or a higher one.
+/// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
 pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
+    refuse_if_deleted(node, album)?;
+    require_role_even_if_deleted(node, album, needed_role)
+}
+
+/// Errors: `denied` if the owner has deleted the album.
+pub(crate) fn refuse_if_deleted(node: &Node, album: &Album) -> Result<()> {
+    let Some(owner) = node::albums::deleted_by(node, album) else { return Ok(()) };
+    let name = album.name();
+    let (message, hint) = match node.my_role(album) {
+        Role::Owner => (
+            format!("you have deleted {name}, so it cannot be changed"),
+            "/undo takes the deletion back; /quitAlbum frees the album's room",
+        ),
+        _ => (
+            format!("{owner} has deleted {name}, so it cannot be changed"),
+            "your copy stays; /copyImage and /export take images out of it, /quitAlbum frees its room",
+        ),
+    };
+    Err(Failure::new(Code::Denied, message, hint))
+}
+
+pub(crate) fn require_role_even_if_deleted(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
     let not_logged_in = || edit_failure(EditError::NoUser);
     // The engine has a user only during a login. `node.user()` is the user of the account, also after a logout.
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
@@ -79,7 +101,7 @@ pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, ne
     if former_role == Role::Owner {
         // No role would help, so nobody is sent to ask for one. Only who is no member is told that first.
         require_role(node, album, Role::Viewer)?;
-        let hint = "an album keeps its owner for ever; /leaveAlbum closes it here";
+        let hint = "an album keeps its owner for ever; /deleteAlbum ends it";
         let message = match new_role {
             Role::None => "the owner cannot be removed",
             _ => "the owner's role cannot be changed",

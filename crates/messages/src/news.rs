@@ -133,6 +133,12 @@ pub enum News {
     },
     /// This home's user is no longer a member.
     Uninvited { by: String },
+    /// The owner gave the album a new name; `was` is the one before.
+    AlbumRenamed { was: String, by: String },
+    /// The owner deleted the album. This machine keeps its copy.
+    AlbumDeleted { by: String },
+    /// The owner took that back.
+    AlbumRestored { by: String },
     /// A chat line.
     Chat { user: String, text: String },
     /// A link to a member's device was made.

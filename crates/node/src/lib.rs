@@ -13,6 +13,7 @@
 //! | finding members | `discovery`: [`central`](mod@crate::central) (the server), [`lan`], [`internet`], [`address_book`] |
 //! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
+//! | renamed, deleted and quit albums | [`albums`] |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | keeping less than everything | [`keep`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
@@ -29,6 +30,7 @@
 
 mod access;
 pub mod account;
+pub mod albums;
 pub mod backup;
 pub mod code;
 mod config;

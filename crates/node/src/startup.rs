@@ -122,6 +122,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     // A crash may have come between a purge and its deleting.
     crate::purge::sweep(&handle).await;
     let purging = tokio::spawn(crate::purge::run(handle.clone()));
+    let albums = tokio::spawn(crate::albums::run(handle.clone()));
     let parts = tokio::spawn(blobs::find_parts(handle.clone()));
     let keep = tokio::spawn(crate::keep::run(handle.clone()));
     let requests = TaskTracker::new();
@@ -146,6 +147,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         needed_tasks: [central, beating],
         input_tasks: [
             serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
+            albums,
         ],
         loop_beat,
         _watchdog: watchdog,
@@ -188,7 +190,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 10],
+    input_tasks: [JoinHandle<()>; 11],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,

@@ -85,6 +85,8 @@ fn changes_page(notice: &Notice) -> bool {
             | News::MemberAdded { .. }
             | News::MemberRemoved { .. }
             | News::RoleChanged { .. }
+            | News::AlbumDeleted { .. }
+            | News::AlbumRestored { .. }
             | News::PeerJoined { .. }
             | News::PeerLeft { .. }
             | News::VersionFalse { .. }

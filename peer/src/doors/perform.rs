@@ -15,10 +15,11 @@ use super::interrupt::Interrupt;
 use super::preview::{self, PreviewOptions};
 use super::{compare, folder, join, password, repeat};
 use commands::DoorTask;
-use commands::api::{Code, Failure, Purge, Reply, Request, Result, ShownImage};
+use commands::api::{Code, Failure, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
 use commands::load_recipe;
+use commands::names::respell;
 use commands::ui::{Meter, Paint, Ui, picture, render_reply};
 use decoder::Decoder;
 
@@ -120,6 +121,7 @@ async fn run_door_task(
             ui.print_written_reply(ask(request, control, ui, stop).await?)?;
         }
         DoorTask::Ask(Request::Purge(purge)) => confirm_and_purge(purge, control, ui, stop).await?,
+        DoorTask::Ask(Request::QuitAlbum(quit)) => confirm_and_quit(quit, control, ui, stop).await?,
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
@@ -219,6 +221,24 @@ async fn confirm_and_purge(
         return Ok(());
     }
     ask_and_print(purge.confirmed(question).into(), control, ui, stop).await
+}
+
+/// As [`confirm_and_purge`], for quitting an album.
+async fn confirm_and_quit(
+    quit: QuitAlbum,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let reply = ask_with_progress(quit.into(), control, ui, stop).await?;
+    let Reply::QuitQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
+    let text = respell(&render_reply(&reply, Paint::Plain, None).out, ui.spelling);
+    if !run_blocking(move || password::is_confirmed(&text, "Quit the album? Type yes: ")).await? {
+        ui.print_message("nothing was changed\n");
+        stop.cancel();
+        return Ok(());
+    }
+    ask_and_print(QuitAlbum::confirmed(question).into(), control, ui, stop).await
 }
 
 fn show_result(reply: Reply, drawing: Option<&str>, ui: &Ui) -> Result<(), CommandError> {

@@ -114,7 +114,7 @@ fn an_error_in_the_middle_of_a_script() {
     let run = home.run(&[], script);
     assert_eq!(
         (run.code, run.out.as_str()),
-        (4, "rated a.bmp 3 stars; average 3.00 of 1 rating\n"),
+        (4, "rated a.bmp 3 stars in trip; average 3.00 of 1 rating\n"),
         "{run:?}"
     );
     assert!(run.err.ends_with("in line 2 of the script\n"), "{run:?}");
@@ -122,7 +122,7 @@ fn an_error_in_the_middle_of_a_script() {
     assert_eq!(run.code, 4, "of the first that failed");
     assert_eq!(
         run.out,
-        "rated a.bmp 3 stars; average 3.00 of 1 rating\nrated a.bmp 5 stars; average 5.00 of 1 rating\n"
+        "rated a.bmp 3 stars in trip; average 3.00 of 1 rating\nrated a.bmp 5 stars in trip; average 5.00 of 1 rating\n"
     );
     assert!(run.err.contains("in line 2") && run.err.contains("in line 4"), "{run:?}");
     // Each line's object by itself, errors too.

@@ -43,7 +43,10 @@ fn undo_goes_back_command_by_command_over_restarts() {
     home.ok(&["undo"]);
     assert!(!images(&home).contains(&"dark.webp".to_owned()));
     assert_eq!(mine(), 5);
-    assert_eq!(home.ok(&["undo"]), "undid: rated a.bmp 5 stars (was 2)\n  rated a.bmp 2 stars (was 5)\n");
+    assert_eq!(
+        home.ok(&["undo"]),
+        "undid in trip: rated a.bmp 5 stars (was 2)\n  rated a.bmp 2 stars (was 5)\n"
+    );
     assert_eq!(mine(), 2);
     home.ok(&["undo"]);
     assert_eq!(mine(), Value::Null);
@@ -158,7 +161,7 @@ fn a_folder_is_one_command() {
     let text = home.ok(&["log", "--limit", "1"]);
     assert!(text.ends_with("alice added 70 images: 00.bmp, 01.bmp and 68 more\n"), "{text}");
     let undone = home.ok(&["undo"]);
-    assert!(undone.starts_with("undid: added 70 images: 00.bmp, 01.bmp and 68 more\n"), "{undone}");
+    assert!(undone.starts_with("undid in trip: added 70 images: 00.bmp, 01.bmp and 68 more\n"), "{undone}");
     let trash = home.json(&["trash"]);
     let all = trash["images"].as_array().unwrap();
     assert_eq!((all.len(), all.iter().filter(|image| image["removed"].is_string()).count()), (70, 70));

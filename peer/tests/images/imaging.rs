@@ -58,7 +58,7 @@ fn many_images_in_one_run() {
     std::fs::write(&blob, rotten).unwrap();
     let script = home.run(&[], "/filter --all invert --filter any\n/filter --all invert\n");
     assert_eq!(script.code, 7, "{script:?}");
-    assert!(script.out.starts_with("made 3 versions: invert\n"), "{}", script.out);
+    assert!(script.out.starts_with("made 3 versions in trip: invert\n"), "{}", script.out);
     assert!(script.err.contains("c.bmp: cannot read"), "{}", script.err);
     assert_eq!(home.names().len(), 12);
     let undone = home.json(&["undo"]);

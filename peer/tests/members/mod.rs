@@ -1,5 +1,7 @@
 //! Members and their machines: accounts, invitations, roles, and how they meet.
 
+mod albums;
+mod copying;
 mod delivery;
 mod devices;
 mod invite;

@@ -6,20 +6,41 @@ use crate::prelude::*;
 /// Create an album and enter it
 ///
 /// You are its owner. /invite makes a code that lets others in.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype create-album trip
-  /createAlbum trip")]
-pub struct CreateAlbum {
+  /createAlbum Summer in Rome")]
+pub struct Arguments {
     /// Its name
+    #[arg(required = true)]
+    pub name: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CreateAlbum {
     pub name: String,
 }
 
-impl CreateAlbum {
+impl Arguments {
     pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
-        let name = check::album_name(&self.name)?;
-        Ok(DoorTask::Ask(Self { name }.into()))
+        let name = check::album_name(&self.name.join(" "))?;
+        Ok(DoorTask::Ask(CreateAlbum { name }.into()))
     }
+}
+
+/// Errors: `exists` if the user owns an album of this name.
+pub(super) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
+    let is_mine = |album: &Album| {
+        album.name() == name
+            && node.my_role(album) == Role::Owner
+            && !node::albums::has_quit(node, &album.id())
+    };
+    if node.engine.albums().any(is_mine) {
+        let message = format!("you have an album {name:?} already");
+        let hint = format!("/enterAlbum {}, or choose another name", as_argument(name));
+        return Err(Failure::new(Code::Exists, message, hint));
+    }
+    Ok(())
 }
 
 impl Command for CreateAlbum {
@@ -33,12 +54,7 @@ impl Command for CreateAlbum {
             Failure::new(Code::Usage, message, "for example: /createAlbum trip")
         })?;
         let create = move |node: &mut Node| {
-            let is_mine = |album: &crdt::Album| album.name() == name && node.my_role(album) == Role::Owner;
-            if node.engine.albums().any(is_mine) {
-                let message = format!("you have an album {name:?} already");
-                let hint = format!("/enterAlbum {}, or choose another name", as_argument(&name));
-                return Err(Failure::new(Code::Exists, message, hint));
-            }
+            refuse_own_name(node, &name)?;
             node::swarm::require_room_for_album(node, None)?;
             let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;
             node.enter_album(album);

@@ -6,7 +6,7 @@ use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
 use crate::albums::entering::{ENTER_WAIT, open_album, refresh_album_list};
-use crate::list::known_albums;
+use crate::list::pick_known_album;
 use crate::prelude::*;
 
 /// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
@@ -19,29 +19,38 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 ///
 /// Commands act on the current album unless --album names another. A script that was let in a moment ago waits until
 /// the news arrives.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype enter-album trip
-  /enterAlbum trip")]
-pub struct EnterAlbum {
+  /enterAlbum Summer in Rome")]
+pub struct Arguments {
     /// Album, by name or id
     // `album` is the id of the flag `--album`.
-    #[arg(id = "name", value_name = "ALBUM")]
+    #[arg(id = "name", value_name = "ALBUM", required = true)]
+    pub album: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, at_once) = (self.album.join(" "), context.can_ask());
+        Ok(DoorTask::Ask(EnterAlbum { album, at_once, may_return: true }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct EnterAlbum {
     pub album: String,
     /// Whether an unknown name fails at once, without waiting for the news that this user was let in.
-    #[arg(skip)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_once: bool,
+    /// Whether it may be an album that the user has quit. A service that starts with `--album` must not bring that back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_return: bool,
 }
 
 impl EnterAlbum {
     pub fn new(album: impl Into<String>) -> Self {
-        Self { album: album.into(), at_once: false }
-    }
-
-    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.at_once = context.can_ask();
-        Ok(DoorTask::Ask(self.into()))
+        Self { album: album.into(), at_once: false, may_return: false }
     }
 }
 
@@ -57,7 +66,7 @@ impl Command for EnterAlbum {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let grant_wait = if self.at_once { Duration::ZERO } else { GRANT_WAIT };
-        let album = find_album(node, &self.album, Instant::now() + grant_wait).await?;
+        let album = find_album(node, &self, Instant::now() + grant_wait).await?;
         match open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await {
             Err(failure) if failure.code == Code::Unreachable => {
                 Err(node.with(move |node| find_removal(node, album)).await?.unwrap_or(failure))
@@ -77,22 +86,33 @@ fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
     rights::removal_in_album(node, album)
 }
 
+/// The albums that the user has quit, and is still a member of as far as this machine knows.
+fn quit_albums(node: &Node) -> Vec<NamedAlbum> {
+    let listed =
+        node.central.listed_albums.iter().filter(|listed| node::albums::is_hidden(node, &listed.album));
+    let listed = listed.map(|listed| (listed.album, (listed.name.clone(), listed.owner.clone())));
+    let unheard = node::albums::unheard_quits(node)
+        .filter_map(|album| Some((album.id(), (album.name().to_owned(), node.name_of(&album.owner()?)))));
+    let albums: BTreeMap<_, _> = listed.chain(unheard).collect();
+    albums.into_iter().map(|(id, (name, owner))| NamedAlbum { id, name, owner }).collect()
+}
+
 /// Finds an album by its name or id, among those here and those that the central lists. Until the deadline it waits for
 /// the news that this user was let in.
-async fn find_album(node: &Handle, label: &str, deadline: Instant) -> Result<AlbumId> {
+async fn find_album(node: &Handle, request: &EnterAlbum, deadline: Instant) -> Result<AlbumId> {
     let mut was_refreshed = false;
     loop {
-        let album_label = label.to_owned();
+        let (label, may_return) = (request.album.clone(), request.may_return);
         let find_in_lists = move |node: &mut Node| {
             if !node.signed_in {
                 return Err(edit_failure(EditError::NoUser));
             }
-            let albums = known_albums(node).into_iter();
-            let albums = albums.filter_map(|entry| {
-                let id = AlbumId::from_hex(&entry.album_id)?;
-                Some(NamedAlbum { id, name: entry.name, owner: entry.owner })
-            });
-            pick_album(&album_label, albums.collect())
+            match pick_known_album(node, &label) {
+                Err(failure) if failure.code == Code::NotFound && may_return => {
+                    pick_album(&label, quit_albums(node)).map_err(|_| failure)
+                }
+                found_or_failed => found_or_failed,
+            }
         };
         let failure = match node.with(find_in_lists).await? {
             Err(failure) if failure.code == Code::NotFound => failure,

@@ -53,6 +53,9 @@ pub struct EnteredAlbum {
     pub images: u64,
     /// Whether the album was made just now.
     pub created: bool,
+    /// Whether its owner has deleted it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deleted: bool,
 }
 
 impl EnteredAlbum {
@@ -69,6 +72,7 @@ impl EnteredAlbum {
             members: members.count() as u64,
             images: album.image_count() as u64,
             created: false,
+            deleted: album.is_deleted(),
         })
     }
 }
@@ -120,12 +124,16 @@ impl Show for EnteredAlbum {
         let name = clean(&self.album);
         if self.created {
             let out = format!("created {name} and entered it; you are its owner");
-            return page_with_next(out, "/addImage PATH, /addUser NAME");
+            return page_with_next(out, "/addImage PATH; /invite makes a code that others /join with");
         }
         let (owner, role) = (clean(&self.owner), clean(&self.role));
         let images = human::count(self.images, "image", "images");
         let members = human::count(self.members, "member", "members");
         let out = format!("entered {name} of {owner}: {images}, {members}, you are {role}");
+        if self.deleted {
+            let notes = "it is deleted, so it cannot be changed\n".to_owned();
+            return Page { notes, ..page_with_next(out, "/getImages, /export DIR, /quitAlbum") };
+        }
         let notes = format!("you {}\n", rights::describe_role(&self.role));
         Page { notes, ..page_with_next(out, next_steps(&self.role)) }
     }

@@ -4,7 +4,8 @@ use crate::prelude::*;
 
 /// Close the current album; you stay a member
 ///
-/// Its images stay on this machine and go on being kept up to date; /enterAlbum goes back.
+/// Its images stay on this machine and go on being kept up to date; /enterAlbum goes back. /quitAlbum ends your
+/// membership.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype leave-album

@@ -1,6 +1,9 @@
 //! `list`: lists the albums that this user may enter: those on this machine, and those in which the central server lists them
 //! as a member.
 
+use node::view::{NamedAlbum, pick_album_here};
+
+use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
 use crate::prelude::*;
 
@@ -16,6 +19,9 @@ pub struct List {}
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Albums {
     pub albums: Vec<AlbumEntry>,
+    /// The names of albums that this user has quit, of which no other member knows that yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub quitting: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -31,6 +37,9 @@ pub struct AlbumEntry {
     pub current: bool,
     /// `null` if the album is not here.
     pub images: Option<u64>,
+    /// Empty if the album is not here.
+    #[serde(flatten)]
+    pub about: AboutAlbum,
 }
 
 impl Command for List {
@@ -39,14 +48,28 @@ impl Command for List {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // If the central does not answer, its last list is used. Only a node that is ending makes this fail.
         refresh_album_list(node).await?;
-        let albums = node.with(|node| known_albums(node)).await?;
-        Ok(Reply::Albums(Albums { albums }))
+        let read = |node: &mut Node| {
+            let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
+            Reply::Albums(Albums { albums: known_albums(node), quitting })
+        };
+        node.with(read).await
     }
+}
+
+/// Finds the album that a label means among the [`known_albums`].
+pub(super) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
+    let albums = known_albums(node).into_iter().filter_map(|entry| {
+        let id = AlbumId::from_hex(&entry.album_id)?;
+        Some(NamedAlbum { id, name: entry.name, owner: entry.owner })
+    });
+    pick_album_here(node, label, albums.collect())
 }
 
 /// The albums here and those that the central lists, each once.
 pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
-    let listed = node.central.listed_albums.iter().map(|listed| {
+    let listed =
+        node.central.listed_albums.iter().filter(|listed| !node::albums::is_hidden(node, &listed.album));
+    let listed = listed.map(|listed| {
         let entry = AlbumEntry {
             name: listed.name.clone(),
             album_id: listed.album.hex(),
@@ -55,6 +78,7 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
             here: false,
             current: node.current_album == Some(listed.album),
             images: None,
+            about: AboutAlbum::default(),
         };
         (listed.album, entry)
     });
@@ -72,6 +96,7 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
             here: true,
             current: node.current_album == Some(album.id()),
             images: Some(album.image_count() as u64),
+            about: AboutAlbum::of(album),
         };
         (album.id(), entry)
     }));
@@ -82,9 +107,16 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
 
 impl Show for Albums {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let notes = match self.quitting.is_empty() {
+            true => String::new(),
+            false => format!(
+                "you have quit {}; the members hear of it when calotype runs here while one of them is online\n",
+                human::list_names(&self.quitting, 5)
+            ),
+        };
         if self.albums.is_empty() {
             return Page {
-                notes: "no albums yet\n".to_owned(),
+                notes: format!("no albums yet\n{notes}"),
                 next: Some("/createAlbum NAME, or /join CODE with a code from a friend".to_owned()),
                 ..Page::default()
             };
@@ -105,6 +137,11 @@ impl Show for Albums {
                 left(human::short_id(&album.album_id)).paint(|t| paint.dim(t)),
             ]
         };
-        lay_out_rows("", &self.albums.iter().map(row).collect::<Vec<_>>()).into()
+        let rows = lay_out_rows("", &self.albums.iter().map(row).collect::<Vec<_>>());
+        let with_summary = |(row, album): (&str, &AlbumEntry)| match album.about.summary() {
+            summary if summary.is_empty() => format!("{row}\n"),
+            summary => format!("{row}\n     {}\n", paint.dim(&summary)),
+        };
+        Page { out: rows.lines().zip(&self.albums).map(with_summary).collect(), notes, next: None }
     }
 }

@@ -1,7 +1,36 @@
-//! Commands that list, create, enter and leave albums.
+//! Commands about an album as a whole: they list, create, enter, leave, rename, describe, quit and delete albums.
 
+pub(crate) mod about;
 pub(crate) mod create_album;
+pub(crate) mod delete_album;
+pub(crate) mod describe_album;
 pub(crate) mod enter_album;
 pub(crate) mod entering;
 pub(crate) mod leave_album;
 pub(crate) mod list;
+pub(crate) mod quit_album;
+pub(crate) mod rename_album;
+pub(crate) mod set_cover;
+
+use crate::prelude::*;
+
+/// The album that the words after a command name, or else `--album`. `None`: the current one.
+pub(crate) fn named_album(words: &[String], context: &Context<'_>) -> Result<Option<String>> {
+    match ((!words.is_empty()).then(|| words.join(" ")), context.album()) {
+        (Some(named), Some(album)) if named != album => {
+            let message = format!("two albums are named: {named} and {album}");
+            Err(Failure::new(Code::Usage, message, "name one of them only"))
+        }
+        (named, album) => Ok(named.or(album)),
+    }
+}
+
+/// Tells a member that the owner has deleted an album, and what they can do.
+pub(crate) fn deletion_text(owner: &str, album: &str) -> String {
+    format!(
+        "{} deleted {}. Your copy stays: keep it, /export it, or free its room with /quitAlbum {}",
+        shorten(owner, USER_NAME_COLUMNS),
+        clean(album),
+        as_argument(album)
+    )
+}

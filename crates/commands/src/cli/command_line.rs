@@ -29,6 +29,9 @@ pub fn read(line: &str) -> Result<TypedLine> {
             None => TypedLine::Chat(line.to_owned()),
         });
     };
+    if let Some(words) = with_album_text(command) {
+        return Ok(TypedLine::Command(words));
+    }
     // `/say` takes the line as it is, since chat has apostrophes that are no quotes. Only if it begins with a flag, it is
     // cut into words.
     if let Some(text) = command.strip_prefix("say ").map(str::trim).filter(|text| !text.starts_with('-')) {
@@ -73,6 +76,18 @@ pub fn trim_invisible(line: &str) -> &str {
     let is_invisible =
         |c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}' | '\u{200e}' | '\u{2060}');
     line.trim_matches(is_invisible)
+}
+
+/// Commands that take only an album's name or description take it as it is, as in `/createAlbum Anna's wedding`, unless it is
+/// quoted or the line has flags.
+fn with_album_text(command: &str) -> Option<Vec<String>> {
+    let (name, text) = command.split_once(' ')?;
+    let verb = name.strip_suffix("Album").or(name.strip_suffix("-album"))?;
+    let text = text.trim();
+    let is_flag = |word: &str| word.starts_with('-') && word != "-";
+    let is_plain = !text.starts_with(['\'', '"']) && !text.contains('\\') && !text.split(' ').any(is_flag);
+    let takes_text = matches!(verb, "create" | "enter" | "rename" | "describe" | "quit" | "delete");
+    (takes_text && is_plain && text.contains(['\'', '"'])).then(|| vec![name.to_owned(), text.to_owned()])
 }
 
 /// Whether a line is a command, also one without its slash.

@@ -12,6 +12,7 @@ pub(crate) mod door_task;
 pub mod names;
 pub(crate) mod parse;
 pub mod paths;
+mod suggest;
 pub mod usage;
 #[cfg(test)]
 pub(crate) mod walk;

@@ -57,14 +57,14 @@ pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
         }
     };
     let is_shell_command = shell_parser.find_subcommand(&name).is_some();
-    let hint = match terminal::nearest(&name, &known_names) {
+    let suggestions = super::suggest::commands_meant(typed, &known_names).into_iter();
+    let suggestions: Vec<String> = suggestions.map(|words| spell_command(&words, spelling)).collect();
+    let hint = match &suggestions[..] {
         _ if spelling == Spelling::Slash && is_shell_command => {
             format!("it is a command of the shell: calotype {name} --help explains it")
         }
-        Some(similar_name) => {
-            format!("did you mean {}? /help lists the commands", spell_command(similar_name, spelling))
-        }
-        None => "/help lists the commands".to_owned(),
+        [] => "/help lists the commands".to_owned(),
+        _ => format!("did you mean {}? /help lists the commands", suggestions.join(" or ")),
     };
     Failure::new(Code::Usage, format!("unknown command {}", as_typed.escape_debug()), hint)
 }
@@ -88,11 +88,12 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
     Failure::new(Code::Usage, format!("{command_name} does not know \"{}\"", typed.escape_debug()), hint)
 }
 
-/// The command as it is typed at the prompt or in the shell: `/addImage`, or `calotype add-image`.
-fn spell_command(name: &str, spelling: Spelling) -> String {
+/// The command as it is typed at the prompt or in the shell: `/addImage`, or `calotype add-image`. Arguments may follow the name.
+fn spell_command(words: &str, spelling: Spelling) -> String {
+    let (name, arguments) = words.split_at(words.find(' ').unwrap_or(words.len()));
     match spelling {
-        Spelling::Slash => format!("/{}", names::to_camel_case(name)),
-        Spelling::Shell => format!("calotype {name}"),
+        Spelling::Slash => format!("/{}{arguments}", names::to_camel_case(name)),
+        Spelling::Shell => format!("calotype {words}"),
     }
 }
 

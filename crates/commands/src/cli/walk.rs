@@ -10,7 +10,9 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "register" | "login" | "recover" | "add-user" | "remove-user" | "verify-user" | "block"
         | "unblock" => &["bob"],
         "set-role" => &["bob", "viewer"],
-        "create-album" | "enter-album" => &["trip"],
+        "create-album" | "enter-album" | "rename-album" | "describe-album" => &["trip"],
+        "set-cover" => &["a.jpg"],
+        "copy-image" | "move-image" => &["a.jpg", "--to", "trip"],
         "remove-image" | "show" | "open" | "why" | "restore" | "verify" | "compare" => &["a.jpg"],
         "info" | "comments" => &["a.jpg"],
         "caption" | "comment" | "rename-image" => &["a.jpg", "sunset"],

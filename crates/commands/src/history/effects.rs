@@ -77,6 +77,10 @@ pub enum Effect {
         user: String,
         role: String,
     },
+    /// Ended the membership of somebody who had quit. The device does that by itself.
+    MemberQuit {
+        user: String,
+    },
     /// Accepted at most this many ops that were on hold.
     Accepted {
         ops: u64,
@@ -166,6 +170,7 @@ fn effect_text(effect: &Effect) -> String {
             format!("removed {} from the album", short_name(user))
         }
         Effect::MemberChanged { user, role } => format!("made {} {}", short_name(user), short_name(role)),
+        Effect::MemberQuit { user } => format!("noted that {} has quit the album", short_name(user)),
         Effect::Accepted { ops } => {
             let what = human::count(*ops, "edit that was on hold", "edits that were on hold");
             format!("accepted {what}")

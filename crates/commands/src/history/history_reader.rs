@@ -43,13 +43,22 @@ impl<'a> HistoryReader<'a> {
             lamport: command.lamport,
             at: command.at.map(rfc3339),
             seen: None,
-            did: deeds.into_iter().map(|deed| self.effect(deed)).collect(),
+            did: deeds.into_iter().map(|deed| self.effect_in(command, deed)).collect(),
             held: command.held.map(|Held { ops, reason }| {
                 let part = if ops < command.op_count() { "in part: " } else { "" };
                 format!("{part}{}", self.reason(&command.user, reason))
             }),
             undoes: command.undoes.map(|id| id.hex()),
             undone_by: command.undone_by.map(|id| id.hex()),
+        }
+    }
+
+    fn effect_in(&mut self, command: &Command, deed: Deed) -> Effect {
+        match deed {
+            Deed::Limited { user, .. } if node::albums::confirms_quit(self.album, command) => {
+                Effect::MemberQuit { user: self.name(&user) }
+            }
+            deed => self.effect(deed),
         }
     }
 

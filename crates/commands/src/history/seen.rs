@@ -28,6 +28,9 @@ pub struct MissedChanges {
     pub comments: u64,
     /// Who was let in.
     pub members: Vec<String>,
+    /// The name of the owner, if that is another user and has deleted the album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_by: Option<String>,
 }
 
 impl Command for Seen {
@@ -48,6 +51,7 @@ impl Command for Seen {
 /// Counts what others did in the ops after the first `seen_op_count`, as far as it still has an effect.
 fn changes_since(node: &Node, album: &crdt::Album, seen_op_count: u64) -> MissedChanges {
     let mut changes = MissedChanges { album: album.name().to_owned(), ..MissedChanges::default() };
+    changes.deleted_by = node::albums::deleted_by(node, album).filter(|_| album.owner() != node.user());
     if seen_op_count >= album.received() {
         return changes;
     }
@@ -106,9 +110,8 @@ impl Show for MissedChanges {
             },
         ];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
-        match parts.is_empty() {
-            true => Page::default(),
-            false => format!("since you left: {}\n", parts.join(", ")).into(),
-        }
+        let missed = (!parts.is_empty()).then(|| format!("since you left: {}", parts.join(", ")));
+        let deletion = self.deleted_by.as_ref().map(|owner| crate::albums::deletion_text(owner, &self.album));
+        missed.into_iter().chain(deletion).map(|line| line + "\n").collect::<String>().into()
     }
 }

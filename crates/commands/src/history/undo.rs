@@ -6,7 +6,9 @@
 use crdt::FactId;
 use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;
+use crdt::note::Field;
 use crdt::undo::{Left, UndoError};
+use node::albums::confirms_quit;
 
 use crate::history::effects::{Effect, LogEntry, effects_text};
 use crate::history::history_reader::HistoryReader;
@@ -58,6 +60,9 @@ pub struct UndoReport {
     pub did: Vec<Effect>,
     /// The images that were left as they are.
     pub left: Vec<LeftEntry>,
+    /// If the command was half of a move: the undo of the other half, in the other album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub also: Option<Box<UndoReport>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -71,22 +76,41 @@ pub struct LeftEntry {
 
 impl Command for Undo {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (report, durable) = node.with(move |node| self.undo(node)).await??;
-        wait_until_stored(durable).await?;
-        Ok(Reply::Undone(report))
+        crate::copying::undoing::undo_with_other_half(node, self).await.map(Reply::Undone)
     }
 }
 
 impl Undo {
-    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable)> {
+    /// Takes the command back in its own album, durably.
+    pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
+        let (report, durable) = node.with(move |node| self.undo(node)).await??;
+        wait_until_stored(durable).await?;
+        Ok(report)
+    }
+
+    /// Finds the command, and what takes it back.
+    pub(crate) fn plan<'a>(&self, node: &'a Node) -> Result<(&'a Album, crdt::undo::Undo)> {
         let album = node.album(self.album.as_deref())?;
         let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (user, device) = (me.author.user(), me.author.device.public());
-        rights::require_role(node, album, Role::Viewer)?;
+        rights::require_role_even_if_deleted(node, album, Role::Viewer)?;
         // Without an id, the album chooses the user's last command on this device.
-        let command_id = self.command.map(|digits| find_command(album, &digits)).transpose()?;
-        let undo = album.undo(&user, &device, command_id.as_ref());
-        let mut undo = undo.map_err(|error| undo_failure(node, album, error))?;
+        let command_id = self.command.as_ref().map(|digits| find_command(album, digits)).transpose()?;
+        let undo = match album.undo(&user, &device, command_id.as_ref()) {
+            Err(UndoError::Membership(command)) if command_id.is_none() && confirms_quit(album, &command) => {
+                let typed = last_typed_command(album, &user, &device).ok_or(UndoError::Nothing);
+                typed.and_then(|id| album.undo(&user, &device, Some(&id)))
+            }
+            undo => undo,
+        };
+        if !undo.as_ref().is_ok_and(|undo| takes_back_deletion(album, &undo.revision)) {
+            rights::refuse_if_deleted(node, album)?;
+        }
+        Ok((album, undo.map_err(|error| undo_failure(node, album, error))?))
+    }
+
+    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable)> {
+        let (album, mut undo) = self.plan(node)?;
         let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
             why: match why {
@@ -114,9 +138,34 @@ impl Undo {
             undone: undone_entry,
             did: effects,
             left: left_entries,
+            also: None,
         };
         Ok((report, durable))
     }
+}
+
+/// The command that [`Album::undo`] chooses by default, if it also passes over the confirmations of quits.
+fn last_typed_command(album: &Album, user: &UserId, device: &PublicKey) -> Option<HeaderHash> {
+    let is_typed = |command: &history::Command| {
+        let first_fact = album.op(&command.id).and_then(|op| op.facts.first()).map(|text| &text.fact);
+        !confirms_quit(album, command)
+            && !matches!(
+                first_fact,
+                Some(
+                    Fact::Genesis { .. }
+                        | Fact::Grant { invite: Some(_), .. }
+                        | Fact::Purge { expired: true, .. }
+                )
+            )
+    };
+    let own = album.history().filter(|command| (&command.user, &command.device) == (user, device));
+    let mut in_effect = own.filter(|it| it.undoes.is_none() && it.undone_by.is_none() && !it.is_held());
+    in_effect.find(is_typed).map(|command| command.id)
+}
+
+fn takes_back_deletion(album: &Album, revision: &crdt::Revision) -> bool {
+    let first_removed = revision.removes.first().and_then(|id| album.fact(id));
+    first_removed.is_some_and(|it| matches!(it.fact, Fact::Note(note) if note.field == Field::Deleted))
 }
 
 /// Takes the images that the user may not restore out of the facts that an undo brings back, and returns them. These are
@@ -221,7 +270,7 @@ fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
                     (format!("that {user} was removed"), format!("/addUser {user} lets them in again"))
                 }
                 Some(Effect::Created { .. }) => {
-                    ("that an album was made".to_owned(), "/leaveAlbum closes it here".to_owned())
+                    ("that an album was made".to_owned(), "/deleteAlbum ends it".to_owned())
                 }
                 _ => ("who may do what".to_owned(), "/getMetadata shows who may do what".to_owned()),
             };
@@ -234,7 +283,7 @@ fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
 }
 
 impl Show for UndoReport {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {
             Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),
@@ -250,20 +299,22 @@ impl Show for UndoReport {
                 format!("{explanation}: {}\n", human::list_names(&names, 5))
             }
         };
-        let id = human::short_id(&self.id);
+        let (id, album) = (human::short_id(&self.id), clean(&self.album));
         let (out, next) = match effects_text(&self.did) {
             effects if effects.is_empty() => (
-                format!("nothing is left to undo of \"{undone}\"\n"),
+                format!("nothing is left to undo of \"{undone}\" in {album}\n"),
                 "/undo goes one step further back".to_owned(),
             ),
             effects => (
-                format!("undid: {undone}\n  {effects}\n"),
+                format!("undid in {album}: {undone}\n  {effects}\n"),
                 format!("/undo {id} brings it back, /undo goes one step further back"),
             ),
         };
+        let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
         Page {
-            out,
-            notes: left_note("gone", "removed already; /restore brings it back")
+            out: out + &also.out,
+            notes: also.notes
+                + &left_note("gone", "removed already; /restore brings it back")
                 + &left_note("here", "in the album again already")
                 + &left_note("unwanted", "still removed, as others removed it too; /trash tells who")
                 + &left_note("purged", "purged since; /purges tells by whom"),

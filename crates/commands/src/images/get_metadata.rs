@@ -2,6 +2,7 @@
 
 use node::view::describe;
 
+use crate::albums::about::AboutAlbum;
 use crate::images::entries::{ListPart, hold_note, rating_text, remarks};
 use crate::prelude::*;
 use crate::select::SelectFlags;
@@ -40,6 +41,8 @@ pub struct Metadata {
     pub album: String,
     pub album_id: String,
     pub owner: String,
+    #[serde(flatten)]
+    pub about: AboutAlbum,
     pub members: Vec<MemberEntry>,
     /// This field and the following ones are as in `get-images`.
     pub images: Vec<ImageEntry>,
@@ -86,6 +89,7 @@ impl Command for GetMetadata {
                 album: album.name().to_owned(),
                 album_id: album.id().hex(),
                 owner: owner.unwrap_or_default(),
+                about: AboutAlbum::of(album),
                 members: members.collect(),
                 images,
                 total: selected.total,
@@ -119,7 +123,8 @@ impl Show for Metadata {
         } else {
             format!("{} of {all_images}", human::group_digits(shown_count))
         };
-        let mut out = format!("{album}  of {owner}  {id}\n\n{members}\n{member_table}\n{heading}\n");
+        let about = self.about.lines();
+        let mut out = format!("{album}  of {owner}  {id}\n{about}\n{members}\n{member_table}\n{heading}\n");
         out.extend(self.images.iter().map(|image| image_block(image, paint)));
         let Self { offset, total, in_album, .. } = *self;
         let part = ListPart { album: &self.album, shown_count, offset, total, in_album };

@@ -188,7 +188,7 @@ impl Show for RatedImage {
             }
             None => "no ratings left".to_owned(),
         };
-        page_with_next(format!("{change_text}; {average}"), "/getImages")
+        page_with_next(format!("{change_text} in {}; {average}", clean(&self.album)), "/getImages")
     }
 }
 
@@ -196,10 +196,12 @@ impl Show for RatedImages {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let names: Vec<String> = self.rated.iter().map(|image| image.name.clone()).collect();
         let count = human::count(names.len() as u64, "image", "images");
-        let names = human::list_names(&names, 5);
+        let (names, album) = (human::list_names(&names, 5), clean(&self.album));
         let change_text = match self.stars {
-            Some(stars) => format!("rated {count} {}: {names}", human::count(stars.into(), "star", "stars")),
-            None => format!("took back your ratings of {count}: {names}"),
+            Some(stars) => {
+                format!("rated {count} {} in {album}: {names}", human::count(stars.into(), "star", "stars"))
+            }
+            None => format!("took back your ratings of {count} in {album}: {names}"),
         };
         page_with_next(change_text, "/getImages, /undo")
     }

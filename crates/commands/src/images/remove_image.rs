@@ -179,7 +179,7 @@ fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[Imag
 }
 
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.
-fn require_right_to_remove(node: &Node, album: &Album, views: &[ImageView]) -> Result<()> {
+pub(crate) fn require_right_to_remove(node: &Node, album: &Album, views: &[ImageView]) -> Result<()> {
     let of_others: Vec<&ImageView> = views.iter().filter(|view| Some(view.user) != node.user()).collect();
     let needed_role = if of_others.is_empty() { Role::Contributor } else { Role::Curator };
     rights::require_role(node, album, needed_role).map_err(|failure| {

@@ -50,6 +50,10 @@ impl Command for Say {
         if self.text.trim().is_empty() {
             return Err(Failure::new(Code::Usage, "the chat line is empty", "write something"));
         }
+        if self.text == node::albums::QUIT_LINE {
+            let message = "by this line calotype tells the members that you have quit the album";
+            return Err(Failure::new(Code::Usage, message, "/quitAlbum does that; or use other words"));
+        }
         let write_line = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Viewer)?;

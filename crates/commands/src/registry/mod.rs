@@ -59,7 +59,8 @@ use crate::{Context, DoorTask};
 // The help lists the commands in this order.
 commands! {
     // Replies that several commands give.
-    several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership) Noted(NotedImages);
+    several answer Session(Session) Done(DoneMessage) Recovered(RecoveredAccount) Entered(EnteredAlbum) Membership(Membership) Noted(NotedImages)
+        AlbumChanged(ChangedAlbum) Copied(CopiedImages);
 
     // The account and its devices.
     register: typed Register(Register) asks Register;
@@ -76,9 +77,14 @@ commands! {
 
     // Albums.
     list: plain List says List answers Albums(Albums);
-    create_album: typed CreateAlbum(CreateAlbum) asks CreateAlbum;
-    enter_album: typed EnterAlbum(EnterAlbum) asks EnterAlbum;
+    create_album: typed CreateAlbum(Arguments) asks CreateAlbum;
+    enter_album: typed EnterAlbum(Arguments) asks EnterAlbum;
     leave_album: plain LeaveAlbum says LeaveAlbum;
+    rename_album: typed RenameAlbum(Arguments) changes RenameAlbum;
+    describe_album: typed DescribeAlbum(Arguments) changes DescribeAlbum;
+    set_cover: typed SetCover(Arguments) changes SetCover;
+    quit_album: typed QuitAlbum(Arguments) asks QuitAlbum answers QuitQuestion(QuitQuestion) answers Quit(QuitReport);
+    delete_album: typed DeleteAlbum(Arguments) changes DeleteAlbum;
 
     // Images.
     get_images: typed GetImages(GetImages) asks GetImages answers Images(Images);
@@ -87,6 +93,8 @@ commands! {
     add_image: typed AddImage(Arguments) changes AddClassic changes AddClassics changes AddImage answers Added(AddedImages);
     watch_folder: typed WatchFolder(Arguments) changes Appeared;
     remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
+    copy_image: typed CopyImage(Arguments) asks CopyImage;
+    move_image: typed MoveImage(Arguments) changes MoveImage;
     rate_image: typed RateImage(Arguments) changes RateImage changes RateImages answers Rated(RatedImage) answers RatedMany(RatedImages);
     filter: typed Filter(Arguments) changes Filter changes FilterAtLab changes FilterMany answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
     filters: typed Filters(Filters);

@@ -108,6 +108,11 @@ pub fn text(notice: &Notice) -> String {
         News::Uninvited { by } => {
             format!("{} removed you from {album}; the images that you have stay here", short(by))
         }
+        News::AlbumRenamed { was, by } => format!("{} renamed {} to {album}", short(by), short(was)),
+        News::AlbumDeleted { by } => {
+            crate::albums::deletion_text(by, notice.album.as_deref().unwrap_or_default())
+        }
+        News::AlbumRestored { by } => format!("{} took back the deletion of {album}", short(by)),
         News::Chat { user, text } => format!("{}: {}", short(user), terminal::clean::clean_uncut(text)),
         News::PeerJoined { user, label, .. } => format!("{}{} is online", short(user), device_label(label)),
         News::PeerLeft { user, label, .. } => format!("{}{} is offline", short(user), device_label(label)),

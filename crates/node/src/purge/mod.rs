@@ -166,7 +166,7 @@ fn store_timers(node: &mut Node) {
 }
 
 /// If one blob fails, the others are still deleted.
-fn delete(node: &mut Node, blobs: &[BlobHash]) -> Result<(), Box<dyn std::error::Error>> {
+pub(crate) fn delete(node: &mut Node, blobs: &[BlobHash]) -> Result<(), Box<dyn std::error::Error>> {
     let store = node.handle.blobs.clone();
     let copies = store.remove_copies(&blobs.iter().map(|blob| blob.0).collect());
     node.helper_service.clear_stage();

@@ -29,7 +29,7 @@ use messages::Failure;
 use crate::blobs::{BlobPart, ChunkOrder};
 use crate::news::BytesOrigin;
 use crate::small_blobs::SmallBlob;
-use crate::{blobs, disk_room, news, swarm, version_audit};
+use crate::{albums, blobs, disk_room, news, swarm, version_audit};
 
 pub use clock::{clock_ms, rfc3339};
 pub use handle::{Handle, Input};
@@ -146,7 +146,11 @@ impl Node {
                 Action::FetchChunks { fetch, peer, album, blob, size, chunks } => {
                     blobs::fetch_chunks(self, ChunkOrder { fetch, peer, album, blob, size, chunks })
                 }
+                // An album that was quit stays only to send its last ops.
+                Action::Changed { album, .. } | Action::Arrived { album, .. }
+                    if albums::has_quit(self, &album) => {}
                 Action::Changed { album, changes, mine } => {
+                    albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
                     crate::purge::on_changes(self, album, &changes, mine);
                     version_audit::note_new_versions(self, album, &changes);

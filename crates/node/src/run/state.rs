@@ -20,6 +20,7 @@ use super::{Handle, Input};
 use crate::account::Account;
 use crate::activity::RunningCommands;
 use crate::address_book::KnownDevice;
+use crate::albums::AlbumStates;
 use crate::blobs::OpenParts;
 use crate::central::CentralState;
 use crate::checkpoint::Checkpoints;
@@ -68,6 +69,8 @@ pub struct Node {
     pub current_album: Option<AlbumId>,
     /// Albums that were entered, even if nothing of them has arrived yet.
     pub entered_albums: BTreeSet<AlbumId>,
+    /// Which albums were renamed, deleted or quit.
+    pub(crate) album_states: AlbumStates,
     /// Has all connections with peers; `None` while nobody is logged in.
     pub net: Option<Net>,
     pub(crate) rate_limits: net::RateLimits,
@@ -197,6 +200,7 @@ impl Node {
             is_incarnation_on_disk: true,
             current_album: None,
             entered_albums: BTreeSet::new(),
+            album_states: AlbumStates::default(),
             net: None,
             rate_limits: net::RateLimits::default(),
             swarm: Swarm::default(),

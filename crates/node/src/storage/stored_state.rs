@@ -27,6 +27,7 @@ impl Node {
         self.load_devices()?;
         self.load_album_contents()?;
         crate::purge::load(self);
+        crate::albums::load(self).map_err(explain_read_error)?;
         let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
         self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
         Ok(())
@@ -107,6 +108,7 @@ impl Node {
 
     /// Makes this the current album, and lets the node connect with its members, also after a restart.
     pub fn enter_album(&mut self, album: AlbumId) {
+        crate::albums::on_entering(self, album);
         self.entered_albums.insert(album);
         self.put("entered", &album.0, Vec::new());
         self.set_current(Some(album));
@@ -125,6 +127,7 @@ impl Node {
 
 /// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].
 pub fn keep_album(node: &mut Node, album: AlbumId) {
+    crate::albums::on_entering(node, album);
     node.entered_albums.insert(album);
     node.put("entered", &album.0, Vec::new());
     let now = node.now();

@@ -173,7 +173,7 @@ fn expected_argument(command: &clap::Command, n: usize) -> Expected {
     match (command.get_name(), value_name(arg)) {
         ("help", _) => Expected::Topic,
         // These are new names, or people who are no members yet. Nothing can be listed for them.
-        ("create-album" | "register" | "login" | "add-user" | "say", _) => Expected::Nothing,
+        ("create-album" | "rename-album" | "register" | "login" | "add-user" | "say", _) => Expected::Nothing,
         // `Gone` are the images that were removed.
         ("restore", _) => Expected::Name(NameKind::Gone),
         ("save", _) if n > 0 => Expected::Path,
@@ -252,6 +252,10 @@ mod tests {
         check("/login bob --password-file ~/p", Some(Expected::Path), 27, "~/p");
         check("/say -- --x", Some(Expected::Nothing), 8, "--x");
         check("/createAlbum t", Some(Expected::Nothing), 13, "t");
+        check("/renameAlbum t", Some(Expected::Nothing), 13, "t");
+        check("/quitAlbum t", album.clone(), 11, "t");
+        check("/setCover s", image.clone(), 10, "s");
+        check("/moveImage a.jpg --to t", album.clone(), 22, "t");
         check("/addUser t", Some(Expected::Nothing), 9, "t");
         check("/nonsense t", Some(Expected::Nothing), 10, "t");
         check("/watch ", Some(Expected::Nothing), 7, "");

@@ -120,9 +120,9 @@ impl<'a> Prompt<'a> {
         ));
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
-            (None, _) => self.ui.print_message("Type /register NAME to begin; it asks for a new password.\n"),
+            (None, _) => self.ui.print_message("Type /register NAME to begin, or /join CODE if a friend gave you a code.\n"),
             (_, None) => {
-                self.ui.print_message("Type /createAlbum NAME to begin an album, or /list to see yours.\n")
+                self.ui.print_message("Type /createAlbum NAME and then /invite to share an album, /join CODE to enter\na friend's, or /list to see yours.\n")
             }
             _ => {}
         }

@@ -90,6 +90,9 @@ fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
         | api::News::Noted { by, .. }
         | api::News::MemberRemoved { by, .. }
         | api::News::RoleChanged { by, .. }
+        | api::News::AlbumRenamed { by, .. }
+        | api::News::AlbumDeleted { by }
+        | api::News::AlbumRestored { by }
         | api::News::MoreChanges { by, .. } => by == own_user,
         api::News::Chat { user, .. }
         | api::News::StageOpened { user, .. }

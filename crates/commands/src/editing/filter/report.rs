@@ -83,7 +83,7 @@ impl Show for FilteredImage {
             return page_with_next(format!("{name} is {recipe} of {source} already"), open);
         }
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
-        let out = format!("made {name}: {recipe} of {source} ({size}){mark}");
+        let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
         let name = as_argument(&self.image.name);
         page_with_next(out, format!("/open {name}, /save {name} PATH, /rateImage {name} 5"))
     }
@@ -101,10 +101,10 @@ impl Show for FilteredImages {
                 ..Page::default()
             };
         }
-        let made_count = self.made.len() as u64;
+        let (made_count, album) = (self.made.len() as u64, clean(&self.album));
         let mut parts = vec![match self.left {
-            0 => format!("made {} {recipe}", human::count(made_count, "version:", "versions:")),
-            _ => format!("{made_count} of {} made, cancelled: {recipe}", self.total),
+            0 => format!("made {} in {album}: {recipe}", human::count(made_count, "version", "versions")),
+            _ => format!("{made_count} of {} made in {album}, cancelled: {recipe}", self.total),
         }];
         if !self.already.is_empty() {
             parts.push(format!("{} there already", self.already.len()));

@@ -170,9 +170,10 @@ impl AddedImages {
         names_by_reason.iter().map(line).collect()
     }
 
-    /// `added 3 images, 1 already here, 2 failed`
+    /// `added 3 images to trip, 1 already here, 2 failed`
     fn summary(&self) -> String {
-        let mut parts = vec![format!("added {}", human::count(self.added.len() as u64, "image", "images"))];
+        let count = human::count(self.added.len() as u64, "image", "images");
+        let mut parts = vec![format!("added {count} to {}", clean(&self.album))];
         if !self.already.is_empty() {
             parts.push(format!("{} already here", self.already.len()));
         }

@@ -44,7 +44,7 @@ impl Show for HeldList {
             }
             HeldAct::Drop => (
                 format!(
-                    "{commands_text} dropped on this machine; others still have them, and /held accept brings them back\n"
+                    "{commands_text} of {album} dropped on this machine; others still have them, and /held accept brings them back\n"
                 ),
                 Some("/held --all".to_owned()),
             ),

@@ -49,7 +49,7 @@ const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
 pub struct Arguments {
     /// Album to let somebody into (default: the current one)
     #[arg(value_name = "ALBUM")]
-    pub into: Option<String>,
+    pub into: Vec<String>,
     /// What they may do
     #[arg(long, value_name = "ROLE", default_value = "contributor", value_parser = ["viewer", "contributor", "curator"])]
     pub role: String,
@@ -72,13 +72,7 @@ impl Arguments {
         if let Some(user) = self.back {
             return Ok(DoorTask::Ask(InviteBack { user }.into()));
         }
-        let album = match (self.into, context.album()) {
-            (Some(into), Some(album)) if into != album => {
-                let message = format!("two albums are named: {into} and {album}");
-                return Err(Failure::new(Code::Usage, message, "name one of them only"));
-            }
-            (into, album) => into.or(album),
-        };
+        let album = crate::albums::named_album(&self.into, context)?;
         let (role, uses) = (self.role, self.uses);
         Ok(DoorTask::Ask(Invite { album, role, uses }.into()))
     }
@@ -215,6 +209,7 @@ fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Result<AlbumI
         return Err(edit_failure(EditError::NoUser));
     }
     let album = node.album(label)?;
+    rights::refuse_if_deleted(node, album)?;
     let (own_role, needed_role) = (node.my_role(album), role_needed_to_give(role));
     if own_role < needed_role {
         let hint = match needed_role {
@@ -322,7 +317,10 @@ impl Command for CancelInvite {
             (own_code.state, own_code.is_end_reported) = (MailboxState::Closed, true);
             own_codes::store(node, &own_code).await?;
         }
-        reply_done(format!("the code {} lets nobody in any more", own_code.code()))
+        let id = own_code.album;
+        let name = node.with(move |node| node.engine.album(&id).map(|album| album.name().to_owned())).await?;
+        let into = name.map_or("in".to_owned(), |name| format!("into {name}"));
+        reply_done(format!("the code {} lets nobody {into} any more", own_code.code()))
     }
 }
 

@@ -3,6 +3,7 @@
 
 use crate::api::*;
 
+mod albums;
 mod backup;
 mod codes;
 mod devices;
@@ -115,6 +116,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             members: 3,
             images: 12,
             created,
+            deleted: false,
         })
     };
     let added = |n: usize, failed: usize| {
@@ -181,6 +183,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: true,
                 current: true,
                 images: Some(12),
+                about: albums::about(),
             },
             AlbumEntry {
                 name: HOSTILE_TEXT.into(),
@@ -190,8 +193,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: false,
                 current: false,
                 images: None,
+                about: AboutAlbum::default(),
             },
         ],
+        quitting: vec![evil()],
     };
     let peer = |user: &str, state: &str| PeerEntry {
         user: user.into(),
@@ -281,7 +286,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let mut all = vec![
         ("done", Reply::Done(DoneMessage { done: format!("blocked {HOSTILE_TEXT}") })),
         ("albums", Reply::Albums(albums)),
-        ("no albums", Reply::Albums(Albums { albums: vec![] })),
+        ("no albums", Reply::Albums(Albums { albums: vec![], quitting: vec![] })),
         ("created", entered(true)),
         ("entered", entered(false)),
         ("images", list(images(), 0, 4, 4)),
@@ -296,6 +301,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 album: evil(),
                 album_id: HASH.into(),
                 owner: "alice".into(),
+                about: albums::about(),
                 members: vec![member("alice", "owner", true), member(HOSTILE_TEXT, "contributor", false)],
                 images: images(),
                 total: 4,
@@ -392,6 +398,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 chat: 1,
                 comments: 0,
                 members: vec!["carol".into(), evil()],
+                deleted_by: Some(evil()),
             }),
         ),
         ("nothing happened", Reply::Away(MissedChanges { album: album(), ..MissedChanges::default() })),
@@ -592,6 +599,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         ("names", Reply::Names(NameList { names: vec!["sunset.jpg".into(), evil()] })),
     ];
+    all.extend(albums::replies());
     all.extend(devices::replies());
     all.extend(people::replies());
     all.extend(backup::replies());
@@ -716,6 +724,7 @@ pub(super) fn notices() -> Vec<Notice> {
     ];
     let at = || s("2026-11-21T08:30:00Z");
     news.into_iter()
+        .chain(albums::news())
         .chain(people::news())
         .chain(codes::news())
         .map(|news| Notice { at: at(), news, album: Some(s("trip")) })

@@ -92,6 +92,9 @@ pub fn grant_membership(
     let (Some(own_user), Some(album)) = (node.user(), node.engine.album(&invite.album)) else {
         return denied("that device does not have the album yet");
     };
+    if album.is_deleted() {
+        return denied("its owner has deleted the album");
+    }
     if let Err(why) = check_may_answer(invite, inviter, album, &own_user, clock_ms()) {
         return denied(&why.to_string());
     }

@@ -137,6 +137,7 @@ pub(super) fn note_listed_albums(node: &mut Node, listed_albums: Vec<ListedAlbum
             news::report(node, Some(listed.name.clone()), News::Invited { by, owner });
         }
     }
+    crate::albums::note_listing(node, &listed_albums);
     node.central.listed_albums = listed_albums;
     if unsigned_count > 0 {
         node.note_refusal("central_list", None, unsigned_count, "an album's list that nobody signed");

@@ -1,7 +1,8 @@
 //! Finds the album or the image that the user means by what they typed. Commands call this for their arguments. If nothing fits,
 //! the failure suggests a similar name; if several fit, it lists them.
 //!
-//! What the user types for an album is called its *label*: `trip`, `trip@alice`, or the first digits of its id.
+//! What the user types for an album is called its *label*: `trip`, `trip@alice`, or the first digits of its id. If no album fits it
+//! exactly, a former name counts, and then one in another letter case.
 
 use crdt::id::AlbumId;
 use crdt::{Album, Found, ImageView};
@@ -37,7 +38,11 @@ impl Node {
             NamedAlbum { id: album.id(), name: album.name().to_owned(), owner }
         });
         let is_entered = |album: &NamedAlbum| self.entered_albums.contains(&album.id);
-        pick_album(label, albums.filter(|album| is_entered(album) && !album.name.is_empty()).collect())
+        pick_album_here(
+            self,
+            label,
+            albums.filter(|album| is_entered(album) && !album.name.is_empty()).collect(),
+        )
     }
 }
 
@@ -47,6 +52,17 @@ pub struct NamedAlbum {
     pub name: String,
     /// The name of its owner.
     pub owner: String,
+}
+
+/// As [`pick_album`], and also by a name that an album on this machine has had before. So scripts and services that name an album
+/// keep working when its owner renames it.
+pub fn pick_album_here(node: &Node, label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failure> {
+    let label = &label.nfc().collect::<String>();
+    let is_taken = albums.iter().any(|album| album.name == *label);
+    match (!is_taken).then(|| crate::albums::formerly_named(node, label)).flatten() {
+        Some(id) => Ok(id),
+        None => pick_album(label, albums),
+    }
 }
 
 /// Finds the album that a label means: a name, `name@owner`, or the first digits of an id.
@@ -66,6 +82,14 @@ pub fn pick_album(label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failu
     if found.is_empty() {
         // The label may be copied from a list, which shows names cleaned and shortened.
         found = albums.iter().filter(|album| reads_as(&album.name, label)).collect();
+    }
+    if found.is_empty() {
+        let is_alike = |one: &str, other: &str| one.to_lowercase() == other.to_lowercase();
+        let is_meant = |album: &&NamedAlbum| {
+            is_alike(&album.name, label)
+                || is_alike(&album.name, name) && owner.is_some_and(|owner| is_alike(owner, &album.owner))
+        };
+        found = albums.iter().filter(is_meant).collect();
     }
     match found[..] {
         [album] => Ok(album.id),
@@ -150,6 +174,9 @@ mod tests {
         assert_eq!(code("home"), Ok(id(0xdd)));
         assert_eq!(code("trip"), Err(Code::Ambiguous));
         assert_eq!(code("trip@bob"), Ok(id(0xab)));
+        assert_eq!(code("HOME"), Ok(id(0xdd)));
+        assert_eq!(code("Trip"), Err(Code::Ambiguous));
+        assert_eq!(code("Trip@Bob"), Ok(id(0xab)));
         assert_eq!(code("a@b"), Ok(id(0xcc)));
         assert_eq!(code("AAAAAA"), Ok(id(0xaa)));
         assert_eq!(code("aaaaa"), Err(Code::NotFound));

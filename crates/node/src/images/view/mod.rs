@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::run::{Node, rfc3339};
 use crate::stacks::StackPlace;
 
-pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album};
+pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
 pub use words::{CommentEntry, comment_entries, describe};
 
 /// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.

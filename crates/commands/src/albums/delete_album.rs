@@ -1,0 +1,38 @@
+//! `delete-album`: ends an album for all members. It only writes a note; files go when a member quits.
+
+use crdt::note::{Field, YES};
+
+use super::about::{AlbumPart, change_album, set_note};
+use crate::prelude::*;
+
+/// End an album of yours, for all members
+///
+/// Nobody can change it or be let in any more. Each member is told, and decides whether to keep a copy: no file is deleted
+/// until they type /quitAlbum, and that holds for you too. Until you do, /undo takes the deletion back.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype delete-album trip
+  /deleteAlbum")]
+pub struct Arguments {
+    /// Album, by name or id (default: the current one)
+    #[arg(value_name = "ALBUM")]
+    pub name: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(DeleteAlbum { album: super::named_album(&self.name, context)? }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DeleteAlbum {
+    pub album: Option<String>,
+}
+
+impl Command for DeleteAlbum {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let plan = |_: &Node, _: &Album| Ok(set_note(Field::Deleted, None, Some(YES.to_owned())));
+        change_album(node, self.album, AlbumPart::Deleted, plan).await
+    }
+}

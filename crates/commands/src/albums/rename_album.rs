@@ -1,0 +1,49 @@
+//! `rename-album`: gives an album a new name.
+
+use super::about::{AlbumPart, change_album};
+use super::create_album::refuse_own_name;
+use crate::prelude::*;
+
+/// Give the album a new name, for all members
+///
+/// Only its owner can. On the machines that have the album its former names keep working, as long as no other album has
+/// them.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype rename-album rome --album trip
+  /renameAlbum Summer in Rome")]
+pub struct Arguments {
+    /// Its new name
+    #[arg(required = true, value_name = "NEW")]
+    pub name: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let name = check::album_name(&self.name.join(" "))?;
+        Ok(DoorTask::Ask(RenameAlbum { album: context.album(), name }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RenameAlbum {
+    pub album: Option<String>,
+    pub name: String,
+}
+
+impl Command for RenameAlbum {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let name = check::album_name(&self.name)?;
+        let plan = move |node: &Node, album: &Album| {
+            if album.name() == name {
+                return Ok(crdt::Draft::default());
+            }
+            refuse_own_name(node, &name)?;
+            Ok(crdt::Draft {
+                facts: vec![Fact::Album { name, at: clock_ms() }],
+                removes: album.setting_ids(),
+            })
+        };
+        change_album(node, self.album, AlbumPart::Name, plan).await
+    }
+}

@@ -1,0 +1,47 @@
+//! `set-cover`: chooses the image that stands for an album.
+
+use crdt::note::Field;
+
+use super::about::{AlbumPart, change_album, set_note};
+use crate::prelude::*;
+
+/// Choose the image that stands for the album
+///
+/// Only its owner can. /list and /getMetadata name the cover, as long as that image is in the album.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype set-cover --clear
+  /setCover sunset.jpg")]
+pub struct Arguments {
+    /// Name of the image
+    #[arg(required_unless_present = "clear", value_name = "NAME")]
+    pub name: Option<String>,
+    /// Have no cover
+    #[arg(long, conflicts_with = "name")]
+    pub clear: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(SetCover { album: context.album(), name: self.name }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SetCover {
+    pub album: Option<String>,
+    /// `None` clears it.
+    pub name: Option<String>,
+}
+
+impl Command for SetCover {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, name } = self;
+        let plan = |_: &Node, album: &Album| {
+            let view = name.map(|name| image_named(album, &name)).transpose()?;
+            let present = album.cover().map(|file| file.hex());
+            Ok(set_note(Field::Cover, present.as_deref(), view.map(|view| view.image.hash.hex())))
+        };
+        change_album(node, album, AlbumPart::Cover, plan).await
+    }
+}

@@ -1,0 +1,48 @@
+//! `copy-image`: puts images into another album too.
+
+use super::ImagesAndAlbum;
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+
+/// Put images into another album too
+///
+/// Their names, captions, tags, dates, turns, comments and your stars go along; the comments of others are quoted. The files
+/// take no further room on the disk. An original that is not on this machine is downloaded first. /undo in the other album takes
+/// the copy back.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype copy-image --min-rating 4 --to best
+  /copyImage sunset.jpg moon.jpg --to Summer in Rome")]
+pub struct Arguments {
+    #[command(flatten)]
+    pub images: ImagesAndAlbum,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (which, to) = self.images.into_parts("/copyImage sunset.jpg --to best")?;
+        Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CopyImage {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub to: String,
+}
+
+impl Command for CopyImage {
+    fn changes(&self) -> bool {
+        true
+    }
+
+    fn album(&self) -> Option<&str> {
+        Some(&self.to)
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let is_move = false;
+        super::copy(node, (self.album, self.which, self.to), is_move, progress_sender).await
+    }
+}

@@ -1,0 +1,218 @@
+//! Copies and moves images to another album. Files are stored by their hashes, so only entries and notes are written.
+//!
+//! A move is two commands: the copy, and once that is durable the removal. `undoing` links them, so that `/undo` of one takes back
+//! both. `words` says what goes along with an image.
+
+pub(crate) mod copy_image;
+pub(crate) mod move_image;
+pub(crate) mod undoing;
+mod words;
+
+use crdt::ImageView;
+use crdt::fact::Image;
+
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+use crate::remove_image::{RemovedEntry, require_right_to_remove};
+use crate::select::SelectFlags;
+use crate::transfers;
+
+/// The arguments of both commands.
+#[derive(Debug, Args)]
+pub struct ImagesAndAlbum {
+    /// Names of images, or patterns
+    #[arg(id = "names", value_name = "NAME")]
+    pub names: Vec<String>,
+    /// The other album, by name or id
+    #[arg(long, required = true, value_name = "ALBUM", num_args = 1..)]
+    pub to: Vec<String>,
+    /// Which images.
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl ImagesAndAlbum {
+    /// Returns the images and the other album. All words after `--to` are its name, unless then no image would be chosen.
+    fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String)> {
+        if self.names.is_empty() && !self.select.narrows() {
+            self.names = self.to.split_off(1);
+        }
+        Ok((
+            ImageChoice { names: self.names, select: self.select }.refuse_if_empty(example)?,
+            self.to.join(" "),
+        ))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CopiedImages {
+    /// The album that they come from.
+    pub album: String,
+    pub to: String,
+    pub to_id: String,
+    /// Whether they were removed from `album`.
+    pub moved: bool,
+    /// Id of the command in `to`, hex; `null` if that album had all of it.
+    pub id: Option<String>,
+    /// The images that are new in `to`.
+    pub copied: Vec<RemovedEntry>,
+    /// Those whose files it had already. They got the words and dates that they lacked.
+    pub already: Vec<RemovedEntry>,
+}
+
+/// What is to be copied, and where.
+struct Plan {
+    from: AlbumId,
+    to: AlbumId,
+    views: Vec<ImageView>,
+}
+
+impl Plan {
+    /// Checks the user's rights in both albums, and finds the images. Copying needs no right in the album that has them.
+    fn make(node: &Node, from: Option<&str>, which: &ImageChoice, to: &str, is_move: bool) -> Result<Self> {
+        let (from, to) = (node.album(from)?, node.album(Some(to))?);
+        if from.id() == to.id() {
+            let message = format!("these images are in {} already", to.name());
+            return Err(Failure::new(Code::Usage, message, "--to names the other album; /list shows yours"));
+        }
+        rights::require_role(node, to, Role::Contributor).map_err(|failure| Failure {
+            message: format!("in {}: {}", to.name(), failure.message),
+            ..failure
+        })?;
+        let mut views = which.find(node, from)?;
+        if is_move {
+            require_right_to_remove(node, from, &views)?;
+        }
+        // In the order in which they were added, which puts originals before their versions.
+        views.sort_by_key(|view| (view.lamport, view.id.seq));
+        Ok(Self { from: from.id(), to: to.id(), views })
+    }
+
+    /// The files that this machine lacks and needs: the members of the other album can get them only from here.
+    fn missing_files(&self, node: &Node) -> Result<Vec<BlobHash>> {
+        let to = album_here(node, self.to)?;
+        let images =
+            self.views.iter().map(|view| &view.image).filter(|it| to.images_of_blob(&it.hash).is_empty());
+        let files = images
+            .flat_map(|image| image.preview.map(|preview| preview.hash).into_iter().chain([image.hash]));
+        Ok(files.filter(|file| !node.engine.is_here(file)).collect())
+    }
+
+    /// Writes the entries and notes in the other album, as one command.
+    fn write_copies(&self, node: &mut Node) -> Result<(CopiedImages, Option<Edit>)> {
+        let (from, to) = (album_here(node, self.from)?, album_here(node, self.to)?);
+        rights::require_role(node, to, Role::Contributor)?;
+        let (mut facts, mut copied, mut already, mut files) =
+            (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
+        let now = clock_ms();
+        for view in &self.views {
+            let file = view.image.hash;
+            let is_new = *files.entry(file).or_insert_with(|| to.images_of_blob(&file).is_empty());
+            if is_new {
+                facts.push(Fact::Image(new_entry(node, from, view, now)?));
+            }
+            if is_new { &mut copied } else { &mut already }
+                .push(RemovedEntry { name: view.name.clone(), hash: file.hex() });
+        }
+        let mut draft = crdt::Draft { facts, removes: Vec::new() };
+        for (file, is_new) in files {
+            words::Words { node, from, to, file, is_new, now }.add_to(&mut draft);
+        }
+        let (album, to) = (from.name().to_owned(), to.name().to_owned());
+        let edit = write_edit(node, self.to, draft.facts, draft.removes)?;
+        let id = edit.as_ref().map(|edit| edit.command.hex());
+        Ok((CopiedImages { album, to, to_id: self.to.hex(), moved: false, id, copied, already }, edit))
+    }
+
+    /// Removes those of the images that are still in their album.
+    fn write_removal(&self, node: &mut Node) -> Result<Option<Edit>> {
+        let from = album_here(node, self.from)?;
+        require_right_to_remove(node, from, &self.views)?;
+        let ids = self.views.iter().map(|view| view.id).filter(|id| from.is_fact_live(id)).collect();
+        write_edit(node, self.from, Vec::new(), ids)
+    }
+}
+
+/// The entry of an image in the other album, with the name that it has now. A mended date stays a note, so that it can be cleared.
+/// Errors: `not_found` if the file is not here.
+fn new_entry(node: &Node, from: &Album, view: &ImageView, now: u64) -> Result<Image> {
+    let stays_here = |file: &BlobHash| node.engine.is_here(file) && !node.engine.is_being_freed(file);
+    if !stays_here(&view.image.hash) {
+        let failure = transfers::not_here(node, &view.image.hash, &view.name);
+        let message =
+            format!("{}, so the other album could not get it; nothing was changed", failure.message);
+        return Err(Failure { message, ..failure });
+    }
+    let taken = match from.fact(&view.id).map(|element| element.fact) {
+        Some(Fact::Image(as_added)) => as_added.taken,
+        _ => None,
+    };
+    let preview = view.image.preview.filter(|preview| stays_here(&preview.hash));
+    Ok(Image { at: now, taken, preview, ..view.image.clone() })
+}
+
+/// Copies images to the album `to`, and with `is_move` then removes them.
+async fn copy(
+    node: &Handle,
+    (from, which, to): (Option<String>, ImageChoice, String),
+    is_move: bool,
+    progress_sender: &ProgressSender,
+) -> Result<Reply> {
+    let make_plan = move |node: &mut Node| {
+        let plan = Plan::make(node, from.as_deref(), &which, &to, is_move)?;
+        Ok::<_, Failure>((plan.missing_files(node)?, plan))
+    };
+    let (missing_files, plan) = node.with(make_plan).await??;
+    if !missing_files.is_empty() {
+        transfers::download(node, missing_files, "the originals", progress_sender).await?;
+    }
+    let (written, plan) = node.with(move |node| (plan.write_copies(node), plan)).await?;
+    let (report, edit) = written?;
+    let copy = stored_command(edit).await?;
+    if !is_move {
+        return Ok(Reply::Copied(report));
+    }
+    let (from, to) = (plan.from, plan.to);
+    let remove = async { stored_command(node.with(move |node| plan.write_removal(node)).await??).await };
+    let removal = remove.await.map_err(|failure| {
+        let message = format!("they were copied, but stay in {} too: {}", report.album, failure.message);
+        Failure {
+            code: Code::Partial,
+            message,
+            reply: Reply::Copied(report.clone()).for_failure(),
+            ..failure
+        }
+    })?;
+    if let Some((copy, removal)) = copy.zip(removal) {
+        undoing::link(node, (to, copy), (from, removal)).await;
+    }
+    Ok(Reply::Copied(CopiedImages { moved: true, ..report }))
+}
+
+impl Show for CopiedImages {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let names =
+            |images: &[RemovedEntry]| images.iter().map(|image| image.name.clone()).collect::<Vec<_>>();
+        let (from, to, already) = (clean(&self.album), clean(&self.to), names(&self.already));
+        let (verb, done) = match self.moved {
+            true => ("moved", [names(&self.copied), already.clone()].concat()),
+            false => ("copied", names(&self.copied)),
+        };
+        let count = human::count(done.len() as u64, "image", "images");
+        let out = match done.is_empty() {
+            true => format!("copied no image from {from} to {to}\n"),
+            false => format!("{verb} {count} from {from} to {to}: {}\n", human::list_names(&done, 5)),
+        };
+        let notes = match already.is_empty() {
+            true => String::new(),
+            false => format!("in {to} already: {}\n", human::list_names(&already, 5)),
+        };
+        let other_album = format!("--album {}", quote_if_needed(&self.to));
+        let next = match (self.moved, &self.id) {
+            (true, _) => format!("/getImages {other_album}, /undo"),
+            (false, Some(_)) => format!("/getImages {other_album}, /undo {other_album}"),
+            (false, None) => format!("/getImages {other_album}"),
+        };
+        Page { out, notes, next: Some(next) }
+    }
+}

@@ -1,0 +1,39 @@
+//! `move-image`: copies images to another album, and then removes them from this one.
+
+use super::ImagesAndAlbum;
+use crate::image_choice::ImageChoice;
+use crate::prelude::*;
+
+/// Move images to another album
+///
+/// As /copyImage, and then they go into the trash of this album, so you need the right to remove them. /undo in either album
+/// takes the whole move back.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype move-image 'IMG_00*' --to family
+  /moveImage sunset.jpg --to Summer in Rome")]
+pub struct Arguments {
+    #[command(flatten)]
+    pub images: ImagesAndAlbum,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (which, to) = self.images.into_parts("/moveImage sunset.jpg --to family")?;
+        Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MoveImage {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub to: String,
+}
+
+impl Command for MoveImage {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let is_move = true;
+        super::copy(node, (self.album, self.which, self.to), is_move, progress_sender).await
+    }
+}

@@ -1,0 +1,83 @@
+//! What goes along with an image into another album: its notes, and the user's own stars.
+
+use crdt::Draft;
+use crdt::limits::WORDS_BYTES_MAX;
+use crdt::note::{self, Field, Note, NoteView};
+
+use crate::prelude::*;
+
+/// One file on its way from one album to another.
+pub(super) struct Words<'a> {
+    pub(super) node: &'a Node,
+    pub(super) from: &'a Album,
+    pub(super) to: &'a Album,
+    pub(super) file: BlobHash,
+    /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
+    /// are filled.
+    pub(super) is_new: bool,
+    pub(super) now: u64,
+}
+
+impl Words<'_> {
+    pub(super) fn add_to(&self, draft: &mut Draft) {
+        draft.facts.extend(self.values().chain(self.tags()).chain(self.comments()).map(Fact::from));
+        let [stars, present] = [self.from, self.to].map(|album| self.node.rating(album, &self.file).mine);
+        if let Some(me) = self.node.user().filter(|_| self.replaces(stars, present)) {
+            draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.file, stars, at: self.now }));
+            draft.removes.extend(self.to.rating_ids(&me, &self.file));
+        }
+    }
+
+    fn replaces<T: PartialEq>(&self, value: Option<T>, present: Option<T>) -> bool {
+        value != present && (self.is_new || present.is_none())
+    }
+
+    /// The fields that have one value.
+    fn values(&self) -> impl Iterator<Item = Note> {
+        [Field::Caption, Field::Taken, Field::Turn, Field::Stack].into_iter().filter_map(|field| {
+            let value = self.from.noted(&self.file, field);
+            let value =
+                if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
+            let is_written = self.replaces(value.as_deref(), self.to.noted(&self.file, field));
+            is_written.then(|| Note::of_file(self.file, field, value, self.now))
+        })
+    }
+
+    fn tags(&self) -> Vec<Note> {
+        let [tags, present] = [self.from, self.to].map(|album| album.tags(&self.file).collect::<Vec<_>>());
+        let lacks = |tags: &[&str], tag: &str| !tags.iter().any(|other| note::is_same_tag(other, tag));
+        let put_on = tags.iter().filter(|tag| lacks(&present, tag)).map(|tag| (tag, true));
+        let taken_off = present.iter().filter(|tag| self.is_new && lacks(&tags, tag)).map(|tag| (tag, false));
+        put_on.chain(taken_off).map(|(tag, is_on)| Note::tag(self.file, tag, is_on, self.now)).collect()
+    }
+
+    /// The comments that `to` lacks, with their times.
+    fn comments(&self) -> Vec<Note> {
+        let present = self.to.comments(&self.file);
+        let present: BTreeSet<String> = present.iter().filter_map(|comment| self.as_own(comment)).collect();
+        let copy = |comment: &NoteView| {
+            let text = self.as_own(comment).filter(|text| !present.contains(text))?;
+            Some(Note::of_file(self.file, Field::Comment, Some(text), comment.note.at))
+        };
+        self.from.comments(&self.file).iter().filter_map(copy).collect()
+    }
+
+    /// The text of a comment as this user can write it. Nobody can sign for another member, so theirs is quoted.
+    fn as_own(&self, comment: &NoteView) -> Option<String> {
+        let text = comment.note.value.as_deref()?;
+        match Some(comment.user) == self.node.user() {
+            true => fitting(text),
+            false => fitting(&format!("{} wrote: {text}", self.node.name_of(&comment.user))),
+        }
+    }
+}
+
+/// A text in the form that can be written: without control characters, and cut if a name before it makes it too long.
+fn fitting(text: &str) -> Option<String> {
+    let text = text.replace(|c: char| c.is_control() && !matches!(c, '\n' | '\t'), " ");
+    let cut_at = |bytes| note::words(&format!("{}…", &text[..text.floor_char_boundary(bytes)])).ok();
+    match note::words(&text) {
+        Err(crdt::name::NameError::TooLong { .. }) => (1..WORDS_BYTES_MAX).rev().step_by(4).find_map(cut_at),
+        words => words.ok(),
+    }
+}

@@ -1,0 +1,71 @@
+//! Sample replies and news about albums that are renamed, described, quit or deleted, and about images that go to another album.
+
+use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
+use crate::api::*;
+
+pub(super) fn about() -> AboutAlbum {
+    AboutAlbum {
+        description: Some(format!("Two weeks in July\n{HOSTILE_TEXT}")),
+        cover: Some(HOSTILE_TEXT.into()),
+        cover_hash: Some(OTHER_HASH.into()),
+        deleted: true,
+    }
+}
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let (album, album_id) = (|| HOSTILE_TEXT.to_owned(), || HASH.to_owned());
+    let changed = |changed, about| {
+        let (id, was) = (Some(OTHER_HASH.into()), "trip".into());
+        Reply::AlbumChanged(ChangedAlbum { album: album(), album_id: album_id(), id, changed, was, about })
+    };
+    let names = || vec!["sunset.jpg".to_owned(), HOSTILE_TEXT.to_owned()];
+    let question = QuitQuestion {
+        album: album(),
+        album_id: album_id(),
+        here: true,
+        deleted: true,
+        bytes: 4_100_000,
+        last_copies: names(),
+        unsent: vec!["moon.jpg".into()],
+    };
+    let quit = QuitReport {
+        album: album(),
+        album_id: album_id(),
+        bytes: 4_100_000,
+        last_copies: names(),
+        pending: true,
+        still_member: false,
+    };
+    let copied = |moved| {
+        let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.into() }];
+        Reply::Copied(CopiedImages {
+            album: "trip".into(),
+            to: album(),
+            to_id: album_id(),
+            moved,
+            id: Some(OTHER_HASH.into()),
+            copied: image("sunset.jpg"),
+            already: image(HOSTILE_TEXT),
+        })
+    };
+    vec![
+        ("album renamed", changed(AlbumPart::Name, AboutAlbum::default())),
+        ("album described", changed(AlbumPart::Description, about())),
+        ("cover set", changed(AlbumPart::Cover, about())),
+        ("album deleted", changed(AlbumPart::Deleted, about())),
+        ("quit question", Reply::QuitQuestion(question.clone())),
+        ("quit question elsewhere", Reply::QuitQuestion(QuitQuestion { here: false, ..question })),
+        ("quit", Reply::Quit(quit)),
+        ("copied", copied(false)),
+        ("moved", copied(true)),
+    ]
+}
+
+pub(super) fn news() -> Vec<News> {
+    let by = || HOSTILE_TEXT.to_owned();
+    vec![
+        News::AlbumRenamed { was: HOSTILE_TEXT.into(), by: "alice".into() },
+        News::AlbumDeleted { by: by() },
+        News::AlbumRestored { by: by() },
+    ]
+}

@@ -1,0 +1,110 @@
+//! What becomes of an album as a whole: it is renamed, deleted by its owner, or quit (docs/internals/protocol.md §23).
+//!
+//! This file tells the user of new names and of deletions, and has the task that finishes what was begun. `quitting` is the side
+//! of the member who quits, `quit_lines` that of the others.
+
+mod quit_lines;
+mod quitting;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use crdt::id::AlbumId;
+use crdt::{Album, Change};
+use messages::News;
+use tokio::sync::{Mutex, Notify};
+
+use crate::news;
+use crate::run::{Handle, Node};
+
+pub use quit_lines::{QUIT_LINE, confirms_quit};
+pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, unheard_quits};
+pub(crate) use quitting::{note_listing, note_removal, on_entering};
+
+/// The database's space that has, for each name that an album has had before, the album's id.
+const FORMER_NAMES: &str = "former-names";
+/// Time between two turns of the task while it waits for something.
+const TURN: Duration = Duration::from_millis(250);
+/// Time after a failure until the next try.
+const RETRY_WAIT: Duration = Duration::from_secs(5);
+
+/// The node's state of all this.
+#[derive(Default)]
+pub(crate) struct AlbumStates {
+    /// Each album's name, and whether it is deleted, as the user knows them.
+    told: BTreeMap<AlbumId, (String, bool)>,
+    quits: BTreeMap<AlbumId, quitting::Step>,
+    /// Albums that were quit, whose originals have been deleted since the start.
+    emptied: BTreeSet<AlbumId>,
+    /// Albums whose quit lines may have reached a member while the central server listed them.
+    offered: BTreeSet<AlbumId>,
+    /// Albums that may have quit lines to confirm, each with the node's time at which the newest one came.
+    unconfirmed: BTreeMap<AlbumId, u64>,
+    /// Held while a quit is carried on.
+    turn: Arc<Mutex<()>>,
+    wake: Arc<Notify>,
+}
+
+/// Reads what earlier runs have stored. It comes after the albums.
+pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
+    for album in node.engine.albums().filter(|album| album.has_genesis()) {
+        node.album_states.told.insert(album.id(), (album.name().to_owned(), album.is_deleted()));
+        node.album_states.unconfirmed.insert(album.id(), 0);
+    }
+    quitting::load(node)
+}
+
+/// The album on this machine that had this name last.
+pub(crate) fn formerly_named(node: &Node, name: &str) -> Option<AlbumId> {
+    let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
+    node.entered_albums.contains(&id).then_some(id)
+}
+
+/// The name of the owner, if they have deleted the album.
+pub fn deleted_by(node: &Node, album: &Album) -> Option<String> {
+    album.owner().filter(|_| album.is_deleted()).map(|owner| node.name_of(&owner))
+}
+
+/// Called with the durable changes of an album.
+pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: bool) {
+    if !by_me {
+        quit_lines::on_changes(node, id, changes);
+    }
+    let Some(album) = node.engine.album(&id) else { return };
+    let Some(owner) = album.owner() else { return };
+    let (name, is_deleted) = (album.name().to_owned(), album.is_deleted());
+    let told = node.album_states.told.insert(id, (name.clone(), is_deleted));
+    let (former_name, was_deleted) = told.unwrap_or_else(|| (name.clone(), false));
+    if former_name != name {
+        node.put(FORMER_NAMES, former_name.as_bytes(), id.0.to_vec());
+        // The central server has the name in the album's member list.
+        node.central.request_update();
+        let news = News::AlbumRenamed { was: former_name, by: node.name_of(&owner) };
+        news::report(node, Some(name.clone()), news);
+    }
+    if is_deleted != was_deleted {
+        let by = node.name_of(&owner);
+        let news = if is_deleted { News::AlbumDeleted { by } } else { News::AlbumRestored { by } };
+        news::report(node, Some(name), news);
+    }
+}
+
+/// Carries quits on and confirms those of others, for as long as the node runs.
+pub(crate) async fn run(handle: Handle) {
+    let Ok(wake) = handle.with(|node| node.album_states.wake.clone()).await else { return };
+    loop {
+        let turn = |node: &mut Node| (quit_lines::confirm_due(node), quitting::unfinished(node));
+        let Ok((has_unconfirmed, unfinished)) = handle.with(turn).await else { return };
+        for album in &unfinished {
+            if let Err(failure) = quitting::carry_on(&handle, *album).await {
+                tracing::info!(album = album.hex(), "quitting goes on later: {}", failure.message);
+                tokio::time::sleep(RETRY_WAIT).await;
+            }
+        }
+        match has_unconfirmed || !unfinished.is_empty() {
+            true => tokio::time::sleep(TURN).await,
+            false => wake.notified().await,
+        }
+    }
+}

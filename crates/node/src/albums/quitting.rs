@@ -1,0 +1,460 @@
+//! Takes an album off this machine, in [`Step`]s that are stored, so that a quit goes on after a crash.
+//!
+//! The album is hidden and its files are deleted at once. Its ops stay until another member has them all, with the quit line. So
+//! a quit needs no connection, and loses no edit.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, BlobHash, UserId};
+use decoder::explain::ExplainedError as _;
+use engine::Standing;
+use messages::{Code, Failure};
+use serde::{Deserialize, Serialize};
+use store::{Blobs, Write};
+use tokio::time::{Instant, sleep};
+
+use super::quit_lines::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
+use crate::blobs::blocking;
+use crate::central::ListedAlbum;
+use crate::keep::change_policy;
+use crate::run::{Durable, Handle, Node, clock_ms};
+
+/// The database's space for the steps, by album.
+const SPACE: &str = "quit";
+/// The space for `AlbumStates::offered`.
+const OFFERED: &str = "quit-offered";
+/// The spaces whose keys begin with the id of the album that they are about.
+const SPACES_BY_ALBUM: [&str; 5] = [OFFERED, "seen", "taken", "held-dropped", "moves"];
+/// How long the command waits for a linked member to confirm.
+const HEARD_WAIT: Duration = Duration::from_secs(4);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Most files that are deleted in one turn of the node's loop.
+const FILES_PER_TURN: usize = 256;
+/// After this time the downloads that were under way when an album was closed have ended.
+const LAST_DOWNLOADS: Duration = Duration::from_secs(15);
+
+/// How far the quitting of an album is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Step {
+    /// The album is hidden.
+    Begun,
+    /// The quit line is on the disk.
+    Said,
+    /// Another member has it, or nobody needs it.
+    Heard,
+    /// Files and ops are deleted. The central server may still list the album for this user.
+    Gone,
+    /// The central server has stopped listing it. If it does so again, that is a new invitation.
+    Unlisted,
+    /// The user has entered it again. Their quit lines are taken back.
+    Returning,
+}
+
+/// What came of a quit so far.
+pub struct Quit {
+    /// The bytes of the files that were deleted.
+    pub bytes: u64,
+    /// Whether nothing is left to do.
+    pub is_finished: bool,
+}
+
+pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
+    for (key, value) in node.db().scan(SPACE, b"")? {
+        if let (Ok(id), Ok(step)) = (key.try_into(), serde_json::from_slice(&value)) {
+            node.album_states.quits.insert(AlbumId(id), step);
+        }
+    }
+    let offered = node.db().scan(OFFERED, b"")?.into_iter();
+    node.album_states.offered = offered.filter_map(|(key, _)| key.try_into().ok().map(AlbumId)).collect();
+    // An older program may have entered it meanwhile.
+    for id in node.entered_albums.clone() {
+        on_entering(node, id);
+    }
+    Ok(())
+}
+
+fn step_of(node: &Node, id: &AlbumId) -> Option<Step> {
+    node.album_states.quits.get(id).copied()
+}
+
+/// Whether the user has quit an album on this machine, and not entered it since.
+pub fn has_quit(node: &Node, id: &AlbumId) -> bool {
+    step_of(node, id).is_some_and(|step| step != Step::Returning)
+}
+
+/// Whether an album is left out of lists, though the central server may name it.
+pub fn is_hidden(node: &Node, id: &AlbumId) -> bool {
+    has_quit(node, id) && step_of(node, id) != Some(Step::Unlisted)
+}
+
+/// The albums that were quit, of which no other member knows that yet.
+pub fn unheard_quits(node: &Node) -> impl Iterator<Item = &Album> {
+    node.engine.albums().filter(|album| matches!(step_of(node, &album.id()), Some(Step::Begun | Step::Said)))
+}
+
+pub(super) fn unfinished(node: &Node) -> Vec<AlbumId> {
+    let quits = node.album_states.quits.iter();
+    quits.filter(|(_, step)| !matches!(step, Step::Gone | Step::Unlisted)).map(|(id, _)| *id).collect()
+}
+
+/// Takes in which albums the central server lists for this user. A quit line may have been confirmed before this device saw it
+/// arrive, and then no member answers any more. But the central may also have lost its lists, so this counts as a removal only
+/// if the line can have got out.
+pub(crate) fn note_listing(node: &mut Node, listed: &[ListedAlbum]) {
+    let quits = node.album_states.quits.keys().copied();
+    for id in quits.filter(|id| listed.iter().all(|album| album.album != *id)).collect::<Vec<_>>() {
+        if step_of(node, &id) == Some(Step::Gone) || node.album_states.offered.contains(&id) {
+            note_removal(node, id);
+        }
+    }
+}
+
+fn note_if_offered(node: &mut Node, id: AlbumId) {
+    let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == id);
+    if is_listed && node.engine.is_answered(&id) && node.album_states.offered.insert(id) {
+        node.put(OFFERED, &id.0, Vec::new());
+    }
+}
+
+/// Takes in that the central server reports this user's removal from an album that they have quit.
+pub(crate) fn note_removal(node: &mut Node, id: AlbumId) {
+    match step_of(node, &id) {
+        Some(Step::Said) if !node.engine.is_answered(&id) => set_step(node, id, Step::Heard),
+        Some(Step::Gone) => set_step(node, id, Step::Unlisted),
+        _ => {}
+    }
+}
+
+/// Called before an album is entered. Ends its quitting.
+pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
+    if !has_quit(node, &id) {
+        return;
+    }
+    if node.engine.album(&id).is_none_or(|album| !album.has_genesis()) {
+        // This device's earlier ops come back only bit by bit, and it must not use their numbers again meanwhile.
+        node.start_new_life();
+        // The ops are still stored if the files were just being deleted.
+        if let Err(failure) = node.load_album(id) {
+            tracing::warn!("{}", failure.message);
+        }
+    }
+    node.album_states.emptied.remove(&id);
+    node.album_states.offered.remove(&id);
+    node.delete(OFFERED, &id.0);
+    set_step(node, id, Step::Returning);
+    node.album_states.wake.notify_one();
+    let handle = node.handle.clone();
+    tokio::spawn(
+        async move { change_policy(&handle, move |policy| _ = policy.previews_only.remove(&id)).await },
+    );
+}
+
+fn set_step(node: &mut Node, id: AlbumId, step: Step) {
+    drop(store_step(node, id, step, Vec::new()));
+}
+
+/// Stores a step together with other writes. They may use the store's reserve, since people quit albums on a full disk.
+fn store_step(node: &mut Node, id: AlbumId, step: Step, mut writes: Vec<Write>) -> Durable {
+    node.album_states.quits.insert(id, step);
+    let value = serde_json::to_vec(&step).expect("plain data has a JSON text");
+    writes.push(Write::Put { space: SPACE, key: id.0.to_vec(), value });
+    let (sender, durable) = tokio::sync::oneshot::channel();
+    let on_written = move |result: Result<(), store::CommitError>| {
+        let _ = sender.send(result.map_err(|error| error.failure()));
+    };
+    node.db().commit_urgent(writes, Box::new(on_written));
+    durable
+}
+
+async fn stored(durable: Durable) -> Result<(), Failure> {
+    durable.await.unwrap_or_else(|_| Err(broke_off()))
+}
+
+fn broke_off() -> Failure {
+    Failure::new(Code::Unreachable, "calotype is shutting down here", "quitting goes on at its next start")
+}
+
+/// Quits an album, as far as that can be done now. It goes on if the caller is dropped.
+pub async fn quit(handle: &Handle, id: AlbumId) -> Result<Quit, Failure> {
+    let handle = handle.clone();
+    let work = async move {
+        let turn = handle.with(|node| node.album_states.turn.clone()).await?;
+        let _turn = turn.lock().await;
+        stored(handle.with(move |node| begin(node, id)).await?).await?;
+        let bytes = take_steps(&handle, id, HEARD_WAIT).await?;
+        let is_finished = handle.with(move |node| !unfinished(node).contains(&id)).await?;
+        Ok(Quit { bytes, is_finished })
+    };
+    tokio::spawn(Box::pin(work)).await.map_err(|_| broke_off())?
+}
+
+fn begin(node: &mut Node, id: AlbumId) -> Durable {
+    node.entered_albums.remove(&id);
+    let mut writes = vec![Write::Delete { space: "entered", key: id.0.to_vec() }];
+    if node.current_album.take_if(|current| *current == id).is_some() {
+        writes.push(Write::Delete { space: "node", key: b"album".to_vec() });
+    }
+    node.album_states.wake.notify_one();
+    store_step(node, id, Step::Begun, writes)
+}
+
+/// Takes the next steps of a quit, without waiting for anybody.
+pub(super) async fn carry_on(handle: &Handle, id: AlbumId) -> Result<(), Failure> {
+    let turn = handle.with(|node| node.album_states.turn.clone()).await?;
+    let _turn = turn.lock().await;
+    handle.with(move |node| take_lines_back(node, id)).await?;
+    Box::pin(take_steps(handle, id, Duration::ZERO)).await.map(drop)
+}
+
+/// Returns the bytes that were freed. The user may enter the album again at any time, so each closure looks at the step anew.
+async fn take_steps(handle: &Handle, id: AlbumId, patience: Duration) -> Result<u64, Failure> {
+    let deadline = Instant::now() + patience;
+    // On a full disk the line is written in a later turn, when the files have made room.
+    if let Some(durable) = handle.with(move |node| say_line(node, id)).await?
+        && stored(durable).await.is_ok()
+    {
+        handle.with(move |node| move_on(node, id, Step::Begun, Step::Said)).await?;
+    }
+    while handle.with(move |node| may_be_heard_soon(node, id)).await? && Instant::now() < deadline {
+        sleep(POLL_INTERVAL).await;
+    }
+    let read = move |node: &mut Node| (step_of(node, &id), node.album_states.emptied.contains(&id));
+    match handle.with(read).await? {
+        (Some(Step::Heard), _) => drop_album(handle, id).await,
+        (Some(Step::Begun | Step::Said), false) => {
+            let files = list_files(handle, id).await?;
+            let bytes = delete_files(handle, id, files).await?;
+            handle.with(move |node| has_quit(node, &id) && node.album_states.emptied.insert(id)).await?;
+            Ok(bytes)
+        }
+        _ => Ok(0),
+    }
+}
+
+fn move_on(node: &mut Node, id: AlbumId, from: Step, to: Step) {
+    if step_of(node, &id) == Some(from) {
+        set_step(node, id, to);
+    }
+}
+
+/// Writes the quit line, if that is the next step.
+fn say_line(node: &mut Node, id: AlbumId) -> Option<Durable> {
+    if step_of(node, &id) != Some(Step::Begun) || node.engine.me().is_none() {
+        return None;
+    }
+    let is_member = node.engine.album(&id).is_some_and(|album| node.my_role(album) > Role::None);
+    if !is_member || node.is_revoked() {
+        // An album whose write has failed is missing from the engine for a moment.
+        let is_stored = node.db().op_count(&id.0).is_ok_and(|count| count > 0);
+        if node.engine.album(&id).is_some() || !is_stored {
+            set_step(node, id, Step::Heard);
+        }
+        return None;
+    }
+    note_if_offered(node, id);
+    let is_owner = node.engine.album(&id).and_then(Album::owner) == node.user();
+    let text = if is_owner { OWNERS_QUIT_LINE } else { QUIT_LINE };
+    let token = node.engine.say(node.now(), id, text.to_owned(), clock_ms()).ok()?;
+    Some(node.durable(token))
+}
+
+/// Goes on to [`Step::Heard`] if it can. Otherwise asks the linked members again, and returns whether there are any.
+fn may_be_heard_soon(node: &mut Node, id: AlbumId) -> bool {
+    let album = node.engine.album(&id).filter(|_| step_of(node, &id) == Some(Step::Said));
+    let Some(album) = album else { return false };
+    let is_anybody_linked = !node.engine.standing(&id).is_empty();
+    let is_member = node.my_role(album) > Role::None;
+    if !is_anybody_linked && is_member && node.album_states.emptied.contains(&id) {
+        return false;
+    }
+    if !is_member || node.uninvited(album).is_some() || is_heard(node, album) {
+        set_step(node, id, Step::Heard);
+        return false;
+    }
+    note_if_offered(node, id);
+    if node.engine.is_answered(&id) {
+        node.engine.compare(node.now(), id);
+    }
+    is_anybody_linked
+}
+
+/// Whether a device that stays has all ops of the album, or there is no such device.
+fn is_heard(node: &Node, album: &Album) -> bool {
+    let lines: Vec<_> = quit_lines(album).collect();
+    let mut staying: BTreeSet<UserId> = album.roles().into_keys().collect();
+    staying.retain(|user| lines.iter().all(|line| line.user != *user));
+    // The last member of a deleted album still has to tell their own other machines, unless one of these has quit too.
+    if let Some(me) = node.user().filter(|_| staying.is_empty()) {
+        let mut devices = node.known_devices.values().map(|known| &known.certificate);
+        let has_other_device = devices.any(|it| it.user() == me && !album.device_revoked(&me, &it.device));
+        if !has_other_device || lines.iter().filter(|line| line.user == me).count() > 1 {
+            return true;
+        }
+        staying.insert(me);
+    }
+    let standing = node.engine.standing(&album.id());
+    node.engine
+        .linked()
+        .any(|(peer, user)| staying.contains(&user) && standing.contains(&(peer, Standing::Equal)))
+}
+
+/// In an album that the user has entered again: removes their quit lines, until all that the members have has arrived.
+fn take_lines_back(node: &mut Node, id: AlbumId) {
+    let album = node.engine.album(&id).filter(|_| step_of(node, &id) == Some(Step::Returning));
+    let Some(album) = album.filter(|album| node.my_role(album) > Role::None) else { return };
+    let own_lines = quit_lines(album).filter(|line| Some(line.user) == node.user());
+    let own_lines: Vec<_> = own_lines.map(|line| line.id).collect();
+    let is_complete = !own_lines.is_empty()
+        || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
+    let is_taken_back =
+        own_lines.is_empty() || node.engine.edit(node.now(), id, Vec::new(), own_lines).is_ok();
+    node.carry_out();
+    if is_complete && is_taken_back {
+        node.album_states.quits.remove(&id);
+        node.delete(SPACE, &id.0);
+    }
+}
+
+/// Of these files, those that the album names, also in its trash or on hold, and that no other album does.
+pub fn files_only_of(node: &Node, album: &Album, files: &BTreeSet<BlobHash>) -> BTreeSet<BlobHash> {
+    let mut unnamed = files.clone();
+    album.keep_named(&mut unnamed, &[]);
+    let mut named: BTreeSet<BlobHash> = files.difference(&unnamed).copied().collect();
+    others_of(node, album.id()).for_each(|other| other.keep_named(&mut named, &[]));
+    named
+}
+
+fn others_of(node: &Node, id: AlbumId) -> impl Iterator<Item = &Album> {
+    node.engine.albums().filter(move |other| other.id() != id && !has_quit(node, &other.id()))
+}
+
+/// Stops the downloads of the album's originals, and lists the files that go with it, whether they are here or not.
+async fn list_files(handle: &Handle, id: AlbumId) -> Result<BTreeSet<BlobHash>, Failure> {
+    // If this cannot be stored, it holds all the same, and is done again at the next start.
+    let _ = change_policy(handle, move |policy| _ = policy.previews_only.insert(id)).await;
+    let blobs = handle.blobs.clone();
+    let mut files = blocking(move || stored_files(&blobs)).await?;
+    let choose = move |node: &mut Node| {
+        require_all_albums(node)?;
+        let Some(album) = node.engine.album(&id) else { return Ok(BTreeSet::new()) };
+        files.extend(album.blobs().map(|(blob, _)| blob));
+        Ok::<_, Failure>(files_only_of(node, album, &files))
+    };
+    let files = handle.with(choose).await??;
+    let unpinned = files.clone();
+    let _ = change_policy(handle, move |policy| policy.pinned.retain(|blob| !unpinned.contains(blob))).await;
+    Ok(files)
+}
+
+/// The files of the home, whole or begun.
+fn stored_files(blobs: &Blobs) -> Result<BTreeSet<BlobHash>, Failure> {
+    let whole = blobs.list().map_err(|error| file_failure(&error))?.into_iter().map(|(hash, _)| hash);
+    let begun = blobs.parts().map_err(|error| file_failure(&error))?.into_iter().map(|part| part.hash);
+    Ok(whole.chain(begun).map(BlobHash).collect())
+}
+
+fn file_failure(error: &dyn std::fmt::Display) -> Failure {
+    let message = format!("the album's files cannot be deleted: {error}");
+    Failure::new(Code::Denied, message, "check the disk; calotype tries again while it runs")
+}
+
+/// An album that is being read again after a failed write may name any file.
+fn require_all_albums(node: &Node) -> Result<(), Failure> {
+    match node.entered_albums.iter().all(|id| node.engine.album(id).is_some()) {
+        true => Ok(()),
+        false => Err(Failure::new(Code::Busy, "an album is being read again", "quitting goes on by itself")),
+    }
+}
+
+/// Deletes those of the files that no other album has taken up meanwhile. Returns their bytes.
+async fn delete_files(handle: &Handle, id: AlbumId, files: BTreeSet<BlobHash>) -> Result<u64, Failure> {
+    let mut bytes = 0;
+    for group in Vec::from_iter(files).chunks(FILES_PER_TURN) {
+        let mut group = group.to_vec();
+        let delete = move |node: &mut Node| {
+            require_all_albums(node)?;
+            group.retain(|blob| has_quit(node, &id) && !others_of(node, id).any(|it| it.names_blob(blob)));
+            let bytes: u64 = group.iter().filter_map(|blob| node.handle.blobs.size(&blob.0)).sum();
+            crate::purge::delete(node, &group).map_err(|error| file_failure(&error))?;
+            Ok::<_, Failure>(bytes)
+        };
+        bytes += handle.with(delete).await??;
+    }
+    Ok(bytes)
+}
+
+/// Deletes the album's files, and then its ops, which tell after a crash what files are left.
+async fn drop_album(handle: &Handle, id: AlbumId) -> Result<u64, Failure> {
+    let is_due = move |node: &Node| step_of(node, &id) == Some(Step::Heard);
+    // An earlier try may have closed it and then failed.
+    let reopen = move |node: &mut Node| match is_due(node) && node.engine.album(&id).is_none() {
+        true => node.load_album(id),
+        false => Ok(()),
+    };
+    handle.with(reopen).await??;
+    let files = list_files(handle, id).await?;
+    let close = move |node: &mut Node| {
+        if is_due(node) {
+            node.engine.close(node.now(), id);
+            node.carry_out();
+        }
+    };
+    handle.with(close).await?;
+    let bytes = delete_files(handle, id, files.clone()).await?;
+    let forget_choices = move |policy: &mut engine::Policy| {
+        policy.previews_only.remove(&id);
+        policy.freed.retain(|(album, _)| *album != id);
+    };
+    change_policy(handle, forget_choices).await?;
+    let db = handle.with(|node| node.db().clone()).await?;
+    blocking(move || delete_values(&db, id)).await?;
+    if let Some(durable) = handle.with(move |node| is_due(node).then(|| forget_album(node, id))).await? {
+        stored(durable).await?;
+    }
+    tokio::spawn(delete_late_files(handle.clone(), id, files));
+    Ok(bytes)
+}
+
+fn delete_values(db: &store::Db, id: AlbumId) -> Result<(), Failure> {
+    for space in SPACES_BY_ALBUM {
+        let values = db.scan(space, &id.0).map_err(crate::explain_read_error)?;
+        let writes: Vec<Write> = values.into_iter().map(|(key, _)| Write::Delete { space, key }).collect();
+        for batch in writes.chunks(store::BATCH_WRITES_MAX) {
+            db.commit_wait(batch.to_vec()).map_err(|error| error.failure())?;
+        }
+    }
+    Ok(())
+}
+
+fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
+    node.forget_uninvited(&id);
+    node.seen_op_counts.remove(&id);
+    node.told_membership.remove(&id);
+    node.album_states.told.remove(&id);
+    let others: Vec<_> = node.engine.albums().map(|album| album.id().0).collect();
+    if let Err(error) = node.home.keep_checkpoints_of(&others) {
+        tracing::info!("the album's checkpoint stays until the next start: {error}");
+    }
+    store_step(node, id, Step::Gone, vec![Write::DropAlbum { album: id.0 }])
+}
+
+/// Deletes what downloads have brought after the album was closed.
+async fn delete_late_files(
+    handle: Handle,
+    id: AlbumId,
+    mut files: BTreeSet<BlobHash>,
+) -> Result<u64, Failure> {
+    sleep(LAST_DOWNLOADS).await;
+    let blobs = handle.blobs.clone();
+    let here = blocking(move || stored_files(&blobs)).await?;
+    files.retain(|blob| here.contains(blob));
+    let choose = move |node: &mut Node| {
+        others_of(node, id).for_each(|other| other.keep_named(&mut files, &[]));
+        files
+    };
+    delete_files(&handle, id, handle.with(choose).await?).await
+}

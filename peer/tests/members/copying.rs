@@ -1,0 +1,136 @@
+//! Images are copied and moved to another album.
+
+use serde_json::{Value, json};
+
+use super::albums::{files_in, refused};
+use crate::world::{Home, World, bitmap, wait_for};
+
+fn names_in(home: &Home<'_>, album: &str) -> Vec<String> {
+    let images = home.json(&["get-images", "--album", album, "--sort", "name"]);
+    images["images"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|image| image["name"].as_str().unwrap().to_owned())
+        .collect()
+}
+
+#[test]
+fn a_copy_takes_no_room_stays_a_version_and_reaches_the_other_members() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let _carol_up = world.up("carol", &["--register"]);
+    let (alice, bob, carol) = (world.home("alice"), world.home("bob"), world.home("carol"));
+    alice.ok(&["storage", "keep", "previews"]);
+    alice.ok(&["create-album", "Best", "of", "all"]);
+    alice.ok(&["add-user", "carol"]);
+    carol.ok(&["enter-album", "best", "of", "all"]);
+    alice.ok(&["enter-album", "trip"]);
+    std::fs::write(world.path("a.bmp"), bitmap(400, 400)).unwrap();
+    std::fs::write(world.path("far.bmp"), bitmap(400, 404)).unwrap();
+    bob.ok(&["add-image", "a.bmp", "far.bmp"]);
+    bob.ok(&["filter", "a.bmp", "invert", "--as", "dark.png"]);
+    bob.ok(&["rate-image", "a.bmp", "1"]);
+    world.sync(&["alice", "bob"]);
+    alice.ok(&["rate-image", "a.bmp", "4"]);
+
+    let copied = alice.json(&["copy-image", "dark.png", "a.*", "--to", "best", "of", "all"]);
+    assert_eq!((&copied["album"], &copied["to"]), (&json!("trip"), &json!("Best of all")));
+    let is_all_here =
+        |images: &Value| images["total"] == 2 && (0..2).all(|at| images["images"][at]["local"] == true);
+    let images = wait_for("the files", || Some(carol.json(&["get-images"])).filter(is_all_here));
+    assert_eq!(
+        (&images["images"][1]["source"], &images["images"][1]["recipe"]),
+        (&json!("a.bmp"), &json!("invert"))
+    );
+    assert_eq!(images["images"][0]["rating"], json!({"mean": 4.0, "count": 1, "mine": null}));
+    let again = alice.json(&["copy-image", "--to", "Best of all", "a.bmp"]);
+    assert_eq!((&again["id"], &again["already"][0]["name"]), (&Value::Null, &json!("a.bmp")));
+
+    let file_count = files_in(&world.path("bob/blobs"));
+    bob.ok(&["create-album", "mine"]);
+    bob.ok(&["copy-image", "--by", "bob", "--album", "trip", "--to", "mine"]);
+    assert_eq!((bob.names().len(), files_in(&world.path("bob/blobs"))), (3, file_count));
+    bob.ok(&["undo"]);
+    assert_eq!((bob.names().len(), names_in(&bob, "trip").len()), (0, 3));
+
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let refusal = refused(&alice, &["move-image", "far.bmp", "a.bmp", "--to", "Best of all"], "not_found");
+    assert!(refusal.contains("far.bmp") && refusal.contains("nothing was changed"), "{refusal}");
+    assert_eq!((alice.names().len(), names_in(&alice, "Best of all").len()), (3, 2));
+}
+
+#[test]
+fn one_undo_in_either_album_takes_a_whole_move_back() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    for (name, seed) in [("a.bmp", 1), ("b.bmp", 2), ("c.bmp", 3)] {
+        world.image(name, seed);
+    }
+    alice.ok(&["add-image", "c.bmp"]);
+    bob.ok(&["add-image", "a.bmp", "b.bmp"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["create-album", "mine"]);
+    bob.ok(&["enter-album", "trip"]);
+    refused(&bob, &["move-image", "a.bmp", "c.bmp", "--to", "mine"], "denied");
+    refused(&bob, &["move-image", "a.bmp", "--to", "trip"], "usage");
+    let counts = || (names_in(&bob, "trip").len(), names_in(&bob, "mine").len());
+    assert_eq!(counts(), (3, 0));
+
+    let moved = bob.ok(&["move-image", "--by", "bob", "--to", "mine"]);
+    assert_eq!((moved.as_str(), counts()), ("moved 2 images from trip to mine: a.bmp and b.bmp\n", (1, 2)));
+    let undone = bob.json(&["undo"]);
+    assert_eq!(
+        (&undone["album"], &undone["also"]["album"], counts()),
+        (&json!("trip"), &json!("mine"), (3, 0))
+    );
+    bob.ok(&["undo", undone["id"].as_str().unwrap()]);
+    assert_eq!(counts(), (1, 2));
+    bob.ok(&["undo", "--album", "mine"]);
+    assert_eq!(counts(), (3, 0));
+    world.sync(&["alice", "bob"]);
+    assert_eq!(alice.names().len(), 3);
+}
+
+/// The name, caption, tags, date, turn and comments of an album's only image.
+fn words(home: &Home<'_>, album: &str) -> (Value, Vec<String>) {
+    let image = &home.json(&["get-metadata", "--album", album])["images"][0];
+    let comments = image["comments"].as_array().unwrap().iter();
+    let comments =
+        comments.map(|it| format!("{}: {}", it["user"].as_str().unwrap(), it["text"].as_str().unwrap()));
+    (["name", "caption", "tags", "taken", "turn"].map(|key| image[key].clone()).into(), comments.collect())
+}
+
+#[test]
+fn words_and_dates_go_along_and_come_back_without_doubles() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["comment", "a.bmp", "lovely"]);
+    bob.ok(&["comment", "a.bmp", &"ä".repeat(1000)]);
+    world.sync(&["alice", "bob"]);
+    let script = "/caption a.bmp Dusk\n/tag sea a.bmp\n/setDate a.bmp --to 1974-08-17\n/turn a.bmp 90\n/comment a.bmp thanks\n\
+                  /renameImage a.bmp dusk.bmp\n/createAlbum best\n";
+    assert_eq!(alice.run(&[], script).code, 0);
+    let before = words(&alice, "trip");
+    assert_eq!((&before.0[0], &before.0[4]), (&json!("dusk.bmp"), &json!(90)));
+    alice.ok(&["move-image", "--tag", "sea", "--album", "trip", "--to", "best"]);
+    let (values, comments) = words(&alice, "best");
+    assert_eq!(
+        (values, &*comments[0], &*comments[2]),
+        (before.0, "alice: bob wrote: lovely", "alice: thanks")
+    );
+    assert!(
+        comments[1].starts_with("alice: bob wrote: ää")
+            && comments[1].ends_with("ä…")
+            && comments[1].len() > 1990
+    );
+
+    let script = "/caption dusk.bmp Dawn\n/untag sea dusk.bmp\n/setDate dusk.bmp --clear\n/moveImage dusk.bmp --to trip\n";
+    assert_eq!(alice.run(&[], script).code, 0);
+    assert_eq!(words(&alice, "trip"), (json!(["dusk.bmp", "Dawn", [], null, 90]), before.1));
+}
