@@ -38,26 +38,23 @@ pub enum Field {
     Taken = 4,
     /// How far a file is shown turned, clockwise: `90`, `180` or `270`.
     Turn = 5,
-    /// The hash of the file with which this one belongs together.
-    Stack = 6,
     /// A text about the album.
-    Description = 7,
+    Description = 6,
     /// The hash of the file that stands for the album.
-    Cover = 8,
+    Cover = 7,
     /// The album is deleted.
-    Deleted = 9,
+    Deleted = 8,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 10] = [
+    pub const ALL: [Field; 9] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
         Field::Name,
         Field::Taken,
         Field::Turn,
-        Field::Stack,
         Field::Description,
         Field::Cover,
         Field::Deleted,
@@ -119,7 +116,7 @@ impl Note {
             Field::Name => name::image_name(value).is_ok_and(|name| name == value),
             Field::Taken => is_camera_time(value),
             Field::Turn => matches!(value, "90" | "180" | "270"),
-            Field::Stack | Field::Cover => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
+            Field::Cover => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
         };
         self.image.is_none() == self.field.is_of_album()
             && fits_key

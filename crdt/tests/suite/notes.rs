@@ -61,7 +61,7 @@ fn standings(album: &Album) -> Vec<(Option<String>, NoteStanding)> {
 /// All that people see of the notes.
 fn seen(album: &Album) -> String {
     let of_file = |file| {
-        let values = [Field::Caption, Field::Taken, Field::Stack].map(|field| album.noted(&file, field));
+        let values = [Field::Caption, Field::Taken].map(|field| album.noted(&file, field));
         (values, album.turn(&file), album.tags(&file).collect::<Vec<_>>(), album.comments(&file))
     };
     let of_album = (album.description(), album.cover(), album.is_deleted());
@@ -79,7 +79,7 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Name => FILES[choice % 2].to_owned(),
             Field::Taken => format!("197{choice}-08-17T00:00:00"),
             Field::Turn => (90 * (choice + 1)).to_string(),
-            Field::Stack | Field::Cover => blob(FILES[choice % 2]).hex(),
+            Field::Cover => blob(FILES[choice % 2]).hex(),
         };
         let key = match field {
             Field::Tag => ["beach", "rome"][file],
@@ -157,7 +157,7 @@ fn check_by_the_rules(album: &Album) {
     let last = |image, field| of(image, field).next_back().and_then(|(_, note)| note.value.as_deref());
     for name in FILES {
         let file = Some(blob(name));
-        for field in [Field::Caption, Field::Taken, Field::Turn, Field::Stack] {
+        for field in [Field::Caption, Field::Taken, Field::Turn] {
             assert_eq!(album.noted(&blob(name), field), last(file, field));
         }
         for view in album.images_of_blob(&blob(name)) {

@@ -10,11 +10,12 @@ mod words;
 
 use crdt::ImageView;
 use crdt::fact::Image;
+use node::stacks::Reach;
 
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::remove_image::{RemovedEntry, require_right_to_remove};
-use crate::select::SelectFlags;
+use crate::remove_image::{RemovedEntry, find_beneath, require_right_to_remove};
+use crate::select::{NoStacksFlag, SelectFlags};
 use crate::transfers;
 
 /// The arguments of both commands.
@@ -29,6 +30,8 @@ pub struct ImagesAndAlbum {
     /// Which images.
     #[command(flatten)]
     pub select: SelectFlags,
+    #[command(flatten)]
+    pub stacks: NoStacksFlag,
 }
 
 impl ImagesAndAlbum {
@@ -38,7 +41,8 @@ impl ImagesAndAlbum {
             self.names = self.to.split_off(1);
         }
         Ok((
-            ImageChoice { names: self.names, select: self.select }.refuse_if_empty(example)?,
+            ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
+                .refuse_if_empty(example)?,
             self.to.join(" "),
         ))
     }
@@ -65,6 +69,8 @@ struct Plan {
     from: AlbumId,
     to: AlbumId,
     views: Vec<ImageView>,
+    /// Those that a move removes: not the versions of others in their stacks, unless the user is a curator.
+    removed: Vec<ImageView>,
 }
 
 impl Plan {
@@ -79,13 +85,19 @@ impl Plan {
             message: format!("in {}: {}", to.name(), failure.message),
             ..failure
         })?;
-        let mut views = which.find(node, from)?;
+        let chosen = which.find_chosen(node, from)?;
+        let mut removed = Vec::new();
         if is_move {
-            require_right_to_remove(node, from, &views)?;
+            require_right_to_remove(node, from, &chosen)?;
+            let is_curator = rights::require_role(node, from, Role::Curator).is_ok();
+            removed = find_beneath(node, from, &which.select, &chosen);
+            removed.retain(|view| is_curator || Some(view.user) == node.user());
+            removed.extend(chosen.iter().cloned());
         }
+        let mut views = which.select.add_stacked(node, from, chosen, Reach::Beneath);
         // In the order in which they were added, which puts originals before their versions.
         views.sort_by_key(|view| (view.lamport, view.id.seq));
-        Ok(Self { from: from.id(), to: to.id(), views })
+        Ok(Self { from: from.id(), to: to.id(), views, removed })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -127,8 +139,8 @@ impl Plan {
     /// Removes those of the images that are still in their album.
     fn write_removal(&self, node: &mut Node) -> Result<Option<Edit>> {
         let from = album_here(node, self.from)?;
-        require_right_to_remove(node, from, &self.views)?;
-        let ids = self.views.iter().map(|view| view.id).filter(|id| from.is_fact_live(id)).collect();
+        require_right_to_remove(node, from, &self.removed)?;
+        let ids = self.removed.iter().map(|view| view.id).filter(|id| from.is_fact_live(id)).collect();
         write_edit(node, self.from, Vec::new(), ids)
     }
 }

@@ -34,7 +34,7 @@ impl Words<'_> {
 
     /// The fields that have one value.
     fn values(&self) -> impl Iterator<Item = Note> {
-        [Field::Caption, Field::Taken, Field::Turn, Field::Stack].into_iter().filter_map(|field| {
+        [Field::Caption, Field::Taken, Field::Turn].into_iter().filter_map(|field| {
             let value = self.from.noted(&self.file, field);
             let value =
                 if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };

@@ -166,7 +166,12 @@ pub(crate) async fn remove_images(
 }
 
 /// What lies beneath the chosen images, if stacks count. A file that stays in the album under another name keeps its stack.
-fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[ImageView]) -> Vec<ImageView> {
+pub(crate) fn find_beneath(
+    node: &Node,
+    album: &Album,
+    select: &SelectFlags,
+    chosen: &[ImageView],
+) -> Vec<ImageView> {
     if !select.stacks {
         return Vec::new();
     }

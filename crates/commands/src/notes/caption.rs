@@ -43,7 +43,7 @@ impl Command for Caption {
                     ImageChoice { names: words, select }.refuse_if_empty("/caption sunset.jpg --clear")?;
                 (which.find(node, album)?, None)
             } else {
-                let example = "/caption sunset.jpg The last evening; /info sunset.jpg shows its caption";
+                let example = "/caption sunset.jpg The last evening";
                 let (views, text) = images_and_text(node, album, words, select, example)?;
                 let with_hint = |failure| Failure { hint: "--clear takes a caption away".into(), ..failure };
                 let caption = checked_words("caption", &text);

@@ -2,6 +2,7 @@
 
 use crdt::note::Field;
 use crdt::{Found, ImageView};
+use node::import::IMAGE_ENDINGS;
 use node::stacks::Reach;
 
 use super::writing::write_notes;
@@ -61,7 +62,7 @@ impl Command for RenameImage {
             let (numbers, views) = number_pairs(node, album, &which.select, views);
             let count = numbers.iter().copied().max().unwrap_or(0);
             let renamed: BTreeSet<_> = views.iter().map(|view| view.id).collect();
-            let (stem, ending) = split_typed(&typed, &views);
+            let (stem, ending) = split_typed(&typed, &views)?;
             for (number, view) in numbers.into_iter().zip(&views) {
                 let stem = if count == 1 { stem.to_owned() } else { numbered(stem, number, count) };
                 let own_ending = ending_of(&view.image.name);
@@ -135,10 +136,14 @@ fn is_same_ending(one: &str, other: &str) -> bool {
 }
 
 /// The typed name as stem and ending. Only what one of the images ends in is an ending: `St.Peter` has none.
-fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> (&'a str, &'a str) {
+fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a str)> {
     let ending = ending_of(typed);
     let is_ending = views.iter().any(|view| is_same_ending(ending, ending_of(&view.image.name)));
-    typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 })
+    if !is_ending && IMAGE_ENDINGS.contains(&ending.trim_start_matches('.').to_ascii_lowercase().as_str()) {
+        let message = format!("a new name does not make a {ending} of it");
+        return Err(Failure::new(Code::Usage, message, "leave the ending out: each image keeps its own"));
+    }
+    Ok(typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 }))
 }
 
 /// A stem with a number: in the place of its last run of `#`, or else behind it. All `count` numbers have the same width, so that

@@ -40,7 +40,15 @@ impl Command for Tag {
             // The album keeps one spelling.
             let mut known = album.glances().flat_map(|image| album.tags(&image.file));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
-            for view in which.find_stacked(node, album, Reach::Beneath)? {
+            let views = which.find_stacked(node, album, Reach::Beneath).map_err(|failure| {
+                match album.image_named(tag) {
+                    crdt::Found::One(_) => {
+                        Failure { hint: "the tag comes first: /tag beach sunset.jpg".into(), ..failure }
+                    }
+                    _ => failure,
+                }
+            });
+            for view in views? {
                 // Also an image that has the tag gets it again, so that it stays if somebody takes it off meanwhile.
                 plan.write(&view, tag, Some(YES.to_owned()));
             }

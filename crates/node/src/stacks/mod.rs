@@ -17,11 +17,6 @@ use serde::{Deserialize, Serialize};
 use self::pairs::PairFinder;
 use crate::run::Node;
 
-/// The chosen images, and after them the rest of their stacks.
-pub fn whole(album: &Album, views: Vec<ImageView>) -> Vec<ImageView> {
-    Stacks::of(album).extend(album, views, Reach::Whole)
-}
-
 /// What a file is in its stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

@@ -258,3 +258,17 @@ fn words_dates_turns_and_names_keep_a_stack_together() {
     home.ok(&["rename-image", "trip-1.MOV", "film", "--no-stacks"]);
     assert_eq!(stacked(), "film.MOV single.bmp trip-1.JPG trip-2.JPG");
 }
+
+#[test]
+fn a_stack_is_copied_and_moved_whole_and_stays_one() {
+    let world = World::new();
+    let home = album(&world);
+    add_stacks(&world, &home);
+    home.ok(&["create-album", "best"]);
+    home.ok(&["copy-image", "IMG_1.JPG", "--to", "best", "--album", "trip"]);
+    home.ok(&["move-image", "DSC_1.JPG", "--to", "best", "--album", "trip"]);
+    assert_eq!(gone(&home), ["single.bmp"]);
+    assert_eq!(names_in(&home.json(&["get-images", "--stacks"])["images"]), ["IMG_1.JPG", "DSC_1.JPG"]);
+    home.ok(&["enter-album", "trip"]);
+    assert_eq!(gone(&home), ["DSC_1.JPG", "DSC_1.NEF", "dusk.jpg"]);
+}

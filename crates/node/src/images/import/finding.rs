@@ -10,7 +10,7 @@ use super::side_files::{CAMERA_COPY_ENDINGS, has_ending, reason_to_pass_over};
 use super::{FailedFile, failed_file};
 
 /// File name endings of the supported photos and videos, without those that other files have too.
-const IMAGE_ENDINGS: [&str; 43] = [
+pub const IMAGE_ENDINGS: [&str; 43] = [
     "jpg", "jpeg", "png", "gif", "webp", "bmp", "tif", "tiff", "heic", "heif", "hif", "avif", "jxl", "dng",
     "cr2", "cr3", "nef", "arw", "raf", "orf", "rw2", "pef", "srw", "crw", "nrw", "mrw", "x3f", "mp4", "m4v",
     "mov", "3gp", "avi", "mkv", "webm", "mts", "m2ts", "mpg", "mpeg", "vob", "wmv", "flv", "dv", "tod",
