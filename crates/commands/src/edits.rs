@@ -26,6 +26,14 @@ pub fn write_edit(
     if facts.is_empty() && removes.is_empty() {
         return Ok(None);
     }
+    // A long command found its album before.
+    if node::albums::has_quit(node, &album) {
+        return Err(Failure::new(
+            Code::NotFound,
+            "you have quit this album meanwhile",
+            "/list shows your albums",
+        ));
+    }
     let now = node.now();
     let written = node.engine.write(now, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
     Ok(Some(Edit { command: written.command, durable: node.durable(written.token) }))

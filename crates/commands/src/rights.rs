@@ -21,7 +21,7 @@ pub(crate) fn refuse_if_deleted(node: &Node, album: &Album) -> Result<()> {
     let (message, hint) = match node.my_role(album) {
         Role::Owner => (
             format!("you have deleted {name}, so it cannot be changed"),
-            "/undo takes the deletion back; /quitAlbum frees the album's room",
+            "/undo with its digits from /log takes the deletion back; /quitAlbum frees the album's room",
         ),
         _ => (
             format!("{owner} has deleted {name}, so it cannot be changed"),

@@ -21,6 +21,7 @@ pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
         rating: (json["favorited"] == true).then_some(5.0),
         // 0 stands for a time that is not known.
         taken_utc: seconds.as_i64().or_else(|| seconds.as_str()?.trim().parse().ok()).filter(|it| *it != 0),
+        is_withheld: json["trashed"] == true || json["inLockedFolder"] == true,
         ..Words::default()
     })
 }

@@ -25,7 +25,7 @@ use std::io::{Read, Seek};
 pub use google::read_google;
 pub use orientation::Orientation;
 pub use words::{Comment, Exported, Version, Words};
-pub use xmp::{is_written_here, read_xmp, write_xmp};
+pub use xmp::{read_xmp, write_xmp};
 
 /// Why words cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -123,8 +123,6 @@ fn a_sidecar_gives_back_what_was_written() {
     let sidecar = write_xmp(&words);
     assert_eq!(read_xmp(sidecar.as_bytes()).unwrap(), words);
     assert_eq!(["alice", "bob", "carol"].map(|user| words.stars_of(user)), [Some(0), Some(4), Some(0)]);
-    assert!(is_written_here(sidecar.as_bytes(), "ab") && !is_written_here(sidecar.as_bytes(), "ef"));
-    assert!(!is_written_here(sidecar.replace("\"calotype\"", "\"darktable\"").as_bytes(), "ab"));
 }
 
 #[test]

@@ -30,6 +30,8 @@ pub struct Words {
     pub taken_utc: Option<i64>,
     /// How it is to be shown.
     pub orientation: Option<Orientation>,
+    /// Whether its owner has put it into Google's trash or Locked Folder.
+    pub is_withheld: bool,
     /// Only in the sidecars of an export.
     pub exported: Option<Box<Exported>>,
 }
@@ -97,7 +99,33 @@ impl Words {
             taken: self.taken.or(others.taken),
             taken_utc: self.taken_utc.or(others.taken_utc),
             orientation: self.orientation.or(others.orientation),
+            is_withheld: self.is_withheld || others.is_withheld,
             exported: others.exported,
+        }
+    }
+
+    /// Cuts each text to so many bytes, and each list to so many items. A small archive may unpack to large sidecars without end.
+    pub fn cut_to(&mut self, bytes: usize, items: usize) {
+        fn cut_list<T>(list: &mut Vec<T>, items: usize) {
+            list.truncate(items);
+            list.shrink_to_fit();
+        }
+        cut_list(&mut self.tags, items);
+        let mut texts: Vec<&mut String> = self.tags.iter_mut().collect();
+        texts.extend([&mut self.caption, &mut self.title, &mut self.taken].into_iter().flatten());
+        if let Some(Exported { file, name, by, ratings, comments, version, turn: _ }) =
+            self.exported.as_deref_mut()
+        {
+            cut_list(ratings, items);
+            texts.extend([file, by].into_iter().chain(name).chain(ratings.iter_mut().map(|(user, _)| user)));
+            texts.extend(comments.iter_mut().flat_map(|it| [&mut it.author, &mut it.time, &mut it.text]));
+            let version = version.iter_mut();
+            texts.extend(version.flat_map(|it| {
+                [&mut it.source, &mut it.recipe, &mut it.pixel_engine, &mut it.encoder, &mut it.pixels]
+            }));
+        }
+        for text in texts.into_iter().filter(|text| text.len() > bytes) {
+            *text = text[..text.floor_char_boundary(bytes)].to_owned();
         }
     }
 

@@ -67,6 +67,9 @@ impl ImageIndices {
 
     /// Gives the entries of a file that were added as `added_name` a new name, or with `None` that one again.
     pub(crate) fn rename(&mut self, graph: &Graph, file: BlobHash, added_name: &str, new_name: Option<&str>) {
+        if self.new_names.get(&file).and_then(|names| names.get(added_name)).map(String::as_str) == new_name {
+            return;
+        }
         let mut entries = self.of_file(graph, &file);
         entries.retain(|entry| image_keys(graph, *entry).name == added_name);
         entries.iter().for_each(|entry| self.remove_name(graph, *entry));

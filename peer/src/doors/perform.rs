@@ -135,7 +135,7 @@ async fn run_door_task(
                     "the system's viewer has a read-only copy; to edit the picture, /save it first",
                 );
                 if matches!(&reply, Reply::Saved(saved) if saved.lacks_turn) {
-                    ui.print_remark("it is not turned there: only photos that calotype can draw are");
+                    ui.print_message("it is not turned there: only photos that calotype can draw are\n");
                 }
             }
         }

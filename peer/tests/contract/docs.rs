@@ -228,7 +228,10 @@ fn what_the_documents_show_can_be_typed() {
             let (is_name, wrong) = match typed.strip_prefix('/') {
                 Some(_) if LAB_PAGES.contains(&page.as_str()) => continue,
                 Some(line) => {
-                    let words = commands::command_line::split(line).unwrap();
+                    let words = match commands::command_line::read(typed) {
+                        Ok(commands::command_line::TypedLine::Command(words)) => words,
+                        _ => commands::command_line::split(line).unwrap(),
+                    };
                     (find(&prompt, &words).is_some(), commands::parse_line(&words).err())
                 }
                 None => {

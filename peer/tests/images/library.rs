@@ -347,3 +347,59 @@ fn exported_sidecars_are_read_back() {
     let run = alice.run(&export, "");
     assert!(run.code == 7 && run.err.contains("1965/07/a.jpg.xmp"), "{run:?}");
 }
+
+#[test]
+fn archives_keep_their_own_sidecars_and_what_is_left_out_is_named() {
+    let world = World::new();
+    let home = album(&world);
+    let sidecar = |stars: u8| xmp(&format!("xmp:Rating='{stars}'")).into_bytes();
+    zip(&world, "1.zip", &[("a.bmp", bmp(1)), ("a.bmp.xmp", sidecar(1)), ("b.bmp", bmp(3))]);
+    zip(&world, "2.zip", &[("a.bmp", bmp(2)), ("a.bmp.xmp", sidecar(2)), ("b.bmp.xmp", sidecar(5))]);
+    let added = home.json(&["add-image", "1.zip", "2.zip"]);
+    let stars: Vec<_> =
+        added["added"].as_array().unwrap().iter().map(|it| it["rating"]["mine"].as_u64()).collect();
+    assert_eq!(stars, [Some(1), None, Some(2)], "{added}");
+
+    let trashed = json!({"trashed": true}).to_string().into_bytes();
+    zip(
+        &world,
+        "in/takeout-1.zip",
+        &[("Takeout/G/Trash/c.bmp", bmp(4)), ("Takeout/G/Trash/c.bmp.json", trashed)],
+    );
+    zip(&world, "in/wedding.zip", &[("d.bmp", bmp(5))]);
+    put(&world, "in/e.bmp", bmp(6));
+    let added = home.json(&["add-image", "in"]);
+    let passed_over = added["passed_over"].to_string();
+    assert!(
+        passed_over.contains("takeout-1.zip/Takeout/G/Trash/c.bmp") && passed_over.contains("wedding.zip"),
+        "{added}"
+    );
+    assert_eq!((added["passed_over"].as_object().unwrap().len(), home.names().len()), (2, 4));
+
+    (0..12).for_each(|number| put(&world, &format!("bad/{number}.jpg"), "no photo"));
+    let run = home.run(&["add-image", "bad"], "");
+    assert!(run.err.contains("and 11 more") && run.err.lines().count() < 8, "{run:?}");
+}
+
+#[test]
+fn an_export_replaces_no_sidecar_that_was_edited_or_is_of_another_album() {
+    let world = World::new();
+    let home = album(&world);
+    put(&world, "a.bmp", bmp(1));
+    home.ok(&["add-image", "a.bmp"]);
+    let export = |caption: &str| {
+        home.ok(&["caption", "a.bmp", caption]);
+        home.run(&["export", "out", "--sidecars"], "");
+        std::fs::read_to_string(world.path("out/a.bmp.xmp")).unwrap()
+    };
+    export("first");
+    let second = export("second");
+    assert!(second.contains(">second<"));
+    let edited = second.replace(">second<", ">by hand<");
+    put(&world, "out/a.bmp.xmp", &edited);
+    assert_eq!(export("third"), edited);
+    put(&world, "out/a.bmp.xmp", &second);
+    home.ok(&["create-album", "other"]);
+    home.ok(&["add-image", "a.bmp"]);
+    assert_eq!(export("fourth"), second);
+}

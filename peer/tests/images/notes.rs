@@ -52,11 +52,7 @@ fn dates_are_mended_counted_and_select() {
     assert_eq!(alice.json(&["rate-image", "--taken", "none", "3"])["rated"][0]["name"], "d.bmp");
 
     let list = alice.ok(&["get-images"]);
-    let rows: Vec<Vec<&str>> = list.lines().map(|line| line.split_whitespace().collect()).collect();
-    assert_eq!(
-        (&rows[0][..], rows[1].last()),
-        (&["name", "stars", "size", "by", "taken"][..], Some(&"2024-07-31"))
-    );
+    assert!(list.lines().next().unwrap().ends_with("alice  2024-07-31"), "{list}");
     let timeline = alice.json(&["timeline"]);
     let year = json!({"year": 2024, "images": 2, "months": [0, 0, 0, 0, 0, 0, 1, 1, 0, 0, 0, 0]});
     assert_eq!((&timeline["years"][1], &timeline["undated"]), (&year, &json!(1)));
@@ -205,5 +201,6 @@ fn at_the_prompt_words_need_no_quotes_and_others_hear_of_them() {
     bob.above("alice in trip: commented on a.bmp: \"That's Anna's\"");
     alice.does("/tag beach *", "put the tag beach on 4 images");
     bob.above("alice in trip: changed 4 tags");
+    alice.does("/getImages", "name   stars  size  by     taken");
     alice.tab("/getImages --tag be", "/getImages --tag beach");
 }

@@ -129,7 +129,7 @@ fn the_trash_is_emptied_of_what_one_may_purge_and_expires_if_the_owner_says_so()
     }
     bob.ok(&["filter", "source.bmp", "invert", "--as", "v.png"]);
     world.sync(&users);
-    alice.ok(&["remove-image", "*.bmp"]);
+    alice.ok(&["remove-image", "*.bmp", "--no-stacks"]);
     world.sync(&users);
     let emptied = bob.json(&["empty-trash", "--yes"]);
     assert_eq!((names_in(&emptied["purged"]), &emptied["left"]), (vec!["b.bmp"], &2.into()));

@@ -306,3 +306,19 @@ fn did_you_mean_knows_other_words_and_offers_no_opposite() {
     let in_shell = World::new().home("alice").run(&["ls"], "").err;
     assert!(in_shell.contains("did you mean calotype get-images or calotype list?"), "{in_shell}");
 }
+
+#[test]
+fn the_copy_of_a_member_who_has_quit_does_not_count() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    world.sync(&["alice", "bob"]);
+    wait_for("her receipt", || (bob.json(&["get-images"])["images"][0]["copies"] == 2).then_some(()));
+    alice.ok(&["delete-album"]);
+    alice.ok(&["quit-album", "--yes"]);
+    wait_until_heard(&alice);
+    let run = bob.run(&["quit-album"], "");
+    assert!(run.err.contains("with the last known copy of 1 image"), "{run:?}");
+}

@@ -134,3 +134,21 @@ fn words_and_dates_go_along_and_come_back_without_doubles() {
     assert_eq!(alice.run(&[], script).code, 0);
     assert_eq!(words(&alice, "trip"), (json!(["dusk.bmp", "Dawn", [], null, 90]), before.1));
 }
+
+#[test]
+fn no_undo_and_no_former_name_sends_an_image_astray() {
+    let world = World::new();
+    let home = world.home("alice");
+    home.ok(&["register", "alice", "--password-file", "pw"]);
+    home.ok(&["create-album", "family"]);
+    home.ok(&["create-album", "trip"]);
+    home.ok(&["rename-album", "family@alice"]);
+    home.ok(&["rename-album", "tour"]);
+    world.image("a.bmp", 1);
+    home.ok(&["add-image", "a.bmp", "--album", "trip@alice"]);
+    assert_eq!(home.json(&["move-image", "a.bmp", "--to", "family@alice"])["to"], "family");
+    home.ok(&["empty-trash", "--yes"]);
+    let run = home.run(&["undo", "--album", "family"], "");
+    assert!(run.code == 7 && run.err.contains("the copies stay"), "{run:?}");
+    assert_eq!(names_in(&home, "family"), ["a.bmp"]);
+}

@@ -34,8 +34,7 @@ impl AboutAlbum {
 
     /// All of it, in whole lines.
     pub(crate) fn lines(&self) -> String {
-        let description = self.description.iter().flat_map(|text| text.lines());
-        let description = description.map(|line| terminal::clean::clean_uncut(line).into_owned());
+        let description = self.description.iter().flat_map(|text| crate::images::entries::word_lines(text));
         self.marks().chain(description).map(|line| format!("  {line}\n")).collect()
     }
 

@@ -33,7 +33,9 @@ pub struct Arguments {
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, at_once) = (self.album.join(" "), context.can_ask());
-        Ok(DoorTask::Ask(EnterAlbum { album, at_once, may_return: true }.into()))
+        Ok(DoorTask::Ask(
+            EnterAlbum { album, at_once, may_return: true, is_unquoted: self.album.len() > 1 }.into(),
+        ))
     }
 }
 
@@ -46,11 +48,14 @@ pub struct EnterAlbum {
     /// Whether it may be an album that the user has quit. A service that starts with `--album` must not bring that back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_return: bool,
+    /// Whether `album` was typed as several words. If they name no album, they were too many.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unquoted: bool,
 }
 
 impl EnterAlbum {
     pub fn new(album: impl Into<String>) -> Self {
-        Self { album: album.into(), at_once: false, may_return: false }
+        Self { album: album.into(), at_once: false, may_return: false, is_unquoted: false }
     }
 }
 
@@ -66,7 +71,12 @@ impl Command for EnterAlbum {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let grant_wait = if self.at_once { Duration::ZERO } else { GRANT_WAIT };
-        let album = find_album(node, &self, Instant::now() + grant_wait).await?;
+        let album = find_album(node, &self, Instant::now() + grant_wait).await.map_err(|failure| {
+            match failure.code {
+                Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
+                _ => failure,
+            }
+        })?;
         match open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await {
             Err(failure) if failure.code == Code::Unreachable => {
                 Err(node.with(move |node| find_removal(node, album)).await?.unwrap_or(failure))

@@ -157,8 +157,10 @@ impl QuitQuestion {
         let going = node::albums::files_only_of(node, album, &sizes.keys().copied().collect());
         // The user's other machines do not count: members fetch nothing from those once the membership has ended.
         let copies = node.engine.copies_in(album);
+        let mut leaving = node::albums::quitters(album);
+        leaving.extend(node.user());
         let is_only_here = |file: &BlobHash| {
-            sizes.contains_key(file) && copies.elsewhere(file).all(|holder| Some(holder.user) == node.user())
+            sizes.contains_key(file) && copies.elsewhere(file).all(|holder| leaving.contains(&holder.user))
         };
         let (mut last_copies, mut unsent) = (Vec::new(), Vec::new());
         for view in album.images().filter(|view| is_only_here(&view.image.hash)) {

@@ -53,6 +53,12 @@ pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<Un
     let (removal, adding) = if link.is_removal { (other_half, half) } else { (half, other_half) };
     let undo_of = |(album, command): Half| Undo { album: Some(album.hex()), command: Some(command.hex()) };
     let brought_back = undo_of(removal).carry_out(node).await?;
+    if brought_back.left.iter().any(|entry| entry.why != "here") {
+        let message = format!("not all images can come back to {}, so the copies stay", brought_back.album);
+        let failure =
+            Failure::new(Code::Partial, message, "/removeImage takes copies out of the other album");
+        return Err(Failure { reply: Reply::Undone(brought_back).for_failure(), ..failure });
+    }
     let taken_out = undo_of(adding).carry_out(node).await.map_err(|failure| {
         let message = format!(
             "the images are back in {}, but their copies stay: {}",

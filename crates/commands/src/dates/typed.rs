@@ -60,7 +60,7 @@ fn beginning_of_time(text: &str) -> Option<String> {
         parts.reverse();
     }
     let has_time = !time.is_empty();
-    if parts[0].len() != 4 || parts.len() > 3 || (has_time && parts.len() < 3) {
+    if parts[0].len() != 4 || parts[0].starts_with('0') || parts.len() > 3 || (has_time && parts.len() < 3) {
         return None;
     }
     parts.extend(time.trim().split(':').filter(|_| has_time));

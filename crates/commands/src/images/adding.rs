@@ -72,7 +72,11 @@ pub fn start_adding_images(
     images: Vec<(String, Image)>,
     if_known: IfKnown,
 ) -> Result<(AddOutcome, Option<Durable>)> {
-    start_adding_with_words(node, album_id, images, if_known, Vec::new())
+    let album = album_here(node, album_id)?;
+    let new_images =
+        images.iter().map(|(_, image)| image).filter(|image| album.images_of_blob(&image.hash).is_empty());
+    let turns = new_images.filter_map(|image| turn_of_source(album, image)).collect();
+    start_adding_with_words(node, album_id, images, if_known, turns)
 }
 
 /// Like [`start_adding_images`], with further facts in the same command.
@@ -84,6 +88,7 @@ pub fn start_adding_with_words(
     words: Vec<Fact>,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let album = album_here(node, album_id)?;
+    rights::refuse_if_deleted(node, album)?;
     let mut outcome = AddOutcome { added: Vec::new(), known: Vec::new(), command: None };
     let mut facts = Vec::new();
     // The names of the images that are new. The same image may be among them twice.
@@ -106,14 +111,13 @@ pub fn start_adding_with_words(
             None => {
                 new_names.insert(hash, image.name.clone());
                 outcome.added.push(hash);
-                let turn = turn_of_source(album, &image);
                 facts.push(Fact::Image(image));
-                facts.extend(turn);
             }
         }
     }
     if stored_blobs.iter().any(|blob| node::purge::has_taken(node, blob)) {
-        let message = "a purge deleted one of these files while it was being added; nothing was added";
+        let message =
+            "a purge or a quit deleted one of these files while it was being added; nothing was added";
         return Err(Failure::new(Code::Busy, message, "add them again"));
     }
     // Tells the node that these files are here, so that it need not download them.

@@ -9,6 +9,15 @@ pub fn heads(paint: Paint, cells: impl IntoIterator<Item = Cell>) -> Vec<Cell> {
     cells.into_iter().map(|cell| cell.paint(|t| paint.dim(t))).collect()
 }
 
+/// The lines of a caption, a comment or a description, cleaned. Each is whole if it keeps to the limit of such texts.
+pub fn word_lines(text: &str) -> impl Iterator<Item = String> {
+    let cut = |line: &str| match line.char_indices().nth(crdt::limits::WORDS_BYTES_MAX) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
+    };
+    text.lines().map(move |line| cut(&terminal::clean::clean_uncut(line)))
+}
+
 /// The day on which an image was taken, or `-`.
 pub fn day_text(taken: Option<&str>) -> &str {
     taken.map_or("-", |taken| taken.get(..10).unwrap_or(taken))

@@ -54,6 +54,12 @@ pub struct ExportLayout {
     pub by_date: bool,
 }
 
+impl ExportLayout {
+    fn is_plain(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, select) =
@@ -79,7 +85,7 @@ pub struct Export {
     /// Older programs do not send it.
     #[serde(default)]
     pub select: SelectFlags,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "ExportLayout::is_plain")]
     pub layout: ExportLayout,
 }
 
@@ -88,7 +94,7 @@ pub struct ExportZip {
     pub album: Option<String>,
     pub zip: PathBuf,
     pub select: SelectFlags,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "ExportLayout::is_plain")]
     pub layout: ExportLayout,
 }
 

@@ -89,7 +89,7 @@ impl Command for GetImages {
 }
 
 impl Show for Images {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let Self { offset, total, .. } = *self;
         let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
         let shown_count = self.images.len() as u64;
@@ -97,7 +97,11 @@ impl Show for Images {
         let (note, next) = part.note_and_next();
         let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
         let next = next.or_else(|| hides_files.then(|| "/getImages --no-stacks lists every file".to_owned()));
-        Page { out: image_table(&self.images, is_stacked, paint), notes: note + &hold_note(self.held), next }
+        Page {
+            out: image_table(&self.images, is_stacked, paint, columns),
+            notes: note + &hold_note(self.held),
+            next,
+        }
     }
 }
 
@@ -106,6 +110,7 @@ pub fn image_table<'a>(
     images: impl IntoIterator<Item = &'a ImageEntry>,
     is_stacked: bool,
     paint: Paint,
+    columns: Option<usize>,
 ) -> String {
     let row = |image: &ImageEntry| {
         let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
@@ -125,7 +130,8 @@ pub fn image_table<'a>(
         ]
     };
     let mut rows: Vec<_> = images.into_iter().map(row).collect();
-    if !rows.is_empty() {
+    // Scripts that read the lines through a pipe take each for an image.
+    if !rows.is_empty() && columns.is_some() {
         rows.insert(0, heads(paint, [left("name"), left("stars"), right("size"), left("by"), left("taken")]));
     }
     lay_out_rows("", &rows)

@@ -171,7 +171,7 @@ impl Command for Holders {
 }
 
 impl Show for HolderList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let row = |image: &ImageHolders| {
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
             let places = list(here.into_iter().chain(image.holders.iter().map(Holder::text)));
@@ -187,8 +187,8 @@ impl Show for HolderList {
         let shown_count = self.images.len() as u64;
         let (notes, next) =
             ListPart { album: &self.album, shown_count, offset, total, in_album }.note_and_next();
-        let head =
-            (!self.images.is_empty()).then(|| heads(paint, [left("name"), left("copies"), left("where")]));
+        let head = (!self.images.is_empty() && columns.is_some())
+            .then(|| heads(paint, [left("name"), left("copies"), left("where")]));
         let rows: Vec<_> = head.into_iter().chain(self.images.iter().map(row)).collect();
         Page { out: lay_out_rows("", &rows), notes, next }
     }

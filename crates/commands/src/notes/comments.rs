@@ -1,8 +1,8 @@
 //! `comments`: shows the comments on an image, or removes one.
 
 use node::view::{CommentEntry, comment_entries};
-use terminal::clean::clean_uncut;
 
+use crate::images::entries::word_lines;
 use crate::prelude::*;
 use crate::select::parse_count;
 
@@ -93,7 +93,7 @@ pub(crate) fn comment_lines(comments: &[CommentEntry], indent: &str, paint: Pain
     let block = |(number, comment): (usize, &CommentEntry)| {
         let time = shorten(&terminal::time::date_and_time(&comment.at), 24);
         let head = paint.dim(&format!("{number}. {} {time}", shorten(&comment.user, USER_NAME_COLUMNS)));
-        let lines = comment.text.lines().map(|line| format!("{indent}   {}\n", clean_uncut(line)));
+        let lines = word_lines(&comment.text).map(|line| format!("{indent}   {line}\n"));
         format!("{indent}{head}\n{}", lines.collect::<String>())
     };
     (1..).zip(comments).map(block).collect()

@@ -4,11 +4,10 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
 use node::stacks::Part;
-use terminal::clean::clean_uncut;
 
 use super::comments::comment_lines;
 use crate::gallery::{ImageDetails, details_of};
-use crate::images::entries::{rating_text, remarks};
+use crate::images::entries::{rating_text, remarks, word_lines};
 use crate::prelude::*;
 
 /// How much of the beginning and of the end of a file is searched for EXIF, in bytes. WebP and some PNG have it last.
@@ -169,8 +168,8 @@ impl Show for ImageInfo {
         let mut out = format!("{}  in {}\n", paint.bold(&clean(&image.name)), clean(album));
         for (label, lines) in fields {
             let labels = std::iter::once(label).chain(std::iter::repeat(""));
-            for (label, line) in labels.zip(lines.iter().filter(|line| !line.is_empty())) {
-                out += &format!("  {} {}\n", paint.dim(&format!("{label:<9}")), clean_uncut(line));
+            for (label, line) in labels.zip(lines.iter().flat_map(|line| word_lines(line))) {
+                out += &format!("  {} {}\n", paint.dim(&format!("{label:<9}")), line);
             }
         }
         if let Some(comments @ [_, ..]) = image.comments.as_deref() {

@@ -201,7 +201,7 @@ async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Re
 /// Finds the chosen images in the album and in its trash, and checks that the user may purge them all.
 fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) -> Result<Vec<PurgePlan>> {
     let gone = album.gone();
-    let list_all = || album.images().chain(gone.iter().map(view_of_removed)).collect();
+    let list_all = || album.images().chain(gone.iter().map(view_of_removed)).collect::<Vec<_>>();
     let find_one = |name: &str| match (image_named(album, name), removed_image_named(&gone, name)) {
         (Err(failure), Found::One(view)) if failure.code == Code::NotFound => Ok(view_of_removed(view)),
         (Err(failure), Found::Ambiguous(views)) if failure.code == Code::NotFound => {
@@ -222,10 +222,15 @@ fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) ->
         (which.select.stacks, which.with_stacks(false).refuse_if_empty("/purge sunset.jpg")?);
     let mut views: Vec<ImageView> = which.find_among(node, album, list_all, find_one)?;
     if takes_pairs {
-        let all: Vec<ImageView> = list_all();
-        let others = Stacks::among(&all).others(views.iter().map(|view| view.image.hash), Reach::PairBeneath);
-        let others: BTreeSet<BlobHash> = others.into_iter().collect();
-        views.extend(all.into_iter().filter(|view| others.contains(&view.image.hash)));
+        // A JPEG in the trash takes no RAW along that was left in the album.
+        let (live, removed): (Vec<ImageView>, Vec<_>) =
+            list_all().into_iter().partition(|view| album.is_fact_live(&view.id));
+        let chosen_ids: BTreeSet<_> = views.iter().map(|view| view.id).collect();
+        for part in [live, removed] {
+            let chosen = part.iter().filter(|view| chosen_ids.contains(&view.id)).map(|view| view.image.hash);
+            let others = BTreeSet::from_iter(Stacks::among(&part).others(chosen, Reach::PairBeneath));
+            views.extend(part.into_iter().filter(|view| others.contains(&view.image.hash)));
+        }
     }
     let plans = album.plan_purges(user, &views.iter().map(|view| view.image.hash).collect());
     let refused: Vec<&PurgePlan> = plans.iter().filter(|plan| !plan.is_allowed).collect();

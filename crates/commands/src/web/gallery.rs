@@ -223,9 +223,9 @@ fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
 }
 
 impl Show for ImageDetails {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let images = self.source.iter().chain([&self.image]).chain(&self.versions);
-        let mut out = image_table(images, false, paint);
+        let mut out = image_table(images, false, paint, columns);
         for rating in &self.ratings {
             out.push_str(&format!("{} {}\n", rating.stars, shorten(&rating.user, USER_NAME_COLUMNS)));
         }

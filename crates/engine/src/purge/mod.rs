@@ -272,7 +272,9 @@ impl Purger {
     fn expire_trash(&mut self, engine: &mut Engine, now: u64, at_ms: u64) {
         let Some(user) = engine.me().map(|me| me.author.user()) else { return };
         for (id, known) in &mut self.albums {
-            let Some(album) = engine.album(id).filter(|album| album.owner() == Some(user)) else { continue };
+            // In a deleted album nobody could call the purge back.
+            let is_tended = |album: &&Album| album.owner() == Some(user) && !album.is_deleted();
+            let Some(album) = engine.album(id).filter(is_tended) else { continue };
             let Some((op, after_ms)) = known.expiry else { continue };
             let is_old = |op: &HeaderHash| self.timers.trash_age(op) >= after_ms;
             let mut expired: BTreeSet<BlobHash> = known.trash.iter().map(|(file, _)| *file).collect();

@@ -60,6 +60,7 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
         rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
         taken: packet.text(ORIGINAL_TIME).or_else(|| packet.text(CREATED)).map(str::to_owned),
         taken_utc: None,
+        is_withheld: false,
         orientation: packet.text(ORIENTATION).and_then(|text| Orientation::new(text.parse().ok()?)),
         exported,
     };

@@ -3,7 +3,7 @@
 
 use quick_xml::escape::partial_escape;
 
-use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, RDF, TIFF, XMP, read_xmp};
+use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, RDF, TIFF, XMP};
 use crate::{Exported, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
@@ -38,12 +38,6 @@ pub fn write_xmp(words: &Words) -> String {
 </x:xmpmeta>
 "#
     )
-}
-
-/// Whether [`write_xmp`] wrote this sidecar for the file with this hash, and no other program has written it anew since.
-pub fn is_written_here(sidecar: &[u8], file: &str) -> bool {
-    let is_of_file = |words: &Words| words.exported.as_ref().is_some_and(|exported| exported.file == file);
-    read_xmp(sidecar).is_ok_and(|words| is_of_file(&words) && write_xmp(&words).as_bytes() == sidecar)
 }
 
 fn own_properties(exported: &Exported) -> Vec<String> {

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crdt::id::AlbumId;
+use crdt::id::{AlbumId, BlobHash};
 use crdt::{Album, Change};
 use messages::News;
 use tokio::sync::{Mutex, Notify};
@@ -18,7 +18,7 @@ use tokio::sync::{Mutex, Notify};
 use crate::news;
 use crate::run::{Handle, Node};
 
-pub use quit_lines::{QUIT_LINE, confirms_quit};
+pub use quit_lines::{QUIT_LINE, confirms_quit, quitters};
 pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, unheard_quits};
 pub(crate) use quitting::{note_listing, note_removal, on_entering};
 
@@ -37,6 +37,8 @@ pub(crate) struct AlbumStates {
     quits: BTreeMap<AlbumId, quitting::Step>,
     /// Albums that were quit, whose originals have been deleted since the start.
     emptied: BTreeSet<AlbumId>,
+    /// The files that quitting has deleted since the start. An import that was running may have counted on one.
+    deleted_files: BTreeSet<BlobHash>,
     /// Albums whose quit lines may have reached a member while the central server listed them.
     offered: BTreeSet<AlbumId>,
     /// Albums that may have quit lines to confirm, each with the node's time at which the newest one came.
@@ -55,10 +57,14 @@ pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     quitting::load(node)
 }
 
-/// The album on this machine that had this name last.
+/// The album on this machine that had this name first.
 pub(crate) fn formerly_named(node: &Node, name: &str) -> Option<AlbumId> {
     let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
     node.entered_albums.contains(&id).then_some(id)
+}
+
+pub(crate) fn was_deleted_by_quitting(node: &Node, file: &BlobHash) -> bool {
+    node.album_states.deleted_files.contains(file)
 }
 
 /// The name of the owner, if they have deleted the album.
@@ -77,7 +83,10 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me
     let told = node.album_states.told.insert(id, (name.clone(), is_deleted));
     let (former_name, was_deleted) = told.unwrap_or_else(|| (name.clone(), false));
     if former_name != name {
-        node.put(FORMER_NAMES, former_name.as_bytes(), id.0.to_vec());
+        // Otherwise the owner of any album could take over the former name of another, and leave no trace in the list.
+        if formerly_named(node, &former_name).is_none() {
+            node.put(FORMER_NAMES, former_name.as_bytes(), id.0.to_vec());
+        }
         // The central server has the name in the album's member list.
         node.central.request_update();
         let news = News::AlbumRenamed { was: former_name, by: node.name_of(&owner) };

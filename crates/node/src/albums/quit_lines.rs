@@ -4,7 +4,7 @@
 //! a chat line with a fixed text. A device that may remove that member then *confirms* it by itself: one op ends the membership
 //! and removes the line.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::fact::{Fact, Role};
 use crdt::history::{Command, Deed};
@@ -32,6 +32,11 @@ pub(super) fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
         Role::Owner => line.text == OWNERS_QUIT_LINE && album.is_deleted(),
         _ => line.text == QUIT_LINE,
     })
+}
+
+/// The members who have quit, and so have deleted their files.
+pub fn quitters(album: &Album) -> BTreeSet<UserId> {
+    quit_lines(album).map(|line| line.user).collect()
 }
 
 /// Whether a command confirmed a quit line. No command that people type changes a role and also removes something.
@@ -103,9 +108,10 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
     if now < since + GRACE_MS && (is_linked || !is_up_to_date) {
         return false;
     }
-    let quitters: BTreeSet<UserId> =
-        lines.iter().filter(|line| !is_outdated(album, line)).map(|line| line.user).collect();
-    let facts = quitters.into_iter().map(|user| Fact::Role { user, role: Role::None, at: clock_ms() });
+    // Only each member's newest line is held against the history: one may have written any number.
+    let newest: BTreeMap<UserId, &ChatLine> = lines.iter().map(|line| (line.user, line)).collect();
+    let quitters = newest.into_values().filter(|line| !is_outdated(album, line)).map(|line| line.user);
+    let facts = quitters.map(|user| Fact::Role { user, role: Role::None, at: clock_ms() });
     let (facts, removes) = (facts.collect(), lines.iter().map(|line| line.id).collect());
     if let Err(error) = node.engine.edit(now, id, facts, removes) {
         tracing::info!(%error, "a member who has quit is not removed");

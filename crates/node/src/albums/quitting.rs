@@ -379,6 +379,7 @@ async fn delete_files(handle: &Handle, id: AlbumId, files: BTreeSet<BlobHash>) -
             require_all_albums(node)?;
             group.retain(|blob| has_quit(node, &id) && !others_of(node, id).any(|it| it.names_blob(blob)));
             let bytes: u64 = group.iter().filter_map(|blob| node.handle.blobs.size(&blob.0)).sum();
+            node.album_states.deleted_files.extend(&group);
             crate::purge::delete(node, &group).map_err(|error| file_failure(&error))?;
             Ok::<_, Failure>(bytes)
         };

@@ -75,9 +75,10 @@ pub fn progress(node: &Node, album: &AlbumId, op: &HeaderHash) -> Progress {
     node.purging.purger.progress(&node.engine, album, op)
 }
 
-/// Whether a purge has deleted this blob after a command stored it, and before that command could add its image.
+/// Whether a purge or a quit has deleted this blob after a command stored it, and before that command could add its image.
 pub fn has_taken(node: &Node, blob: &BlobHash) -> bool {
-    node.purging.purger.has_deleted(blob) && !node.handle.blobs.has(&blob.0)
+    (node.purging.purger.has_deleted(blob) || crate::albums::was_deleted_by_quitting(node, blob))
+        && !node.handle.blobs.has(&blob.0)
 }
 
 /// Called with the durable changes of an album.

@@ -373,7 +373,7 @@ fn the_page_is_told_what_the_commands_print() {
 
     // By bytes, whatever is called like them.
     let details = browser.get(&format!("api/image/{hash}")).json();
-    assert_eq!(details["image"], printed["images"][0]);
+    assert_eq!(details["image"], alice.json(&["get-metadata", "--album", "trip"])["images"][0]);
     assert_eq!(details["versions"][0], printed["images"][5]);
     let ratings = serde_json::json!([{"user": "alice", "stars": 4}, {"user": "bob", "stars": 5}]);
     assert_eq!(details["ratings"], ratings);

@@ -268,7 +268,10 @@ fn a_stack_is_copied_and_moved_whole_and_stays_one() {
     home.ok(&["copy-image", "IMG_1.JPG", "--to", "best", "--album", "trip"]);
     home.ok(&["move-image", "DSC_1.JPG", "--to", "best", "--album", "trip"]);
     assert_eq!(gone(&home), ["single.bmp"]);
-    assert_eq!(names_in(&home.json(&["get-images", "--stacks"])["images"]), ["IMG_1.JPG", "DSC_1.JPG"]);
+    assert_eq!(
+        names_in(&home.json(&["get-images", "--stacks", "--sort", "name"])["images"]),
+        ["DSC_1.JPG", "IMG_1.JPG"]
+    );
     home.ok(&["enter-album", "trip"]);
     assert_eq!(gone(&home), ["DSC_1.JPG", "DSC_1.NEF", "dusk.jpg"]);
 }

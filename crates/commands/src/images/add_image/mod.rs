@@ -96,7 +96,7 @@ pub struct AddImage {
     pub name: Option<String>,
     #[serde(default)]
     pub strip_gps: bool,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tag_folders: bool,
 }
 

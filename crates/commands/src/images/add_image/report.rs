@@ -11,6 +11,8 @@ use crate::ui::{failure, unremoved_place_note};
 
 /// How many files a line names.
 const NAMED_MAX: usize = 3;
+/// Up to so many files that failed for one reason have a line each.
+const SINGLE_FAILURES_MAX: usize = 10;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddedImages {
@@ -116,6 +118,7 @@ impl AddedImages {
             .chain(&mut self.stripped)
             .chain(self.location_unsure.iter_mut().map(|file| &mut file.path))
             .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
+            .chain(self.passed_over.values_mut().flatten())
             .chain(self.words_left_out.iter_mut().map(|file| &mut file.path))
     }
 
@@ -205,6 +208,24 @@ impl AddedImages {
             .collect()
     }
 
+    /// A line for each file, but one for all where many failed for the same reason, as in an archive with a password.
+    fn failures_text(&self) -> String {
+        let mut paths_by_reason = BTreeMap::<&str, Vec<String>>::new();
+        for file in &self.failed {
+            paths_by_reason.entry(&file.message).or_default().push(file.path.clone());
+        }
+        let line = |file: &FailedFile| match &paths_by_reason[&*file.message] {
+            paths if paths.len() <= SINGLE_FAILURES_MAX => {
+                Some(failure::item_line(&file.path, &file.message, &file.hint))
+            }
+            paths => (paths[0] == file.path).then(|| {
+                let files = format!("{} and {} more", file.path, paths.len() - 1);
+                failure::item_line(&files, &file.message, &file.hint)
+            }),
+        };
+        self.failed.iter().filter_map(line).collect()
+    }
+
     /// One remark for all files with the same unreadable parts, as the photos of one camera have.
     fn unsure_files_text(&self) -> String {
         let mut paths_by_parts = BTreeMap::<&[String], Vec<String>>::new();
@@ -233,9 +254,7 @@ impl Show for AddedImages {
         notes.push_str(&self.lost_words_text());
         // If a single file failed, the command's own failure says why.
         if !(all_failed && self.failed.len() == 1) {
-            notes.extend(
-                self.failed.iter().map(|file| failure::item_line(&file.path, &file.message, &file.hint)),
-            );
+            notes.push_str(&self.failures_text());
         }
         let next = self.added.first().map(|image| {
             let name = as_argument(&image.name);

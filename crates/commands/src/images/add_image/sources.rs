@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use node::import::{Import, ImportedFile, failed_file};
-use node::library::{Archives, FoundWords, WordsReader, archives_at};
+use node::import::{Import, ImportedFile, failed_file, name_as_text};
+use node::library::{Archives, FoundWords, WITHHELD, WordsReader, archives_at};
 
 use super::{AddedImages, list_files};
 use crate::images::importing::{Outcomes, import_part};
@@ -32,7 +32,10 @@ impl Sources {
         let files = list_files(&paths, &mut report);
         // Such a folder need have no image of its own.
         report.failed.retain(|failed| !in_folders.contains(&Path::new(&failed.path)));
-        report.skipped = report.skipped.saturating_sub(in_folders.len() as u64);
+        report.passed_over.retain(|_, paths| {
+            paths.retain(|path| !found.iter().any(|archive| archive == Path::new(path)));
+            !paths.is_empty()
+        });
         let (mut archives, mut folder) = (Archives::default(), None);
         if !found.is_empty() {
             let made = platform::private::temp_folder(&home.join("tmp")).map_err(|error| {
@@ -69,7 +72,7 @@ impl Sources {
         let mut outcomes =
             import_part(&import, std::mem::take(&mut self.files), (0, total), progress_sender, node).await;
         report.left = (loose_count - outcomes.len()) as u64;
-        let (mut first, loose_outcome_count, had_failures) = (0, outcomes.len(), !report.failed.is_empty());
+        let (mut first, had_failures) = (0, !report.failed.is_empty());
         while first < self.archives.entry_count() && !progress_sender.is_closed() {
             let (archives, sender, mut so_far) =
                 (Arc::clone(&self.archives), progress_sender.clone(), std::mem::take(report));
@@ -95,7 +98,7 @@ impl Sources {
             blocking(move || drop(batch)).await;
         }
         report.left += (self.archives.entry_count() - first) as u64;
-        let has_any = outcomes.len() > loose_outcome_count || report.left > 0 || !report.left_out.is_empty();
+        let has_any = !outcomes.is_empty() || report.left > 0 || !report.left_out.is_empty();
         if let Some(path) =
             self.archive_paths.first().filter(|_| !has_any && !had_failures && report.failed.is_empty())
         {
@@ -106,6 +109,12 @@ impl Sources {
                 "no image in this archive".to_owned(),
                 hint,
             ));
+        }
+        let is_withheld = |outcome: &mut Result<_, node::import::FailedFile>| {
+            outcome.as_ref().is_err_and(|it| it.message == WITHHELD)
+        };
+        for failed in outcomes.extract_if(.., is_withheld).filter_map(Result::err) {
+            report.passed_over.entry(failed.message).or_default().push(failed.path);
         }
         let found = reader.take();
         self.leave_out_sidecars(&found.sidecars, &mut outcomes, report);
@@ -144,7 +153,7 @@ impl Sources {
                 Path::new(top_name).join(folder.strip_prefix(top).unwrap_or(folder))
             }
         };
-        below.iter().map(|name| name.to_string_lossy().into_owned()).collect()
+        below.iter().map(name_as_text).collect()
     }
 
     /// Turns the path of an unpacked file into that by which people know it: `takeout.zip/Takeout/a.jpg`.

@@ -125,7 +125,7 @@ impl ImageWriter for FolderWriter {
                 continue;
             }
             // That of an earlier export is brought up to date, but not if another program has put its work into it.
-            let replaces = there.is_some_and(|bytes| metadata::is_written_here(&bytes, &sidecar.hash.hex()));
+            let replaces = there.is_some_and(|bytes| super::sidecars::is_of_earlier_export(image, &bytes));
             let temp = write_unnamed(&path, &sidecar.text).map_err(|error| io_failure(&path, error))?;
             unnamed.push((sidecar.name, path, temp, replaces));
         }

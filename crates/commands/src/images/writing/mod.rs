@@ -43,6 +43,9 @@ pub struct ImageToWrite {
     pub time: String,
     is_turned: bool,
     id: crdt::FactId,
+    album: AlbumId,
+    /// The photo of its pair, if it is in one.
+    photo: Option<BlobHash>,
     /// What its sidecar says, if it gets one.
     words: Option<Box<metadata::Words>>,
 }
@@ -54,7 +57,10 @@ impl ImageToWrite {
             return;
         };
         if layout.by_date {
-            let month = view.image.taken.as_deref().and_then(|taken| taken.get(..7));
+            // A film may state another date than its photo, or none.
+            let photo = self.photo.and_then(|photo| album.images_of_blob(&photo).into_iter().next());
+            let taken = photo.and_then(|photo| photo.image.taken).or(view.image.taken.clone());
+            let month = taken.as_deref().and_then(|taken| taken.get(..7));
             let folder = month.map_or_else(|| "undated".to_owned(), |month| month.replace('-', "/"));
             for name in [&mut self.file.name, &mut self.file.former_name] {
                 *name = format!("{folder}/{name}");
@@ -84,6 +90,8 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
             size: view.image.size,
             time,
             id: view.id,
+            album: album.id(),
+            photo: stacks.photo_of_pair(&view.image.hash),
             words: None,
             is_turned,
         })

@@ -51,8 +51,6 @@ pub struct Sidecar {
     /// Its path in the folder or archive.
     pub name: String,
     pub text: String,
-    /// The image that it is about.
-    pub hash: BlobHash,
 }
 
 impl Sidecar {
@@ -78,6 +76,19 @@ impl Sidecar {
             Some((stem, _)) if own_name.len() + ".xmp".len() > FILE_NAME_BYTES_MAX => stem,
             _ => file_name,
         };
-        Some(Sidecar { name: format!("{stem}.xmp"), text: metadata::write_xmp(&words), hash: image.hash })
+        let xmp = metadata::write_xmp(&words);
+        Some(Sidecar { name: format!("{stem}.xmp"), text: format!("{xmp}{}", seal(image, xmp.as_bytes())) })
     }
+}
+
+/// The last line of a sidecar: a hash of the text before it, of the album and of the file.
+fn seal(image: &ImageToWrite, xmp: &[u8]) -> String {
+    let hash = blake3::Hasher::new().update(&image.album.0).update(&image.hash.0).update(xmp).finalize();
+    format!("<!-- calotype {} -->\n", &hash.to_hex()[..16])
+}
+
+/// Whether an export of the same album wrote this sidecar for this image, and nobody has changed it since.
+pub(super) fn is_of_earlier_export(image: &ImageToWrite, sidecar: &[u8]) -> bool {
+    let (xmp, last_line) = sidecar.split_at(sidecar.len().saturating_sub(seal(image, &[]).len()));
+    last_line == seal(image, xmp).as_bytes()
 }

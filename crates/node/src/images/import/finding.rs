@@ -153,6 +153,12 @@ fn classify_file(path: PathBuf) -> FoundPath {
     }
     match UNSUPPORTED_ENDINGS.iter().find(|(_, endings)| has_ending(&path, endings)) {
         Some((kind, _)) => FoundPath::Unsupported(path, kind),
+        None if has_ending(&path, &["zip"]) => {
+            FoundPath::PassedOver(path, "an archive, which is added if you name it")
+        }
+        None if has_ending(&path, &["tgz"]) => {
+            FoundPath::PassedOver(path, "an archive that has to be unpacked first")
+        }
         None => FoundPath::OtherFile,
     }
 }

@@ -72,9 +72,19 @@ impl Import {
             let (mut results, mut group_bytes) = (Vec::new(), 0);
             for path in paths_to_read[first..].iter().take(GROUP_FILES) {
                 let state = FileState::of(path);
-                let result = import.read_file(path, state.clone());
+                let mut result = import.read_file(path, state.clone());
                 if result.is_ok() {
                     import.words.read(path);
+                }
+                if import.words.is_withheld(path) {
+                    let hint = "to share it all the same, add it without its JSON";
+                    result = Err(super::failed_file(
+                        path,
+                        Code::Denied,
+                        crate::library::WITHHELD.to_owned(),
+                        hint,
+                    )
+                    .into());
                 }
                 group_bytes += result.as_ref().map_or(0, |file| file.bytes.len());
                 results.push((state, result));

@@ -54,7 +54,8 @@ pub struct Archives {
     zips: Vec<(PathBuf, Mutex<ZipArchive<BufReader<File>>>)>,
     /// All but the sidecars.
     entries: Vec<Entry>,
-    sidecars: BTreeMap<PathBuf, Entry>,
+    /// Several archives may have one under the same path.
+    sidecars: BTreeMap<PathBuf, Vec<Entry>>,
     /// Of each folder in the archives, all taken together.
     listings: BTreeMap<PathBuf, Arc<Listing>>,
 }
@@ -102,7 +103,7 @@ impl Archives {
                 let Some((folder, name)) = entry.path.parent().zip(entry.path.file_name()) else { continue };
                 listings.entry(folder.to_owned()).or_default().add(name);
                 match is_sidecar(name) {
-                    true => _ = archives.sidecars.insert(entry.path.clone(), entry),
+                    true => archives.sidecars.entry(entry.path.clone()).or_default().push(entry),
                     false => archives.entries.push(entry),
                 }
             }
@@ -132,7 +133,11 @@ impl Archives {
 
     /// Reads a sidecar that would lie among unpacked entries. Also returns the path that it would have if its archive were unpacked.
     pub(super) fn read_sidecar(&self, path: &Path, bytes_max: u64) -> Option<(PathBuf, io::Result<Vec<u8>>)> {
-        let entry = self.sidecars.get(self.origin(path)?.1)?;
+        let (zip, inside) = self.origin(path)?;
+        let all = self.sidecars.get(inside)?;
+        // Only Google parts a photo from its sidecar. Elsewhere the same path in another archive is of another photo.
+        let of_other_part = all.first().filter(|_| inside.starts_with("Takeout"));
+        let entry = all.iter().find(|entry| self.zips[entry.archive].0 == zip).or(of_other_part)?;
         let read = || {
             let mut bytes = Vec::new();
             lock(&self.zips[entry.archive].1)

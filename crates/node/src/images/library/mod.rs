@@ -20,6 +20,12 @@ use metadata::{Unreadable, Words};
 pub use archives::{Archives, Batch, archives_at};
 use sidecar_files::Listing;
 
+/// Why a photo of Google's export is not added.
+pub const WITHHELD: &str = "in Google's trash or Locked Folder";
+/// So much of a text, in bytes, and of a list is kept until the import ends: enough for the command to see that it is past its limit.
+const KEPT_BYTES_MAX: usize = 4 * crdt::limits::WORDS_BYTES_MAX + 8;
+const KEPT_ITEMS_MAX: usize = 1_000;
+
 /// What a file and its sidecars say.
 #[derive(Default)]
 pub struct FileWords {
@@ -93,6 +99,11 @@ impl WordsReader {
         lock(&self.found).files.get(path)?.taken.clone()
     }
 
+    /// Whether its sidecar says that a file is not for others to see.
+    pub(crate) fn is_withheld(&self, path: &Path) -> bool {
+        lock(&self.found).files.get(path).is_some_and(|told| told.words.is_withheld)
+    }
+
     /// Reads the words of a file, and keeps them. It blocks.
     pub(crate) fn read(&self, path: &Path) {
         let Some((folder, name)) = path.parent().zip(path.file_name()) else { return };
@@ -117,6 +128,7 @@ impl WordsReader {
             words = words.or(self.read_sidecar(folder, sidecar, metadata::read_google));
         }
         let mut words = words.or(embedded.words);
+        words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
         // Programs that must have a title take the file's name.
         words.title.take_if(|title| name == title.as_str() || path.file_stem() == Some(title.as_ref()));
         let turn = match embedded.orientation.zip(words.orientation) {
@@ -156,6 +168,7 @@ impl WordsReader {
             (path, read.map(|_| bytes))
         });
         let words = match bytes {
+            Ok(bytes) if bytes.is_empty() => Ok(Words::default()),
             Ok(bytes) => parse(&bytes).map_err(|why| why.to_string()),
             Err(error) => Err(format!("it cannot be read: {error}")),
         };

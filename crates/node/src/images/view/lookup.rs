@@ -58,11 +58,14 @@ pub struct NamedAlbum {
 /// keep working when its owner renames it.
 pub fn pick_album_here(node: &Node, label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failure> {
     let label = &label.nfc().collect::<String>();
-    let is_taken = albums.iter().any(|album| album.name == *label);
-    match (!is_taken).then(|| crate::albums::formerly_named(node, label)).flatten() {
-        Some(id) => Ok(id),
-        None => pick_album(label, albums),
-    }
+    let formerly_named = |name: &str| crate::albums::formerly_named(node, name);
+    let with_owner = label.rsplit_once('@').and_then(|(name, owner)| {
+        formerly_named(name).filter(|id| albums.iter().any(|album| album.id == *id && album.owner == owner))
+    });
+    // What the list shows goes first, so that nobody can divert a name or an id by a name that their album had for a moment.
+    pick_album(label, albums).or_else(|failure| {
+        with_owner.or_else(|| formerly_named(label)).filter(|_| failure.code == Code::NotFound).ok_or(failure)
+    })
 }
 
 /// Finds the album that a label means: a name, `name@owner`, or the first digits of an id.
