@@ -137,7 +137,7 @@ fn the_trash_is_emptied_of_what_one_may_purge_and_expires_if_the_owner_says_so()
     world.sync(&users);
     assert_eq!(alice.json(&["undo"])["left"][0]["why"], "purged");
     assert_eq!(alice.names().len(), 3);
-    alice.ok(&["remove-image", "*.bmp"]);
+    alice.ok(&["remove-image", "*.bmp", "--no-stacks"]);
 
     fails(&bob, &["trash", "--expire", "30d"], 5);
     for wrong in ["30", "1m", "0s", "soon"] {

@@ -51,7 +51,7 @@ pub struct Restore {
     pub album: Option<String>,
     pub names: Vec<String>,
     /// Whether what was removed with them comes back too.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
 }
 

@@ -51,7 +51,7 @@ pub struct RemoveImage {
     pub album: Option<String>,
     pub name: String,
     /// Whether what lies beneath it in its stack goes too.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
 }
 

@@ -85,7 +85,7 @@ pub struct Save {
     pub path: PathBuf,
     pub force: bool,
     /// Whether what lies beneath it in its stack is wanted too.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
 }
 

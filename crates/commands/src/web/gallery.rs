@@ -152,7 +152,6 @@ impl Command for Details {
 }
 
 pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageDetails {
-    let entry_of = |view: &ImageView| node.image_entry(album, view);
     let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
     let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
     let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
@@ -173,8 +172,8 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
     ImageDetails {
         album: album.name().to_owned(),
         image,
-        source: source.as_ref().map(entry_of),
-        versions: versions.iter().map(entry_of).collect(),
+        source: placed_entries(node, album, Vec::from_iter(source)).pop(),
+        versions: placed_entries(node, album, versions),
         ratings,
         others: placed_entries(node, album, others),
         names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),

@@ -14,7 +14,7 @@ pub struct Originals {
     pub album: Option<String>,
     pub images: Vec<PageImage>,
     /// Whether what lies beneath them in their stacks is wanted too.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
 }
 
