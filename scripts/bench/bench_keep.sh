@@ -79,6 +79,16 @@ END
     # shellcheck disable=SC2086 # several words
     held "get-images $flags --limit 40: $(best_ms get-images $flags --limit 40) ms"
   done
+  # A terminal shows stacks, which are sought anew after each change.
+  local begun
+  for flags in "--taken 2024" "--tag beach"; do
+    does bob say hello
+    begun="$(millis)"
+    # shellcheck disable=SC2086 # several words
+    does bob get-images $flags --stacks --limit 40
+    # shellcheck disable=SC2086 # several words
+    held "get-images $flags --stacks: $(($(millis) - begun)) ms after a change, then $(best_ms get-images $flags --stacks --limit 40) ms"
+  done
   held "timeline: $(best_ms timeline) ms; tags: $(best_ms tags) ms"
 }
 

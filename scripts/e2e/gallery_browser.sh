@@ -39,6 +39,8 @@ in_sync alice bob
 shows() {
   local name="$1"
   shift
+  # The redirection below empties it too late: the link of the gallery before might be read.
+  : >"$WORLD/gallery.json"
   "$CALOTYPE" --home "$WORLD/$name" "${CENTRAL[@]}" --json gallery "$@" >"$WORLD/gallery.json" </dev/null &
   PID[gallery]=$!
   until_true 20 "the gallery prints its link" grep -q '"url".*}$' "$WORLD/gallery.json"
