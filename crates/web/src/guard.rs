@@ -20,8 +20,8 @@ use rand::RngCore as _;
 use tokio::sync::Notify;
 
 /// The page's content security policy: it may only load its own files from this server.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
-                      base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
+                      media-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 /// The cookie's name. A cookie holds for all ports of a machine, so it is limited to the page's secret path. Other servers on
 /// this machine do not get it.
 const COOKIE: &str = "calotype";
