@@ -19,6 +19,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::Gallery;
+use super::in_album::InAlbum;
 use super::limits::{CHANGE_BYTES_MAX, CHANGE_WAIT};
 use super::responses::{Answer, json_response, json_text, response};
 use commands::api::{
@@ -66,7 +67,11 @@ enum Change {
     },
 }
 
-pub async fn handle_change(State(gallery): State<Arc<Gallery>>, body: Body) -> Answer {
+pub async fn handle_change(
+    State(gallery): State<Arc<Gallery>>,
+    InAlbum(album): InAlbum,
+    body: Body,
+) -> Answer {
     let Ok(permit) = gallery.change_permits.clone().try_acquire_owned() else {
         return json_response(Err(Failure::new(
             Code::Busy,
@@ -80,7 +85,7 @@ pub async fn handle_change(State(gallery): State<Arc<Gallery>>, body: Body) -> A
     };
     let (part_sender, mut parts) = mpsc::channel(PROGRESS_QUEUE_MAX);
     tokio::spawn(async move {
-        let answer = make_change(&gallery, change, &part_sender).await;
+        let answer = make_change(&gallery, album, change, &part_sender).await;
         let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
         drop(permit);
     });
@@ -119,6 +124,7 @@ enum ResponsePart {
 /// stays.
 async fn make_change(
     gallery: &Gallery,
+    album: String,
     change: Change,
     part_sender: &mpsc::Sender<ResponsePart>,
 ) -> Result<Reply> {
@@ -130,7 +136,7 @@ async fn make_change(
         Change::Filter { images, recipe } => GalleryChange::Filter { images, recipe },
         Change::Undo { commands } => GalleryChange::Undo { commands },
         Change::Stage { act } => {
-            let request = Stage { album: gallery.album(), act };
+            let request = Stage { album: Some(album), act };
             return gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await;
         }
         Change::Add { uploads, from_folder } => {
@@ -144,7 +150,7 @@ async fn make_change(
         // If the browser reads too slowly, this line is left out. A later one tells more.
         let _ = part_sender.try_send(ResponsePart::Progress(json::to_line(progress).into()));
     };
-    let request = GalleryAct { album: gallery.album(), deed };
+    let request = GalleryAct { album: Some(album), deed };
     let work = gallery.node.ask_with_progress(request.into(), &stop, report);
     tokio::pin!(work);
     let answer = tokio::select! {

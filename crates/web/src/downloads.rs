@@ -19,6 +19,7 @@ use zip::{CompressionMethod, ZipWriter};
 use super::Gallery;
 use super::changes::read_json;
 use super::download_stream::{PieceWriter, stream_body};
+use super::in_album::InAlbum;
 use super::limits::DOWNLOADS_MAX;
 use super::pictures::{Wanted, find_file};
 use super::responses::{Answer, json_response, response};
@@ -59,10 +60,10 @@ struct PreparedDownload {
 }
 
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
-pub async fn prepare(State(gallery): State<Arc<Gallery>>, body: Body) -> Answer {
+pub async fn prepare(State(gallery): State<Arc<Gallery>>, InAlbum(album): InAlbum, body: Body) -> Answer {
     let answer = async {
         let DownloadRequest { images, stacks } = read_json(body).await?;
-        let request = Originals { album: gallery.album(), images, stacks };
+        let request = Originals { album: Some(album), images, stacks };
         let originals: OriginalFiles = gallery.node.ask(request.into()).await?.try_into()?;
         if originals.files.is_empty() {
             let name = originals.missing.first().map_or("the image", String::as_str);
@@ -81,14 +82,18 @@ pub async fn prepare(State(gallery): State<Arc<Gallery>>, body: Body) -> Answer 
 }
 
 /// Sends a prepared download, once.
-pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>) -> Answer {
+pub async fn fetch(
+    State(gallery): State<Arc<Gallery>>,
+    InAlbum(album): InAlbum,
+    Path(number): Path<u64>,
+) -> Answer {
     let Some(originals) = gallery.downloads.take(number) else {
         let why = "this download has begun already, or is not wanted any more";
         return json_response(Err(Failure::new(Code::NotFound, why, "choose the images again")));
     };
     // A single file goes as it is, if its name is safe. Otherwise it goes into an archive too.
     if let [file] = &originals.files[..]
-        && let Some(path) = find_original(&gallery, file, None).await
+        && let Some(path) = find_original(&gallery, &album, file, None).await
         && has_fitting_ending(&path, &file.name)
     {
         let hash = file.hash.clone();
@@ -100,7 +105,8 @@ pub async fn fetch(State(gallery): State<Arc<Gallery>>, Path(number): Path<u64>)
         let mut zip = ZipWriter::new_stream(out);
         let mut last_file = None;
         for file in &originals.files {
-            let Some(path) = runtime.block_on(find_original(&gallery, file, last_file.replace(file))) else {
+            let Some(path) = runtime.block_on(find_original(&gallery, &album, file, last_file.replace(file)))
+            else {
                 // The file was here when the download was prepared, but is gone now. Breaking off tells the browser that the
                 // download failed.
                 return Err(std::io::ErrorKind::NotFound.into());
@@ -133,12 +139,13 @@ fn copy_verified(path: &str, hash: &str, out: &mut dyn Write) -> std::io::Result
 /// The path of an original file, which is fetched if it is not here. `None` if it does not come, or the node does not answer.
 async fn find_original(
     gallery: &Gallery,
+    album: &str,
     file: &OriginalFile,
     done: Option<&OriginalFile>,
 ) -> Option<String> {
     let done = done.map(|file| file.hash.clone());
     gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }.into()).await.ok()?;
-    let found = find_file(&gallery.node, &gallery.album, &file.hash, Wanted::Original).await.ok()?;
+    let found = find_file(&gallery.node, album, &file.hash, Wanted::Original).await.ok()?;
     (!found.is_preview).then_some(found.path)
 }
 

@@ -33,9 +33,11 @@ mod clips;
 mod download_stream;
 mod downloads;
 mod guard;
+mod in_album;
 mod limits;
 mod news;
 mod node_connection;
+mod page_files;
 mod phone;
 mod picture_cache;
 mod picture_routes;
@@ -49,8 +51,8 @@ mod uploads;
 /// What the handlers of all requests share.
 struct Gallery {
     node: NodeConnection,
-    /// Id of the album. The page stays with it even if the node's current album changes.
-    album: String,
+    /// Id of the album that addresses without one mean. It stays even if the node's current album changes.
+    start_album: Option<String>,
     guard: Guard,
     pictures: Pictures,
     clips: Clips,
@@ -65,13 +67,6 @@ struct Gallery {
 }
 
 type GalleryState = axum::extract::State<Arc<Gallery>>;
-
-impl Gallery {
-    /// The album, as requests to the node name it.
-    fn album(&self) -> Option<String> {
-        Some(self.album.clone())
-    }
-}
 
 /// Why the page is no longer served.
 pub enum Ending {
@@ -105,7 +100,7 @@ pub async fn run_server(
     };
     let gallery = Arc::new(Gallery {
         node,
-        album: album.id,
+        start_album: Some(album.id),
         guard: Guard::new(address, flags.phone),
         pictures: Pictures::new(),
         clips: Clips::new(),

@@ -14,6 +14,7 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
 use serde::Deserialize;
 
+use super::in_album::InAlbum;
 use super::pictures::Size;
 use super::responses::{Answer, json_response, refuse_query, response};
 use super::{Gallery, GalleryState};
@@ -34,6 +35,7 @@ pub struct FilteredQuery {
 
 pub async fn send_filtered_picture(
     State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
     Path(hash): Path<String>,
     query: Result<Query<FilteredQuery>, QueryRejection>,
 ) -> Answer {
@@ -42,12 +44,12 @@ pub async fn send_filtered_picture(
     };
     if plays_clip {
         let clip_recipe = Some(recipe.clone());
-        let gif = gallery.clips.stream_gif(&gallery.node, &gallery.album, &hash, clip_recipe).await;
+        let gif = gallery.clips.stream_gif(&gallery.node, &album, &hash, clip_recipe).await;
         if let Some(gif) = gif {
             return response("image/gif", gif);
         }
     }
-    match gallery.pictures.filtered(&gallery.node, &gallery.album, &hash, recipe).await {
+    match gallery.pictures.filtered(&gallery.node, &album, &hash, recipe).await {
         Ok(picture) => response("image/jpeg", Body::from(picture)),
         Err(failure) => json_response(Err(failure)),
     }
@@ -56,9 +58,10 @@ pub async fn send_filtered_picture(
 /// Sends some rows of the picture that a stage has made, from the row `first` on. The running peer has encoded them as a JPEG.
 pub async fn send_stage_rows(
     State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
     Path((hash, first)): Path<(String, u32)>,
 ) -> Answer {
-    let request = StageRows { album: gallery.album(), hash, first };
+    let request = StageRows { album: Some(album), hash, first };
     let strip = gallery.node.ask(request.into()).await.and_then(StageStrip::try_from);
     match strip.map(|strip| strip.bytes()) {
         Ok(Some(jpeg)) => response("image/jpeg", Body::from(jpeg)),
@@ -69,20 +72,28 @@ pub async fn send_stage_rows(
     }
 }
 
-pub async fn send_small_picture(State(gallery): GalleryState, Path(hash): Path<String>) -> Answer {
-    send_picture(&gallery, &hash, Size::Small).await
+pub async fn send_small_picture(
+    State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
+    Path(hash): Path<String>,
+) -> Answer {
+    send_picture(&gallery, &album, &hash, Size::Small).await
 }
 
-pub async fn send_large_picture(State(gallery): GalleryState, Path(hash): Path<String>) -> Answer {
+pub async fn send_large_picture(
+    State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
+    Path(hash): Path<String>,
+) -> Answer {
     let no_recipe = None;
-    if let Some(gif) = gallery.clips.stream_gif(&gallery.node, &gallery.album, &hash, no_recipe).await {
+    if let Some(gif) = gallery.clips.stream_gif(&gallery.node, &album, &hash, no_recipe).await {
         return response("image/gif", gif);
     }
-    send_picture(&gallery, &hash, Size::Large).await
+    send_picture(&gallery, &album, &hash, Size::Large).await
 }
 
-async fn send_picture(gallery: &Gallery, hash: &str, size: Size) -> Answer {
-    match gallery.pictures.get(&gallery.node, &gallery.album, hash, size).await {
+async fn send_picture(gallery: &Gallery, album: &str, hash: &str, size: Size) -> Answer {
+    match gallery.pictures.get(&gallery.node, album, hash, size).await {
         Ok(picture) => response("image/jpeg", Body::from(picture)),
         Err(failure) => json_response(Err(failure)),
     }

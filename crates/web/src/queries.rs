@@ -9,6 +9,7 @@ use axum::extract::{Path, Query, State};
 use serde::{Deserialize, Serialize};
 
 use super::GalleryState;
+use super::in_album::InAlbum;
 use super::limits::PAGE_IMAGES_MAX;
 use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
@@ -38,6 +39,7 @@ pub struct ImagesQuery {
 
 pub async fn list_images(
     State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
     query: Result<Query<ImagesQuery>, QueryRejection>,
 ) -> Answer {
     let query = match query {
@@ -57,17 +59,21 @@ pub async fn list_images(
         stacks: query.stacks,
         ..SelectFlags::default()
     };
-    let album = gallery.album();
+    let album = Some(album);
     json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }.into()).await)
 }
 
-pub async fn show_image(State(gallery): GalleryState, Path(hash): Path<String>) -> Answer {
-    let album = gallery.album();
+pub async fn show_image(
+    State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
+    Path(hash): Path<String>,
+) -> Answer {
+    let album = Some(album);
     json_response(gallery.node.ask(Details { album, hash }.into()).await)
 }
 
-pub async fn list_members(State(gallery): GalleryState) -> Answer {
-    let album = gallery.album();
+pub async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+    let album = Some(album);
     json_response(gallery.node.ask(Members { album }.into()).await)
 }
 
@@ -76,7 +82,7 @@ pub async fn show_status(State(gallery): GalleryState) -> Answer {
 }
 
 /// What the user may do in the album (their standing), and what else the page needs to make changes.
-pub async fn show_standing(State(gallery): GalleryState) -> Answer {
+pub async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     #[derive(Serialize)]
     struct StandingAnswer<'a> {
         #[serde(flatten)]
@@ -87,7 +93,7 @@ pub async fn show_standing(State(gallery): GalleryState) -> Answer {
         /// whose upload is refused halfway does not read the reason.
         largest: u64,
     }
-    let standing = gallery.node.ask(Standing { album: gallery.album() }.into()).await;
+    let standing = gallery.node.ask(Standing { album: Some(album) }.into()).await;
     match standing.and_then(MyStanding::try_from) {
         Ok(standing) => {
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
@@ -100,14 +106,14 @@ pub async fn show_standing(State(gallery): GalleryState) -> Answer {
 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
-pub async fn show_stage(State(gallery): GalleryState) -> Answer {
+pub async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     #[derive(Serialize)]
     struct StageAnswer {
         #[serde(flatten)]
         stage: Box<StageState>,
         now: String,
     }
-    let request = Stage { album: gallery.album(), act: StageAct::Look };
+    let request = Stage { album: Some(album), act: StageAct::Look };
     let stage = gallery.node.ask(request.into()).await;
     match stage.and_then(Box::<StageState>::try_from) {
         Ok(stage) => {
@@ -128,12 +134,13 @@ pub struct TrashQuery {
 
 pub async fn list_trash(
     State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
     query: Result<Query<TrashQuery>, QueryRejection>,
 ) -> Answer {
     let Ok(Query(TrashQuery { offset })) = query else {
         return refuse_query("offset is a number");
     };
-    let trash = Trash { album: gallery.album(), limit: Some(PAGE_IMAGES_DEFAULT), offset };
+    let trash = Trash { album: Some(album), limit: Some(PAGE_IMAGES_DEFAULT), offset };
     json_response(gallery.node.ask(trash.into()).await)
 }
 

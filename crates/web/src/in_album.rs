@@ -1,0 +1,39 @@
+//! Which album a request is about: the one in its address, as in `albums/ID/api/tiles`, or else the one that the gallery was
+//! started with.
+
+use std::sync::Arc;
+
+use axum::extract::{FromRequestParts, Request};
+use axum::http::request::Parts;
+
+use super::Gallery;
+use super::responses::{Answer, json_response};
+use commands::api::{Code, Failure};
+use crdt::id::AlbumId;
+
+/// The id of a request's album, in hex.
+#[derive(Debug, Clone)]
+pub struct InAlbum(pub String);
+
+impl FromRequestParts<Arc<Gallery>> for InAlbum {
+    type Rejection = Answer;
+
+    async fn from_request_parts(parts: &mut Parts, gallery: &Arc<Gallery>) -> Result<Self, Answer> {
+        let album = parts.extensions.get().cloned().or_else(|| gallery.start_album.clone().map(InAlbum));
+        let no_album = || Failure::new(Code::NotFound, "no album is chosen", "open one under Albums");
+        album.ok_or_else(|| json_response(Err(no_album())))
+    }
+}
+
+/// Takes `albums/ID/` out of a request's address, where it follows `prefix`, and notes the album in the request. So one table of
+/// routes serves all albums.
+pub fn take_from_address(request: &mut Request, prefix: &str) {
+    let split = |address: &str| {
+        let (id, rest) = address.strip_prefix(prefix)?.strip_prefix("albums/")?.split_once('/')?;
+        Some((AlbumId::from_hex(id)?, format!("{prefix}{rest}").parse().ok()?))
+    };
+    if let Some((id, uri)) = request.uri().path_and_query().and_then(|address| split(address.as_str())) {
+        request.extensions_mut().insert(InAlbum(id.hex()));
+        *request.uri_mut() = uri;
+    }
+}
