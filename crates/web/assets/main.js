@@ -1,116 +1,134 @@
-// The gallery's page. It loads only what is on the screen, follows the news, and makes the changes that the user may make. This file
-// connects the buttons and keys with the other files.
+// The gallery's page: shows the view that the address names, beside the navigation. Each view is a folder with a `view.js`.
 
-import { loadPage, search, state } from "./album.js";
-import { isAtLeast, loadMe } from "./api.js";
-import { download, rate, remove, restore, undo } from "./changes.js";
-import { choice, chooseAll, chosenImages, clearChoice, handleTileKey, showChoiceBar } from "./choice.js";
-import { openFilter } from "./filter.js";
-import { drawGrid, drawGridSoon, focusedImage, measureGrid } from "./grid.js";
-import { followNews, moveNotices } from "./news.js";
-import { loadStage } from "./stage.js";
-import { $, makeElement } from "./text.js";
-import { startUpload } from "./upload.js";
-import { viewer } from "./viewer.js";
+import { albumApi, ApiError, home } from "./core/api.js";
+import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
+import { errorText, undo } from "./core/feedback.js";
+import { showKeys } from "./core/keys.js";
+import { recall, remember } from "./core/memory.js";
+import { showNavigation } from "./core/navigation.js";
+import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
+import { tellNews } from "./core/news_toasts.js";
+import { addressParts, go } from "./core/router.js";
+import { clean } from "./core/text.js";
 
-const SEARCH_DELAY = 250; // ms after the last key until the search begins
+/** @typedef {import("./core/types.js").Me} Me */
+/** @typedef {{address: string, folder: string, albumId: string | null, parts: string[]}} Place */
 
-const KEY_HELP = [
-  ["← → ↑ ↓", "the next picture"],
-  ["Enter", "show it large; Escape goes back"],
-  ["1 – 5", "give stars; 0 takes them back"],
-  ["x", "choose it, Shift and an arrow several"],
-  ["Ctrl A", "choose all"],
-  ["Delete", "remove"],
-  ["Ctrl Z", "undo"],
-  ["d", "download the original"],
-  ["f", "filter"],
-  ["/", "search"],
-  ["?", "this help"],
-];
+/** The folders of the views outside an album, by address. */
+const HOME_VIEWS = new Map([["albums", "albums"], ["welcome", "welcome"], ["browsers", "sharing"]]);
+/** The views of an album besides its timeline. Address and folder have the same name. */
+const ALBUM_VIEWS = ["members", "activity", "trash", "storage", "stage"];
+/** News after which the user's role or the album's name may be another. */
+const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "album-renamed", "album-deleted", "album-restored"];
 
-/** The images that a key applies to: the one shown large, else the chosen ones, else the one with the focus. */
-function targetImages() {
-  if (viewer.isOpen) return [viewer.image];
-  if (choice.images.size) return chosenImages();
-  const image = focusedImage();
-  return image ? [image] : [];
+const main = /** @type {HTMLElement} */ (document.querySelector("main"));
+/** @type {{address: string, leave: AbortController, view: Promise<import("./core/types.js").View | void>} | null} */
+let shown = null;
+
+/** @returns {Place | null} */
+function placeOfAddress() {
+  const [first, ...rest] = addressParts();
+  const folder = HOME_VIEWS.get(first);
+  if (folder) return { address: `#/${first}`, folder, albumId: null, parts: rest };
+  const [albumId, name, ...parts] = rest;
+  if (first !== "album" || !albumId) return null;
+  if (ALBUM_VIEWS.includes(name)) return { address: `#/album/${albumId}/${name}`, folder: name, albumId, parts };
+  return { address: `#/album/${albumId}`, folder: "timeline", albumId, parts: rest.slice(1) };
 }
 
-function openHelp() {
-  const lines = KEY_HELP.flatMap(([key, meaning]) => [makeElement("dt", "", key), makeElement("dd", "", meaning)]);
-  $("key-list").replaceChildren(...lines);
-  $("help-dialog").showModal();
-  moveNotices();
+/**
+ * Goes to the album that the gallery was started with, else to the one last seen.
+ * @param {AbortSignal} signal
+ */
+async function goToStart(signal) {
+  // Most likely the timeline comes next, so it loads meanwhile.
+  loadView("timeline").catch(() => {});
+  /** @type {import("./core/types.js").Home} */
+  const { albums, start_album } = await home.get("api/home", {}, signal);
+  const ids = albums.filter((album) => !album.deleted).map((album) => album.id);
+  const id = [start_album, recall("album"), ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));
+  go(id ? `#/album/${id}` : albums.length ? "#/albums" : "#/welcome", { replace: true });
 }
 
-const removeTargets = () => (viewer.isOpen ? viewer.remove() : remove(targetImages()));
-const KEY_ACTIONS = {
-  "?": openHelp,
-  "/": () => viewer.isOpen || $("search-text").focus(),
-  d: () => download(targetImages(), !viewer.isOpen),
-  f: () => isAtLeast("contributor") && !state.showsTrash && openFilter(targetImages()),
-  Delete: removeTargets,
-  Backspace: removeTargets,
-  ArrowRight: () => viewer.isOpen && viewer.show(viewer.index + 1),
-  ArrowLeft: () => viewer.isOpen && viewer.show(viewer.index - 1),
-  Escape: () => !viewer.isOpen && clearChoice(),
-};
+/** @param {string} folder */
+const loadView = (folder) => import(`./${folder}/view.js`);
 
-document.addEventListener("keydown", (event) => {
-  const isTyping = event.target.closest("input, select, textarea");
-  if (isTyping || event.altKey || $("help-dialog").open || $("filter-dialog").open) return;
-  const hasControl = event.ctrlKey || event.metaKey;
-  if (hasControl && event.key === "z") undo();
-  else if (hasControl && event.key === "a" && !viewer.isOpen) chooseAll();
-  else if (hasControl) return;
-  else if (/^[0-5]$/.test(event.key)) rate(targetImages(), Number(event.key) || null);
-  else if (!viewer.isOpen && event.target.closest("#tiles") && handleTileKey(event)) event.preventDefault();
-  else if (event.key in KEY_ACTIONS) KEY_ACTIONS[event.key]();
-  else return;
-  if (event.key !== "Escape") event.preventDefault();
+/**
+ * Keeps `me` current, and shows the view anew when the user's role changes.
+ * @param {{api: import("./core/api.js").Api, me: Me, signal: AbortSignal}} context
+ */
+function followAlbum({ api, me, signal }) {
+  const check = async () => {
+    const now = await api.get("api/me", {}, signal).catch(() => me);
+    if (now.role !== me.role) return show();
+    Object.assign(me, now);
+    document.title = `${clean(me.album)} · calotype`;
+  };
+  onReconnect(check, signal);
+  onNews((notice) => {
+    if (STANDING_NEWS.includes(notice.kind)) check();
+    if (isAbout(notice, { api, me })) tellNews(notice, me);
+  }, signal);
+}
+
+/** @type {(root: HTMLElement, place: Place, signal: AbortSignal) => Promise<import("./core/types.js").View | void>} */
+async function openView(root, { folder, albumId, parts }, signal) {
+  const api = albumId ? albumApi(albumId) : home;
+  const [view, me] = await Promise.all([loadView(folder), api.get(albumId ? "api/me" : "api/home", {}, signal)]);
+  if (signal.aborted) return;
+  document.title = albumId ? `${clean(me.album)} · calotype` : "calotype";
+  if (albumId) {
+    remember("album", albumId);
+    followAlbum({ api, me, signal });
+  }
+  return view.show(root, { api, me, parts, signal });
+}
+
+/** @type {(root: HTMLElement, error: unknown, signal: AbortSignal) => void} */
+function showFailure(root, error, signal) {
+  if (signal.aborted) return;
+  // A browser does not try again to import a module that failed, so only loading the page again helps then.
+  const again = error instanceof ApiError ? show : () => location.reload();
+  if (!(error instanceof ApiError)) console.error(error);
+  onReconnect(again, signal);
+  const isMissing = error instanceof ApiError && error.status === 404;
+  const state = isMissing
+    ? { icon: "albums", title: "This album is not here", text: "It may have been quit on this machine." }
+    : { icon: "warning", title: "This cannot be shown now", text: errorText(error) };
+  const action = isMissing ? { label: "All albums", onClick: () => go("#/albums") } : { label: "Try again", onClick: again };
+  fill(root, emptyState(state, button(action)));
+}
+
+/** Shows the view of the address, in place of the one that is shown. */
+function show() {
+  shown?.leave.abort();
+  const [place, leave, root] = [placeOfAddress(), new AbortController(), h("div", { class: "view" })];
+  const hadFocus = main.contains(document.activeElement);
+  main.replaceChildren(root);
+  if (hadFocus) main.focus();
+  if (place) showNavigation(place.albumId, place.address);
+  const opened = place ? openView(root, place, leave.signal) : goToStart(leave.signal);
+  shown = { address: place?.address ?? "", leave, view: opened.catch((error) => showFailure(root, error, leave.signal)) };
+}
+
+addEventListener("hashchange", async () => {
+  const before = shown;
+  if (before && before.address === placeOfAddress()?.address) {
+    const view = await before.view;
+    if (shown !== before) return;
+    if (view?.navigate) return void view.navigate(placeOfAddress()?.parts ?? []);
+  }
+  for (const dialog of document.querySelectorAll("dialog")) if (dialog.matches(".sheet, .menu")) dialog.close();
+  show();
 });
 
-$("help-button").onclick = openHelp;
-$("close-help-button").onclick = () => $("help-dialog").close();
-$("help-dialog").addEventListener("close", moveNotices);
-$("select-button").onclick = () => {
-  if (choice.isActive) return clearChoice();
-  choice.isActive = true;
-  showChoiceBar();
-};
-$("trash-button").onclick = () => {
-  state.showsTrash = !state.showsTrash;
-  $("trash-button").setAttribute("aria-pressed", state.showsTrash);
-  $("search-form").hidden = state.showsTrash;
-  clearChoice();
-  search();
-};
-$("choose-all-button").onclick = chooseAll;
-$("end-choice-button").onclick = clearChoice;
-$("download-choice-button").onclick = () => download(chosenImages());
-$("filter-choice-button").onclick = () => openFilter(chosenImages());
-$("remove-choice-button").onclick = () => remove(chosenImages());
-$("restore-choice-button").onclick = () => restore(chosenImages());
+addEventListener("keydown", (event) => {
+  if (event.defaultPrevented || isTyping(event)) return;
+  if (event.key === "?") showKeys();
+  else if ((event.ctrlKey || event.metaKey) && !event.shiftKey && event.key === "z") undo();
+  else return;
+  event.preventDefault();
+});
 
-let searchTimer = 0;
-$("search-text").oninput = () => {
-  clearTimeout(searchTimer);
-  searchTimer = setTimeout(search, SEARCH_DELAY);
-};
-$("sort-order").onchange = search;
-$("search-form").onsubmit = (event) => event.preventDefault();
-
-// Pasted files are added like dropped ones.
-addEventListener("paste", (event) => startUpload([...(event.clipboardData?.files ?? [])]));
-new ResizeObserver(() => {
-  measureGrid();
-  drawGridSoon();
-}).observe($("grid"));
-
-if (history.state?.viewer) history.replaceState(null, "");
-measureGrid();
-loadMe().then(drawGrid, () => {});
+show();
 followNews();
-loadStage();
-loadPage(0);

@@ -1,0 +1,176 @@
+// Requests to the program that serves the page.
+
+/** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
+/** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal}} PostOptions */
+
+/**
+ * A request that failed. `code` is that of the node's failure, or one of the page's own: `stopped` (by the request's signal),
+ * `offline` (nobody answers), `ended` (this browser is not let in any more).
+ */
+export class ApiError extends Error {
+  /** @param {{code: string, message: string, hint?: string, status?: number}} failure */
+  constructor({ code, message, hint = "", status = 0 }) {
+    super(message);
+    // Views tell a stopped request as they would with `fetch`.
+    this.name = code === "stopped" ? "AbortError" : "ApiError";
+    this.code = code;
+    this.hint = hint;
+    this.status = status;
+  }
+}
+
+/** Sends the event `trouble` when a request suggests that the node is gone or that this browser is shut out. */
+export const requests = new EventTarget();
+
+let secretWord = "";
+/** Where the word can be read: `api/me` on a guest's page. */
+let wordUrl = "api/home";
+
+/** The secret that a change must carry in the header `calotype-word`. It changes when the node starts again. */
+export const word = () => secretWord;
+
+/** Reads the word again. Throws if the node does not answer, so it also tells whether the node is there. */
+export const refreshWord = () => getJson(wordUrl);
+
+/** @param {AbortSignal | null | undefined} signal */
+function noAnswer(signal) {
+  if (signal?.aborted) return new ApiError({ code: "stopped", message: "stopped" });
+  requests.dispatchEvent(new Event("trouble"));
+  return new ApiError({ code: "offline", message: "calotype does not answer", hint: "try again when it is back" });
+}
+
+/** @type {(url: string, options: RequestInit) => Promise<Response>} */
+const send = (url, options) => fetch(url, options).catch(() => Promise.reject(noAnswer(options.signal)));
+
+/** @type {(reply: any, status: number) => any} */
+function unlessFailure(reply, status) {
+  if (reply?.error) throw new ApiError({ ...reply.error, status });
+  return reply;
+}
+
+/** @type {(response: Response, signal?: AbortSignal) => Promise<any>} */
+async function readJson(response, signal) {
+  const { status, headers } = response;
+  const text = await response.text().catch(() => Promise.reject(noAnswer(signal)));
+  const type = headers.get("content-type") ?? "";
+  if (type.startsWith("application/json")) return unlessFailure(JSON.parse(text), status);
+  // A reverse proxy answers so for a node that is gone.
+  if ([502, 503, 504].includes(status)) throw noAnswer(signal);
+  // The guard refuses in plain words, the node in JSON.
+  const code = [401, 403, 404, 410].includes(status) ? "ended" : "refused";
+  if (code === "ended") requests.dispatchEvent(new Event("trouble"));
+  throw new ApiError({ code, status, message: (type.startsWith("text/plain") && text.trim()) || `refused with status ${status}` });
+}
+
+/** @type {(url: string, signal?: AbortSignal) => Promise<any>} */
+async function getJson(url, signal) {
+  const hasWord = /(^|\/)api\/(me|home)$/.test(url);
+  // An album may be quit, so its `api/me` is no place to ask again.
+  if (hasWord && !url.startsWith("albums/")) wordUrl = url;
+  const reply = await readJson(await send(url, { signal }), signal);
+  if (hasWord) secretWord = reply.word;
+  return reply;
+}
+
+/**
+ * Reads an answer that has a line of JSON for each report of progress. The last line is the reply.
+ * @type {(body: ReadableStream<any>, options: PostOptions) => Promise<any>}
+ */
+async function readLines(body, { onProgress, signal }) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let unfinished = ""; ; ) {
+    const chunk = await reader.read().catch(() => null);
+    if (!chunk || chunk.done) throw noAnswer(signal);
+    const lines = (unfinished + chunk.value).split("\n");
+    unfinished = lines.pop() ?? "";
+    for (const message of lines.filter(Boolean).map((line) => JSON.parse(line))) {
+      if (!message.doing) return unlessFailure(message, 200);
+      onProgress?.(message);
+    }
+  }
+}
+
+/** The routes of one album, or those without an album. */
+export class Api {
+  /** @param {string | null} id */
+  constructor(id) {
+    this.id = id;
+  }
+
+  /**
+   * @param {string} path
+   * @param {Query} [query]
+   */
+  url(path, query) {
+    const given = Object.entries(query ?? {}).filter(([, value]) => value !== null && value !== undefined);
+    const search = String(new URLSearchParams(given.map(([name, value]) => [name, String(value)])));
+    return `${this.id ? `albums/${encodeURIComponent(this.id)}/` : ""}${path}${search && `?${search}`}`;
+  }
+
+  /**
+   * The address of an image's picture. It changes with the turn, so that the browser asks again.
+   * @param {"small" | "large"} size
+   * @param {{hash: string, turn?: number | null}} image
+   */
+  picture(size, { hash, turn }) {
+    return this.url(`${size}/${hash}`, { turn: turn || null });
+  }
+
+  /**
+   * @param {string} path
+   * @param {Query} [query]
+   * @param {AbortSignal} [signal]
+   */
+  get(path, query, signal) {
+    return getJson(this.url(path, query), signal);
+  }
+
+  /**
+   * @param {string} path
+   * @param {unknown} json
+   * @param {PostOptions} [options]
+   * @returns {Promise<any>}
+   */
+  async post(path, json, options = {}) {
+    const { signal } = options;
+    const attempt = (/** @type {string} */ sentWord) => {
+      const headers = { "content-type": "application/json", "calotype-word": sentWord };
+      return send(this.url(path), { method: "POST", headers, body: JSON.stringify(json), signal });
+    };
+    const firstWord = secretWord;
+    let response = await attempt(firstWord);
+    if (response.status === 403) {
+      // A request with an outdated word never reached the node, so it is safe to send it again.
+      await refreshWord();
+      if (secretWord !== firstWord) response = await attempt(secretWord);
+    }
+    const hasLines = response.headers.get("content-type")?.startsWith("application/x-ndjson");
+    return hasLines && response.body ? readLines(response.body, options) : readJson(response, signal);
+  }
+
+  /**
+   * Runs one of the commands that the server allows a page.
+   * @param {string} command
+   * @param {object} [fields]
+   * @param {import("./types.js").ImageId[] | null} [images]
+   * @param {PostOptions} [options]
+   */
+  run(command, fields = {}, images, options) {
+    return this.post("api/command", { command, fields, images: images?.map(({ hash, name }) => ({ hash, name })) }, options);
+  }
+
+  /**
+   * Rates, removes, restores, filters, adds, undoes, or acts on the stage.
+   * @param {{do: string} & Record<string, unknown>} change
+   * @param {PostOptions} [options]
+   */
+  act(change, options) {
+    return this.post("api/act", change, options);
+  }
+}
+
+/** The routes without an album. */
+export const home = new Api(null);
+
+/** @param {string | null} id Null on a guest's page, which knows one album only. */
+export const albumApi = (id) => new Api(id);

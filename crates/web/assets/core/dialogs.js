@@ -1,0 +1,168 @@
+// Modal dialogs and menus. Each is in the document only while it is open.
+
+import { albumApi, home } from "./api.js";
+import { button, h, icon } from "./dom.js";
+import { showError } from "./feedback.js";
+import { isAtLeast } from "./rights.js";
+import { count } from "./text.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+/** @typedef {import("./dom.js").ButtonOptions} ButtonOptions */
+
+/** @param {HTMLDialogElement} element */
+function open(element) {
+  element.addEventListener("close", () => element.remove());
+  // The shortcuts of the view beneath must not see these keys.
+  element.addEventListener("keydown", (event) => event.stopPropagation());
+  document.body.append(element);
+  element.showModal();
+  return element;
+}
+
+/**
+ * Closes a dialog at a click on its backdrop, but not at the end of a drag that began inside.
+ * @param {HTMLDialogElement} element
+ */
+function closeAtBackdrop(element) {
+  let beganOutside = false;
+  element.addEventListener("pointerdown", ({ target }) => (beganOutside = target === element));
+  element.addEventListener("click", ({ target }) => beganOutside && target === element && element.close());
+}
+
+/**
+ * Opens a dialog. A button that is given by its options closes the dialog after its `onClick`, unless that resolves to false.
+ * One that is given as an element is left as it is.
+ * @param {{title: string, body?: Child, buttons?: (HTMLElement | ButtonOptions | null | false)[]}} options
+ * @returns {HTMLDialogElement}
+ */
+export function dialog({ title, body, buttons = [] }) {
+  /** @type {(options: ButtonOptions) => HTMLElement} */
+  const closing = (options) =>
+    button({ ...options, onClick: async (event) => (await options.onClick?.(event)) === false || element.close() });
+  const row = buttons.map((given) => (!given || given instanceof HTMLElement ? given : closing(given)));
+  const element = h(
+    "dialog",
+    { class: "sheet", "aria-label": title },
+    h(
+      "div",
+      { class: "sheet-content" },
+      h("h2", null, title),
+      h("div", { class: "sheet-body" }, body),
+      row.length > 0 && h("div", { class: "sheet-buttons" }, row),
+      h("div", { class: "sheet-close" }, closing({ label: "Close", icon: "close", iconOnly: true, kind: "plain" })),
+    ),
+  );
+  closeAtBackdrop(element);
+  return open(element);
+}
+
+/** @type {(element: HTMLDialogElement) => Promise<unknown>} */
+export const closed = (element) => new Promise((resolve) => element.addEventListener("close", resolve));
+
+/**
+ * Asks a question. The focus is on Cancel if the answer can do harm.
+ * @param {{title: string, text?: Child, yes?: string, danger?: boolean}} options
+ */
+export async function confirm({ title, text, yes = "OK", danger = false }) {
+  let agreed = false;
+  const element = dialog({
+    title,
+    body: typeof text === "string" ? h("p", null, text) : text,
+    buttons: [{ label: "Cancel" }, { label: yes, kind: danger ? "danger" : "primary", onClick: () => (agreed = true) }],
+  });
+  if (!danger) /** @type {HTMLElement | null} */ (element.querySelector(".primary"))?.focus();
+  await closed(element);
+  return agreed;
+}
+
+/**
+ * Asks for a line of text. Resolves to null if the user cancels.
+ * @param {{title: string, label: string, value?: string | null, type?: string, yes?: string, text?: string}} options
+ * @returns {Promise<string | null>}
+ */
+export async function ask({ title, label, value, type = "text", yes = "Save", text }) {
+  let answer = null;
+  const input = h("input", { type, value: value ?? "", autocomplete: "off", dir: "auto" });
+  const submit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    answer = input.value;
+    element.close();
+  };
+  const form = h("form", { on: { submit } }, h("label", { class: "field" }, label, input));
+  const buttons = [{ label: "Cancel" }, button({ label: yes, kind: "primary", onClick: submit })];
+  const element = dialog({ title, body: [text && h("p", null, text), form], buttons });
+  input.select();
+  await closed(element);
+  return answer;
+}
+
+/**
+ * Opens a menu at a button.
+ * @param {Element} anchor
+ * @param {({label: string, icon?: string, danger?: boolean, onClick: (event: MouseEvent) => unknown} | null | false)[]} items
+ */
+export function menu(anchor, items) {
+  const entries = items.flatMap((item) => {
+    if (!item) return [];
+    const click = (/** @type {MouseEvent} */ event) => {
+      element.close();
+      item.onClick(event);
+    };
+    const props = { type: "button", role: "menuitem", class: item.danger ? "harmful" : null, on: { click } };
+    return [h("button", props, item.icon && icon(item.icon), item.label)];
+  });
+  const keydown = (/** @type {KeyboardEvent} */ event) => {
+    const at = entries.findIndex((entry) => entry === document.activeElement);
+    const next = { ArrowDown: (at + 1) % entries.length, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
+    if (next === undefined) return;
+    event.preventDefault();
+    entries.at(next)?.focus();
+  };
+  const label = anchor.getAttribute("aria-label") ?? anchor.textContent;
+  const list = h("div", { role: "menu", "aria-label": label }, entries);
+  const element = h("dialog", { class: "menu", "aria-label": label, on: { keydown } }, list);
+  closeAtBackdrop(element);
+  open(element);
+  const margin = 8;
+  const { right, top, bottom } = anchor.getBoundingClientRect();
+  const { offsetWidth: width, offsetHeight: height } = element;
+  const fitsBelow = bottom + height + 2 * margin <= innerHeight;
+  element.style.left = `${Math.max(margin, Math.min(right, innerWidth - margin) - width)}px`;
+  element.style.top = `${fitsBelow ? bottom + margin : Math.max(margin, top - height - margin)}px`;
+  return element;
+}
+
+/**
+ * An album's cover, or a placeholder if it has none or the picture is not here.
+ * @param {import("./types.js").Album} album
+ */
+export function albumCover({ id, cover }) {
+  const on = { error: (/** @type {{target: Element}} */ { target }) => target.remove() };
+  return h("span", { class: "cover" }, icon("photo"), cover && h("img", { loading: "lazy", src: albumApi(id).picture("small", cover), alt: "", on }));
+}
+
+/**
+ * Lets the user choose an album that they may add to. Resolves to null if they cancel.
+ * @param {string | null} [exceptId]
+ * @param {string} [title]
+ * @returns {Promise<import("./types.js").Album | null>}
+ */
+export async function chooseAlbum(exceptId, title = "Choose an album") {
+  /** @type {import("./types.js").Home | undefined} */
+  const known = await home.get("api/home").catch(showError);
+  if (!known) return null;
+  let chosen = null;
+  const albums = known.albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
+  const choices = albums.map((album) => {
+    const click = () => {
+      chosen = album;
+      element.close();
+    };
+    const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, count(album.count, "photo")));
+    return h("button", { type: "button", class: "choice", on: { click } }, albumCover(album), words);
+  });
+  const none = h("p", null, "There is no other album that you may add to. Make one under Albums.");
+  const element = dialog({ title, body: choices.length ? h("div", null, choices) : none });
+  await closed(element);
+  return chosen;
+}

@@ -1,0 +1,131 @@
+// Makes elements. Texts are only ever set as text, never as HTML.
+
+import { ICONS } from "./icons.js";
+import { clean } from "./text.js";
+
+/** @typedef {Node | string | number | boolean | null | undefined | any[]} Child */
+/** @typedef {{on?: Record<string, (event: any) => unknown>} & Record<string, any>} Props */
+
+/**
+ * @param {HTMLElement} element
+ * @param {string} name
+ * @param {unknown} value
+ */
+function setProp(element, name, value) {
+  const isText = typeof value === "string" || typeof value === "number";
+  if (name.startsWith("aria-")) element.setAttribute(name, clean(String(value)));
+  else if (name in element && (!isText || name === "value" || /[A-Z]/.test(name))) Reflect.set(element, name, value);
+  else if (isText) element.setAttribute(name, clean(String(value)));
+  else element.toggleAttribute(name, Boolean(value));
+}
+
+/**
+ * @param {Child[]} children
+ * @returns {(Node | string)[]}
+ */
+const nodesOf = (children) =>
+  children.flatMap((child) => {
+    if (Array.isArray(child)) return nodesOf(child);
+    if (child === null || child === undefined || typeof child === "boolean") return [];
+    return child instanceof Node ? [child] : [clean(String(child))];
+  });
+
+/**
+ * An element. `props` has attributes, properties, and listeners under `on`. Props and children that are null are left out.
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Props | null} [props]
+ * @param {...Child} children
+ * @returns {HTMLElementTagNameMap[Tag]}
+ */
+export function h(tag, props, ...children) {
+  const element = document.createElement(tag);
+  // The children come first: a `select` takes its value only if it has that option.
+  element.append(...nodesOf(children));
+  const { on, ...others } = props ?? {};
+  for (const [type, listener] of Object.entries(on ?? {})) element.addEventListener(type, listener);
+  for (const [name, value] of Object.entries(others)) if (value !== null && value !== undefined) setProp(element, name, value);
+  return element;
+}
+
+/**
+ * Replaces an element's children with those given, as `h` takes them.
+ * @param {Element} element
+ * @param {...Child} children
+ */
+export const fill = (element, ...children) => element.replaceChildren(...nodesOf(children));
+
+/**
+ * An icon in the colour of the text. Screen readers skip it.
+ * @param {string} name A key of `ICONS`.
+ */
+export function icon(name) {
+  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
+  svg.setAttribute("viewBox", "0 0 24 24");
+  svg.setAttribute("class", `icon icon-${name}`);
+  svg.setAttribute("aria-hidden", "true");
+  const path = document.createElementNS(svg.namespaceURI, "path");
+  if (!(name in ICONS)) console.error(`there is no icon "${name}"`);
+  path.setAttribute("d", ICONS[name] ?? "");
+  svg.append(path);
+  return svg;
+}
+
+/**
+ * @typedef {object} ButtonOptions
+ * @property {string} label
+ * @property {string} [icon]
+ * @property {"primary" | "danger" | "plain"} [kind]
+ * @property {boolean} [iconOnly] The label is then its tooltip and its name for screen readers.
+ * @property {boolean} [submits] Whether it submits its form.
+ * @property {(event: MouseEvent) => unknown} [onClick]
+ */
+
+/** @param {ButtonOptions} options */
+export function button({ label, icon: iconName, kind, iconOnly, submits, onClick }) {
+  const props = {
+    type: submits ? "submit" : "button",
+    class: ["button", kind, iconOnly && "icon-only"].filter(Boolean).join(" "),
+    on: onClick && { click: onClick },
+    ...(iconOnly && { "aria-label": label, title: label }),
+  };
+  return h("button", props, iconName && icon(iconName), !iconOnly && h("span", null, label));
+}
+
+/**
+ * What a view shows in place of content that it does not have.
+ * @param {{icon: string, title: string, text?: Child}} state
+ * @param {...Child} actions
+ */
+export const emptyState = ({ icon: iconName, title, text }, ...actions) =>
+  h("div", { class: "empty" }, icon(iconName), h("h2", null, title), text && h("p", null, text), h("div", { class: "row" }, actions));
+
+/** @type {Map<string, Promise<void>>} */
+const styles = new Map();
+
+/**
+ * Loads a style sheet once. If that fails, the next call tries again.
+ * @param {string} base The caller's `import.meta.url`.
+ * @param {string} name
+ */
+export function useStyle(base, name) {
+  const href = new URL(name, base).href;
+  const loaded =
+    styles.get(href) ??
+    new Promise((resolve) => {
+      const error = () => {
+        styles.delete(href);
+        resolve(undefined);
+      };
+      document.head.append(h("link", { rel: "stylesheet", href, on: { load: () => resolve(undefined), error } }));
+    });
+  styles.set(href, loaded);
+  return loaded;
+}
+
+/**
+ * Whether a key goes into a field, so that it is no shortcut.
+ * @param {Event} event
+ */
+export const isTyping = ({ target }) =>
+  target instanceof Element && target.matches("textarea, select, input:not([type=checkbox], [type=radio], [type=range])");

@@ -1,0 +1,36 @@
+// The list of keys that `?` shows.
+
+import { dialog } from "./dialogs.js";
+import { h } from "./dom.js";
+
+/** For each place its keys, parted by spaces, and what they do. */
+const KEYS = {
+  Everywhere: [
+    ["Tab", "The next button or field"],
+    ["Esc", "Close, or end the choice"],
+    ["Ctrl+Z", "Undo"],
+    ["?", "This list"],
+  ],
+  Photos: [
+    ["← → ↑ ↓", "The next photo"],
+    ["Enter", "Open it"],
+    ["X", "Choose it"],
+    ["Ctrl+A", "Choose all"],
+    ["/", "Filter by name"],
+  ],
+  "One photo, or the chosen ones": [
+    ["1–5", "Give stars; 0 takes them back"],
+    ["D", "Download"],
+    ["F", "Edit"],
+    ["Delete", "Move to the trash"],
+  ],
+};
+
+export function showKeys() {
+  const line = (/** @type {string[]} */ [keys, meaning]) => [
+    h("dt", null, keys.split(" ").map((key) => h("kbd", null, key))),
+    h("dd", null, meaning),
+  ];
+  const sections = Object.entries(KEYS).map(([place, keys]) => [h("h3", null, place), h("dl", null, keys.map(line))]);
+  dialog({ title: "Keys", body: h("div", { class: "keys", tabindex: 0, role: "group", "aria-label": "Keys" }, sections) });
+}

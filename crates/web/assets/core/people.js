@@ -1,0 +1,17 @@
+// How the page shows a person.
+
+import { h } from "./dom.js";
+
+/**
+ * A disc with the person's initial, in a colour that follows from their name, and a dot while they are here.
+ * @param {string} name
+ * @param {{online?: boolean}} [options]
+ */
+export function avatar(name, { online = false } = {}) {
+  const letters = [...name];
+  const label = online ? `${name}, here now` : name;
+  const initial = letters[0]?.toUpperCase() ?? "?";
+  const element = h("span", { class: `avatar${online ? " online" : ""}`, role: "img", "aria-label": label, title: label, "data-initial": initial });
+  element.style.setProperty("--hue", String(letters.reduce((sum, letter) => (sum * 47 + (letter.codePointAt(0) ?? 0) * 13) % 360, 0)));
+  return element;
+}
