@@ -93,6 +93,9 @@ everything() {
   done
   bash scripts/e2e/library.sh 50
 
+  step "the gallery in a browser"
+  bash scripts/e2e/gallery.sh
+
   step "joining"
   # These allow a join only seconds, so no other test runs beside them.
   bash scripts/net/one_lan.sh

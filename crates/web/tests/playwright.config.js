@@ -1,0 +1,34 @@
+// The browser tests of the gallery. scripts/e2e/gallery.sh runs them; harness/index.js says what a test can ask for.
+import { defineConfig } from "@playwright/test";
+
+export default defineConfig({
+  testDir: ".",
+  testMatch: "*.spec.js",
+  globalSetup: "./harness/setup.js",
+  outputDir: "../../../target-browser",
+  // All tests share the members' processes, and some stop them.
+  workers: 1,
+  forbidOnly: process.env.CI === "true",
+  reporter: "list",
+  timeout: 120_000,
+  expect: { timeout: 20_000 },
+  use: {
+    actionTimeout: 20_000,
+    locale: "en-GB",
+    timezoneId: "UTC",
+    // The certificate for phones is the node's own.
+    ignoreHTTPSErrors: true,
+    screenshot: "only-on-failure",
+    launchOptions: {
+      executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+      args: ["--disable-gpu", "--disable-quic"],
+    },
+  },
+  projects: [
+    { name: "desktop", use: { viewport: { width: 1280, height: 800 } } },
+    {
+      name: "phone",
+      use: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: process.env.SHOTS ? 2 : 1 },
+    },
+  ],
+});

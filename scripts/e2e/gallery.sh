@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# The gallery in a real browser: the specs in crates/web/tests, at the sizes of a desktop and of a phone.
+#
+#   scripts/e2e/gallery.sh [WORDS FOR PLAYWRIGHT]     such as: viewer --project phone -g zoom
+#
+#   CALOTYPE=FILE   the program
+#   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/web/assets
+#   SHOTS=DIR       leaves screenshots there, light and dark
+#   PHOTOS=DIR      shows these JPEGs instead of painted ones
+#   KEEP=yes        leaves the homes and their logs
+#
+# Needs chromium (or CHROMIUM=…), ffmpeg, exiftool, and `npm ci --prefix crates/web/tests`. What a failed test saw is in target-browser/.
+set -euo pipefail
+root="$(cd "$(dirname "$0")/../.." && pwd)"
+source "$root/scripts/lib/skip.sh"
+
+# A network of its own, with an address for the phones' page. Without one the nodes keep to loopback.
+namespaces=(unshare --user --map-root-user --net --mount --pid --mount-proc --fork --kill-child)
+if [ "${1:-}" = --inside ]; then
+  shift
+  export CALOTYPE_TEST_LAN=192.168.77.2
+  ip link set lo up
+  ip link add lan type veth peer name router
+  ip address add "$CALOTYPE_TEST_LAN/24" dev lan
+  ip link set lan up
+  ip link set router up
+  ip route add default via 192.168.77.1
+elif "${namespaces[@]}" ip link add lan type veth peer name router 2>/dev/null; then
+  exec "${namespaces[@]}" bash "$0" --inside "$@"
+fi
+
+for name in "${CHROMIUM:-chromium}" chromium-browser google-chrome; do
+  CHROMIUM="$(command -v "$name")" && break
+done || skip "no chromium here"
+for tool in node ffmpeg exiftool; do
+  command -v "$tool" >/dev/null || skip "no $tool here"
+done
+playwright="$root/crates/web/tests/node_modules/.bin/playwright"
+[ -x "$playwright" ] || skip "no Playwright here: npm ci --prefix crates/web/tests"
+export CHROMIUM CALOTYPE="${CALOTYPE:-${CARGO_TARGET_DIR:-$root/target}/debug/calotype}"
+[ -x "$CALOTYPE" ] || { echo "no program at $CALOTYPE: cargo build, or set CALOTYPE" >&2; exit 2; }
+for name in CALOTYPE ASSETS SHOTS PHOTOS; do
+  [ -z "${!name:-}" ] || export "$name=$(realpath -m "${!name}")"
+done
+
+"$playwright" test --config "$root/crates/web/tests" "$@"
