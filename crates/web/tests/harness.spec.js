@@ -2,7 +2,7 @@
 import { ConsoleErrors } from "./harness/pages.js";
 import { MARKUP, checkAccessible, expect, test } from "./harness/index.js";
 
-test("the sample has stacks, a film and markup, at a paired page", async ({ sample, carol, open, page }) => {
+test("the sample has stacks, a film and markup, at a paired page @desktop", async ({ sample, carol, open, page }) => {
   const { images } = await sample.run(carol, "get-images", "--stacks");
   const stackOf = (name) => images.find((image) => image.name === name).stack;
   expect(images).toHaveLength(34);
@@ -12,7 +12,7 @@ test("the sample has stacks, a film and markup, at a paired page", async ({ samp
   await expect(page.getByRole("heading", { name: "Summers" })).toBeVisible();
 });
 
-test("a button without a name and an error on the console are noticed", async ({ page, context, consoleErrors }) => {
+test("a button without a name and an error on the console are noticed @desktop", async ({ page, context, consoleErrors }) => {
   const strict = new ConsoleErrors();
   strict.watch(context);
   consoleErrors.allow(/on purpose/);

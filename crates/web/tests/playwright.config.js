@@ -24,10 +24,12 @@ export default defineConfig({
       args: ["--disable-gpu", "--disable-quic"],
     },
   },
+  // A test with @desktop or @phone in its title is for that size alone.
   projects: [
-    { name: "desktop", use: { viewport: { width: 1280, height: 800 } } },
+    { name: "desktop", grepInvert: /@phone/, use: { viewport: { width: 1280, height: 800 } } },
     {
       name: "phone",
+      grepInvert: /@desktop/,
       use: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: process.env.SHOTS ? 2 : 1 },
     },
   ],
