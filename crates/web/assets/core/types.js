@@ -20,6 +20,7 @@
  * @property {boolean} local Whether its bytes are on this machine.
  * @property {number} copies Number of machines that have it.
  * @property {boolean} [is_new]
+ * @property {string} [author]
  */
 
 /**

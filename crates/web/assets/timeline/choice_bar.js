@@ -1,0 +1,70 @@
+// The bar that takes the place of the album's title while photos are chosen.
+
+import { menu } from "../core/dialogs.js";
+import { button, fill, h } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { isAtLeast } from "../core/rights.js";
+import { count } from "../core/text.js";
+import { actionsFor, rate } from "./actions.js";
+
+/** The actions that have a button of their own on a phone, and on a wider screen. The others are in a menu. */
+const ON_PHONE = ["download", "remove"];
+const ON_DESKTOP = ["download", "tag", "date", "turn", "filter", "copy", "remove"];
+/** After these the chosen photos are gone, or lie beneath new versions. */
+const ENDS_CHOICE = ["remove", "move", "filter"];
+
+export class ChoiceBar {
+  #text = h("p", { class: "grows", role: "status" });
+  #actions = h("div", { class: "row" });
+  element = h("div", { class: "album-bar choice-bar", role: "toolbar", "aria-label": "Chosen photos", hidden: true });
+  #album;
+  #choice;
+
+  /** @param {{api: import("../core/types.js").Api, me: import("../core/types.js").Me}} album @param {import("./choice.js").Choice} choice */
+  constructor({ api, me }, choice) {
+    this.#album = { api, me };
+    this.#choice = choice;
+    const end = button({ label: "End the choice", icon: "close", iconOnly: true, kind: "plain", onClick: () => choice.end() });
+    this.element.append(end, this.#text, this.#actions);
+  }
+
+  /** Does an action, if the user's role allows it. @param {string[]} ids The first that is offered counts. @param {import("./actions.js").Image[]} images */
+  async run(ids, images) {
+    const offered = actionsFor({ ...this.#album, images });
+    const [action] = ids.flatMap((id) => offered.filter((action) => action.id === id));
+    if ((await action?.onClick().catch(showError)) && ENDS_CHOICE.includes(action.id)) this.#choice.end();
+  }
+
+  /** @param {number | null} stars @param {import("./actions.js").Image[]} images */
+  rate(stars, images) {
+    if (images.length && isAtLeast(this.#album.me, "viewer")) rate({ ...this.#album, images }, stars);
+  }
+
+  update() {
+    const { images, isActive } = this.#choice;
+    this.element.hidden = !isActive;
+    fill(this.#text, images.length ? `${images.length.toLocaleString("en")} chosen` : "Choose photos");
+    const own = matchMedia("(max-width: 699.98px)").matches ? ON_PHONE : ON_DESKTOP;
+    const actions = actionsFor({ ...this.#album, images }).map((action) => ({ ...action, onClick: () => this.run([action.id], images) }));
+    const others = actions.filter(({ id }) => !own.includes(id));
+    const stars = [5, 4, 3, 2, 1, null].map((stars) => ({
+      label: stars ? count(stars, "star") : "No stars",
+      icon: stars ? "star" : "close",
+      onClick: () => this.rate(stars, images),
+    }));
+    /** @type {(label: string, icon: string, items: Parameters<typeof menu>[1]) => HTMLElement} */
+    const opener = (label, icon, items) => {
+      const element = button({ label, icon, iconOnly: true, kind: "plain", onClick: () => menu(element, items) });
+      return element;
+    };
+    const focused = this.#actions.contains(document.activeElement) ? document.activeElement?.textContent : null;
+    fill(
+      this.#actions,
+      button({ label: "All", kind: "plain", onClick: () => this.#choice.all().catch(showError) }),
+      images.length > 0 && isAtLeast(this.#album.me, "viewer") && opener("Give stars", "star", stars),
+      actions.filter(({ id }) => own.includes(id)).map((action) => button({ ...action, iconOnly: true, kind: "plain" })),
+      others.length > 0 && opener("More for the chosen photos", "more", others),
+    );
+    if (focused) this.#actions.querySelector("button")?.focus();
+  }
+}

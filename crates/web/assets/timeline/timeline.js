@@ -1,0 +1,105 @@
+// An album's timeline under its head, as members and guests see it. This file joins the parts.
+
+import { button, emptyState, fill, h, useStyle } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { isAbout, keepCurrent } from "../core/news.js";
+import { isAtLeast } from "../core/rights.js";
+import { count, month } from "../core/text.js";
+import { Choice } from "./choice.js";
+import { ChoiceBar } from "./choice_bar.js";
+import { Filter } from "./filter.js";
+import { Grid } from "./grid.js";
+import { listenToKeys, listenToPointer } from "./input.js";
+import { PhotoAddress } from "./photo_address.js";
+import { Scrubber } from "./scrubber.js";
+import { TileList } from "./tiles.js";
+
+const PICTURES_FIRST = 500; // ms for which the rest of the page waits at most for the first picture
+
+/** `July 2019 – May 2024 · 214 photos`. @param {TileList} tiles */
+function summary({ months, total, isFiltered }) {
+  const dated = months.map((entry) => entry.month).filter((name) => name !== "none");
+  const ends = [...new Set([dated.at(-1), dated[0]])].flatMap((name) => (name ? [month(name)] : []));
+  return [ends.join(" – "), count(total, "photo") + (isFiltered ? " found" : "")].filter(Boolean).join(" · ");
+}
+
+/**
+ * @param {HTMLElement} root
+ * @param {import("../core/types.js").ViewContext} context
+ * @param {string} base The timeline's address.
+ */
+export async function showTimeline(root, { api, me, parts, signal }, base) {
+  const tiles = new TileList(api);
+  const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor");
+  const add = () => import("../upload/upload.js").then(({ chooseFiles }) => chooseFiles({ api, me })).catch(showError);
+  const filter = new Filter({ api, me, signal }, tiles, () => {
+    grid.startAnew();
+    tiles.reload().catch(showError);
+  });
+  await Promise.all([useStyle(import.meta.url, "timeline.css"), tiles.reload()]);
+  signal.throwIfAborted();
+
+  const choice = me.guest && !me.may_download ? null : new Choice(tiles, () => showChoice());
+  const bar = choice && new ChoiceBar({ api, me }, choice);
+  const head = {
+    title: h("h1", { dir: "auto" }, me.album),
+    people: h("div", { class: "album-people" }),
+    tools: h("div", { class: "album-tools" }),
+    about: h("p", { class: "album-about", dir: "auto" }),
+    notes: h("div", { class: "album-notes" }),
+  };
+  const titleBar = h("div", { class: "album-bar" }, head.title, head.people, head.tools);
+  const facts = h("p", { class: "album-facts" });
+  const empty = h("div");
+  const intro = h("div", { class: "album-intro" }, h("div", { class: "album-line" }, facts, head.about, filter.chips), head.notes, empty);
+  const scrubber = new Scrubber((offset) => grid.goTo(offset), signal);
+  const onClose = async (/** @type {string} */ hash) => grid.focus((await tiles.positionOf(hash).catch(() => null)) ?? grid.place);
+  const address = new PhotoAddress({ api, me, tiles, base, onClose, signal });
+  const linkOf = (/** @type {{hash: string}} */ { hash }) => address.of(hash);
+  /** @type {Grid} */
+  const grid = new Grid({ api, tiles, intro, linkOf, choice, onDraw: () => scrubber.show(grid.place, grid.isLong), signal });
+
+  function showChoice() {
+    const hadFocus = [titleBar, bar?.element].some((element) => element?.contains(document.activeElement));
+    const hasBegunOrEnded = titleBar.hidden !== Boolean(choice?.isActive);
+    titleBar.hidden = grid.element.classList.toggle("choosing", Boolean(choice?.isActive));
+    bar?.update();
+    grid.draw();
+    if (hadFocus && hasBegunOrEnded) grid.element.focus({ preventScroll: true });
+  }
+
+  function showCounts() {
+    fill(facts, summary(tiles));
+    scrubber.setMonths(tiles.months, tiles.isByDay);
+    if (tiles.total) return fill(empty);
+    const nothingFound = { icon: "search", title: "Nothing found", text: filter.nothingText };
+    if (tiles.isFiltered) return fill(empty, emptyState(nothingFound, button({ label: "Show all", onClick: () => filter.clear() })));
+    const text = mayAdd ? "Drop photos and films here, or choose them." : "What the members add will appear here.";
+    const first = mayAdd && button({ label: "Add photos", icon: "plus", kind: "primary", onClick: add });
+    fill(empty, emptyState({ icon: "photo", title: "No photos yet", text }, first));
+  }
+
+  const openFilter = () => filter.open();
+  head.tools.append(button({ label: "Filter", icon: "search", iconOnly: true, kind: "plain", onClick: openFilter }));
+  if (mayAdd) head.tools.append(button({ label: "Add", icon: "plus", kind: "primary", onClick: add }));
+  root.classList.add("timeline");
+  fill(root, titleBar, bar?.element, filter.form, h("div", { class: "timeline-body" }, grid.element, scrubber.element));
+  showCounts();
+  tiles.onChange(showCounts, signal);
+  const controls = { grid, tiles, choice, bar, open: (/** @type {string} */ hash) => address.open(hash), openFilter, signal };
+  listenToPointer(controls);
+  listenToKeys(controls);
+  keepCurrent(() => tiles.reload(), (notice) => isAbout(notice, { api, me }) && !/^(chat|stage-)/.test(notice.kind), signal);
+  address.navigate(parts);
+
+  /** Resolves when the photos no longer need the browser's few connections for themselves. */
+  const settled = new Promise((resolve) => {
+    grid.element.addEventListener("load", resolve, { capture: true, once: true });
+    setTimeout(resolve, tiles.total ? PICTURES_FIRST : 0);
+  });
+  settled.then(async () => {
+    if (mayAdd) (await import("../upload/upload.js")).acceptDrops(root, { api, me, signal });
+    await import("../viewer/viewer.js");
+  }).catch(() => {});
+  return { head, tiles, choice, settled, navigate: (/** @type {string[]} */ parts) => address.navigate(parts) };
+}

@@ -1,0 +1,63 @@
+// An album as its members see it: the timeline, and in its head the description, the members and the stage.
+
+import { home } from "../core/api.js";
+import { menu } from "../core/dialogs.js";
+import { button, fill, h } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { keepCurrent } from "../core/news.js";
+import { avatar } from "../core/people.js";
+import { isAtLeast } from "../core/rights.js";
+import { count, sentence } from "../core/text.js";
+import { showTimeline } from "./timeline.js";
+
+const PEOPLE_MAX = 4; // members who are shown by their discs
+
+/** @param {import("../core/types.js").Notice} notice */
+const changesHead = ({ kind, field }) => /^(member|peer|album|role)-/.test(kind) || field === "description";
+
+/** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} context */
+export async function show(root, context) {
+  const { api, me, signal } = context;
+  const base = `#/album/${api.id}`;
+  const findAlbum = async () => {
+    /** @type {import("../core/types.js").Home} */
+    const { albums } = await home.get("api/home", {}, signal);
+    return albums.find((album) => album.id === api.id);
+  };
+  const [{ head, choice, settled, navigate }, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
+
+  const standing = h("p", { class: "album-standing" });
+  /** @param {import("../core/types.js").Album | undefined} album */
+  function showAlbum(album) {
+    if (!album) return;
+    fill(head.title, album.name);
+    fill(head.about, album.description);
+    head.about.title = album.description ?? "";
+    const members = [...album.members].sort((a, b) => Number(b.online) - Number(a.online));
+    const label = `${count(members.length, "member")}, ${members.filter((member) => member.online).length} here now`;
+    const discs = members.slice(0, PEOPLE_MAX).map(({ name, online }) => avatar(name, { online }));
+    const others = members.length > PEOPLE_MAX && h("span", null, `+${members.length - PEOPLE_MAX}`);
+    fill(head.people, h("a", { href: `${base}/members`, "aria-label": label }, discs, others));
+    const limits = isAtLeast(me, "contributor") ? "" : sentence(me.why ?? `you ${me.may} here`);
+    fill(standing, album.deleted ? "This album was deleted." : limits);
+  }
+  showAlbum(album);
+  keepCurrent(() => findAlbum().then(showAlbum), changesHead, signal);
+
+  const invite = () => import("../members/invite.js").then(({ openInvite }) => openInvite({ api, me })).catch(showError);
+  const share = () => import("../sharing/guests.js").then(({ openGuestLinks }) => openGuestLinks({ api, me })).catch(showError);
+  const sharing = isAtLeast(me, "curator") ? [{ label: "Invite", icon: "invite", onClick: invite }, { label: "Share", icon: "link", onClick: share }] : [];
+  const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
+  const openMenu = async () => {
+    const { albumActions } = await import("../albums/actions.js");
+    const choose = { label: "Choose photos", icon: "select", onClick: () => choice?.begin() };
+    menu(more, [choose, ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
+  };
+  const more = button({ label: "More", icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
+  head.tools.firstElementChild?.after(wide);
+  head.tools.append(more);
+
+  head.notes.append(standing);
+  settled.then(async () => head.notes.append((await import("../stage/banner.js")).stageBanner({ api, me, signal }))).catch(() => {});
+  return { navigate };
+}
