@@ -27,6 +27,11 @@ const KEYS = {
     ["F", "Edit"],
     ["Delete", "Move to the trash"],
   ],
+  Editor: [
+    ["B", "Before and after"],
+    ["← → ↑ ↓", "Move the frame, or its corner; with Shift further"],
+    ["Ctrl+S", "Save"],
+  ],
 };
 
 export function showKeys() {

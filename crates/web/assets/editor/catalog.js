@@ -1,0 +1,119 @@
+// The program's catalog of filters, and the sliders that follow from it: it has each filter's parameters as a text, such as
+// `R (1-20) [, LEVELS (2-64)], 20 levels if left out`.
+
+import { clamp } from "./geometry.js";
+import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
+
+/** @typedef {{name: string, parameters: string, description: string, example: string, choices?: string[]}} Filter */
+
+/**
+ * A number in a step.
+ * @typedef {object} Parameter
+ * @property {string} label
+ * @property {number} value
+ * @property {number} min
+ * @property {number} max
+ * @property {boolean} isWhole
+ * @property {boolean} isPixels Whether it is a length, which looks smaller in a larger photo.
+ */
+
+/** By the catalog's name of a parameter, or by `filter NAME` where it has a meaning of its own. */
+const LABELS = new Map(
+  Object.entries({
+    N: "Amount",
+    G: "Amount",
+    T: "Level",
+    R: "Radius",
+    SIGMA: "Radius",
+    GAMMA: "Midtones",
+    DEG: "Degrees",
+    "autolevels CLIP": "Cut off",
+    "clahe CLIP": "Amount",
+    "posterize N": "Levels",
+    "pixelate N": "Block size",
+  }),
+);
+const RANGE = /([A-Z]+) \((-?[\d.]+)(?:-| to )([\d.]+)/g;
+/** The values of the last parameters, if a step has none for them. */
+const DEFAULTS = /([\d.,]*\d)(?: \w+)? if left out|else ([\d.]+)/;
+
+export class Catalog {
+  /** @param {Filter[]} filters */
+  constructor(filters) {
+    this.filters = filters;
+  }
+
+  /** @param {import("../core/api.js").Api} api */
+  static async load(api) {
+    return new Catalog((await api.get("api/filters")).filters);
+  }
+
+  /** @param {string} step */
+  filterFor(step) {
+    return this.filters.find((filter) => filter.name === filterOf(withoutBehind(step)));
+  }
+
+  /**
+   * The numbers of a step, with those that it leaves out. Empty if it has none, or cannot be read.
+   * @param {string} step
+   * @returns {Parameter[]}
+   */
+  parametersOf(step) {
+    const filter = this.filterFor(step);
+    if (!filter) return [];
+    const ranges = [...filter.parameters.matchAll(RANGE)];
+    const given = withoutBehind(step).split(":")[1]?.split(",") ?? [];
+    const defaults = DEFAULTS.exec(filter.parameters)?.slice(1).join("").split(",") ?? [];
+    const parameters = ranges.map(([, name, minText, maxText], index) => {
+      const [min, max] = [Number(minText), Number(maxText)];
+      return {
+        label: LABELS.get(`${filter.name} ${name}`) ?? LABELS.get(name) ?? capitalize(name),
+        value: Number(given[index] ?? defaults.at(index - ranges.length)),
+        min,
+        max,
+        isWhole: Number.isInteger(min) && max > 10,
+        isPixels: name === "R" || name === "SIGMA" || filter.name === "pixelate",
+      };
+    });
+    return parameters.every(({ value }) => Number.isFinite(value)) ? parameters : [];
+  }
+
+  /**
+   * The step that does the same to a copy of the photo that is `factor` times as large.
+   * @param {string} step
+   * @param {number} factor
+   */
+  scale(step, factor) {
+    const parameters = this.parametersOf(step);
+    if (factor === 1 || !parameters.some(({ isPixels }) => isPixels)) return step;
+    const values = parameters.map(({ value, min, max, isWhole, isPixels }) =>
+      isPixels ? clamp(Number((value * factor).toFixed(isWhole ? 0 : 1)), min, max) : value,
+    );
+    return withValues(step, values);
+  }
+}
+
+/**
+ * @param {string} step
+ * @param {number[]} values
+ */
+export function withValues(step, values) {
+  const filter = filterOf(withoutBehind(step));
+  // White must stay above black.
+  if (filter === "levels") values = [values[0], Math.max(values[1], values[0] + 1), ...values.slice(2)];
+  return `${step.startsWith(BEHIND) ? BEHIND : ""}${filter}:${values.join(",")}`;
+}
+
+/**
+ * The values at which a parameter's slider stops. Over a wide range they lie closer where they are small.
+ * @param {Parameter} parameter
+ */
+export function stopsOf({ value, min, max, isWhole }) {
+  const isWide = min > 0 && max / min >= 50;
+  const count = isWide || !isWhole ? 100 : max - min;
+  const stops = Array.from({ length: count + 1 }, (_, index) => {
+    const stop = isWide ? Number((min * (max / min) ** (index / count)).toPrecision(2)) : min + ((max - min) * index) / count;
+    return clamp(Number(stop.toFixed(isWhole ? 0 : 2)), min, max);
+  });
+  return [...new Set([...stops, max, value])].sort((a, b) => a - b);
+}

@@ -1,0 +1,118 @@
+// Loads filtered pictures. They are fetched and not left to an `img`, which can neither be stopped nor tell why it failed.
+
+import { ApiError } from "../core/api.js";
+import { errorText } from "../core/feedback.js";
+import { countGeometrySteps, readGeometry, resultSize } from "./geometry.js";
+import { filterOf } from "./names.js";
+
+/** @import { Api } from "../core/api.js" */
+/** @import { Photo } from "./photo.js" */
+
+/** Long side in pixels of the copy on which a recipe is tried first. A style takes seconds on a whole photo. */
+export const QUICK_SIDE = 900;
+/** Small pictures that are asked for at once. Browsers have six connections to a server, and it makes two pictures at a time. */
+const REQUESTS_MAX = 2;
+
+/**
+ * @param {Api} api
+ * @param {Photo} photo
+ * @param {{recipe: string, side: number, signal: AbortSignal}} wanted
+ * @returns {Promise<string>} An object URL, which the caller revokes.
+ */
+export async function fetchFiltered(api, { hash, turn }, { recipe, side, signal }) {
+  const noAnswer = () => Promise.reject(new ApiError({ code: signal.aborted ? "stopped" : "offline", message: "calotype does not answer" }));
+  const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn }), { signal }).catch(noAnswer);
+  if (!response.ok) throw new ApiError((await response.json().catch(noAnswer)).error);
+  return URL.createObjectURL(await response.blob().catch(noAnswer));
+}
+
+/**
+ * A recipe that looks like this one, and works on a copy of {@link QUICK_SIDE} pixels. The recipe itself if the photo is no
+ * larger; null if a later step counts the photo's own pixels.
+ * @param {import("./catalog.js").Catalog} catalog
+ * @param {Photo} photo
+ * @param {string[]} steps
+ */
+export function quickRecipe(catalog, photo, steps) {
+  const { width, height } = resultSize(photo, readGeometry(photo, steps));
+  const factor = QUICK_SIDE / Math.max(width, height);
+  const count = countGeometrySteps(steps);
+  if (factor >= 1 || count === steps.length) return steps.join("+");
+  const filters = steps.slice(count, filterOf(steps.at(-1) ?? "") === "resize" ? -1 : undefined);
+  if (filters.some((step) => ["crop", "resize"].includes(filterOf(step)))) return null;
+  return [...steps.slice(0, count), `resize:${QUICK_SIDE}`, ...filters.map((step) => catalog.scale(step, factor))].join("+");
+}
+
+/** Fills `img` elements with filtered pictures of one photo: those that are in sight, a few at a time. */
+export class Thumbnails {
+  /** @type {Map<Element, {recipe: string, side: number}>} In the order of adding. */
+  #waiting = new Map();
+  /** @type {Set<Element>} */
+  #inSight = new Set();
+  /** @type {string[]} */
+  #urls = [];
+  #requests = 0;
+  #observer = new IntersectionObserver((entries) => {
+    for (const { target, isIntersecting } of entries) this.#inSight[isIntersecting ? "add" : "delete"](target);
+    this.#loadNext();
+  });
+  #api;
+  #photo;
+  #signal;
+
+  /**
+   * @param {Api} api
+   * @param {Photo} photo
+   * @param {AbortSignal} signal Ends the loading, and frees the pictures.
+   */
+  constructor(api, photo, signal) {
+    this.#api = api;
+    this.#photo = photo;
+    this.#signal = signal;
+    signal.addEventListener("abort", () => {
+      this.#observer.disconnect();
+      this.#waiting.clear();
+      this.#urls.forEach((url) => URL.revokeObjectURL(url));
+    });
+  }
+
+  /**
+   * Shows the plain photo in `picture` until the filtered one is there. `data-state` is `waiting`, then `ready` or `failed`.
+   * @param {HTMLImageElement} picture
+   * @param {string} recipe
+   * @param {number} side
+   */
+  add(picture, recipe, side) {
+    picture.dataset.state = "waiting";
+    picture.src = this.#api.picture("small", this.#photo);
+    this.#waiting.set(picture, { recipe, side });
+    this.#observer.observe(picture);
+    this.#loadNext();
+  }
+
+  #loadNext() {
+    for (const [picture, wanted] of this.#waiting) {
+      if (this.#requests >= REQUESTS_MAX) return;
+      if (this.#inSight.has(picture)) this.#load(/** @type {HTMLImageElement} */ (picture), wanted);
+    }
+  }
+
+  /**
+   * @param {HTMLImageElement} picture
+   * @param {{recipe: string, side: number}} wanted
+   */
+  async #load(picture, wanted) {
+    this.#waiting.delete(picture);
+    this.#requests += 1;
+    try {
+      picture.src = await fetchFiltered(this.#api, this.#photo, { ...wanted, signal: this.#signal });
+      this.#urls.push(picture.src);
+      picture.dataset.state = "ready";
+    } catch (error) {
+      picture.dataset.state = "failed";
+      picture.title = errorText(error);
+    }
+    this.#requests -= 1;
+    this.#loadNext();
+  }
+}

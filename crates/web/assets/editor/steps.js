@@ -1,0 +1,120 @@
+// The steps of the draft: a button for each, the sliders of the one that is selected, and the recipe as text.
+
+import { h, icon } from "../core/dom.js";
+import { stopsOf, withValues } from "./catalog.js";
+import { BEHIND, filterOf, stepName, stepsOf, withoutBehind } from "./names.js";
+import { slider } from "./slider.js";
+
+/** @import { Session } from "./workbench.js" */
+
+/** Filters that `backdrop` does not take. */
+const NEVER_BEHIND = ["flip", "rotate", "crop", "resize", "background"];
+/** Milliseconds after the last key until a typed recipe is tried. */
+const TYPING_MS = 400;
+/** The shortest long side that the slider of `resize` offers, in pixels. */
+const RESIZE_MIN = 16;
+
+/**
+ * @param {Session} session
+ * @param {() => void} onGeometry Is called when the button of the crop is pressed.
+ */
+export function stepList({ draft }, onGeometry) {
+  const list = h("div", { class: "editor-steps", role: "group", "aria-label": "Steps" });
+  /** @type {(name: string, isSelected: boolean, onSelect: () => void, rest: string[]) => HTMLElement} */
+  const chip = (name, isSelected, onSelect, rest) =>
+    h(
+      "span",
+      { class: "editor-step" },
+      h("button", { type: "button", "aria-pressed": String(isSelected), on: { click: onSelect } }, name),
+      h("button", { type: "button", "aria-label": `Remove ${name}`, on: { click: () => draft.set(rest) } }, icon("close")),
+    );
+
+  draft.follow(() => {
+    const { steps, selected, geometrySteps } = draft;
+    const first = geometrySteps.length;
+    const chips = steps.flatMap((step, index) => {
+      const rest = steps.filter((_, other) => other !== index);
+      return index < first ? [] : chip(stepName(step), index === selected, () => draft.select(index), rest);
+    });
+    if (chips.length) {
+      const toggle = () => draft.select(selected < 0 ? steps.length - 1 : -1);
+      const props = { type: "button", class: "chip", "aria-pressed": String(selected < 0), on: { click: toggle } };
+      chips.push(h("button", props, icon("plus"), "Add a step"));
+    }
+    if (first) chips.unshift(chip(geometrySteps.map(stepName).join(", "), false, onGeometry, steps.slice(first)));
+    const focused = [...list.querySelectorAll("button")].findIndex((element) => element === document.activeElement);
+    list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, "Choose a picture to try it.")]));
+    if (focused < 0) return;
+    const buttons = [...list.querySelectorAll("button")];
+    (buttons[focused] ?? buttons.at(-1) ?? list.closest("dialog")?.querySelector("[aria-selected=true]"))?.focus();
+  });
+  return list;
+}
+
+/** @param {Session} session */
+export function stepSliders({ catalog, draft }) {
+  const element = h("div", { class: "editor-sliders" });
+  /** What the sliders were made for. They stay while it does, because one may be held. */
+  let madeFor = "";
+  let showValues = () => {};
+  const step = () => (draft.selected < draft.geometrySteps.length ? "" : draft.steps[draft.selected]);
+  const parameters = () => {
+    const side = /^resize:(\d+)$/.exec(step())?.[1];
+    if (!side) return catalog.parametersOf(step());
+    return [{ label: "Long side", value: Number(side), min: RESIZE_MIN, max: Math.max(RESIZE_MIN, draft.side), isWhole: true, isPixels: true }];
+  };
+
+  const make = () => {
+    const sliders = parameters().map((parameter, index) => {
+      /** @param {number} value */
+      const onInput = (value) => {
+        const values = parameters().map((other, place) => (place === index ? value : other.value));
+        draft.replace(draft.selected, withValues(step(), values), `${madeFor} ${index}`);
+      };
+      return slider({ label: parameter.label, stops: stopsOf(parameter), onInput });
+    });
+    const behind = h("input", { type: "checkbox" });
+    behind.addEventListener("change", () => draft.replace(draft.selected, (behind.checked ? BEHIND : "") + withoutBehind(step())));
+    const filter = catalog.filterFor(step());
+    element.replaceChildren(...sliders.map((each) => each.element));
+    if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, "Only behind people"));
+    if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, "The picture that you choose next is added on top."));
+    showValues = () => {
+      parameters().forEach(({ value }, index) => sliders[index].show(value));
+      behind.checked = step().startsWith(BEHIND);
+    };
+  };
+
+  draft.follow(() => {
+    const wanted = [draft.selected, draft.steps.length, draft.side, filterOf(withoutBehind(step())), parameters().length].join();
+    if (wanted !== madeFor) make();
+    madeFor = wanted;
+    showValues();
+  });
+  return element;
+}
+
+/**
+ * @param {Session} session
+ * @returns {{element: HTMLElement, input: HTMLInputElement}}
+ */
+export function recipeField({ draft, signal }) {
+  const props = { type: "text", placeholder: "sepia+vignette:40", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
+  const input = h("input", props);
+  input.spellcheck = false;
+  let timer = 0;
+  const read = () => {
+    clearTimeout(timer);
+    const steps = stepsOf(input.value);
+    if (steps.join("+") !== draft.recipe && !signal.aborted) draft.set(steps, steps.length - 1, "typing");
+  };
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    timer = setTimeout(read, TYPING_MS);
+  });
+  input.addEventListener("change", read);
+  draft.follow(() => {
+    if (stepsOf(input.value).join("+") !== draft.recipe) input.value = draft.recipe;
+  });
+  return { element: h("label", { class: "editor-recipe" }, h("span", { class: "muted" }, "Recipe"), input), input };
+}

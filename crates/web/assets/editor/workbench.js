@@ -1,0 +1,219 @@
+// The editor's window: the photo on the whole screen, the filters beside or below it, and a bar with the way out. What is done
+// with the recipe in the end is the caller's business.
+
+import { confirm } from "../core/dialogs.js";
+import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
+import { errorText, showError, toast } from "../core/feedback.js";
+import { Catalog } from "./catalog.js";
+import { cropTool } from "./crop.js";
+import { Draft } from "./draft.js";
+import { GROUPS, lookList } from "./looks.js";
+import { loadPhoto } from "./photo.js";
+import { Thumbnails } from "./pictures.js";
+import { Preview } from "./preview.js";
+import { recipeField, stepList, stepSliders } from "./steps.js";
+
+/** @import { Api } from "../core/api.js" */
+
+/**
+ * What the parts of an open editor share. `signal` aborts when it closes.
+ * @typedef {{api: Api, catalog: Catalog, draft: Draft, thumbnails: Thumbnails, signal: AbortSignal}} Session
+ */
+
+/**
+ * @template Result
+ * @typedef {object} Purpose
+ * @property {string} title
+ * @property {string} yes The label of the button that ends the work.
+ * @property {boolean} mayCrop
+ * @property {(draft: Draft, signal: AbortSignal) => Promise<Result | null> | Result} finish If it gives null or fails, the editor
+ *   stays open.
+ * @property {() => boolean} [hasMore] Whether there is work besides the draft.
+ * @property {(session: Session, isReady: () => boolean) => HTMLElement} [extra] Makes what stands below the photo.
+ */
+
+const CROP = "Crop";
+let isOpen = false;
+
+/**
+ * Opens the editor, and resolves when it closes: to what `finish` gave, or to null.
+ * @template Result
+ * @param {Api} api
+ * @param {{hash: string, name: string}} image
+ * @param {Purpose<Result>} purpose
+ * @returns {Promise<Result | null>}
+ */
+export async function openWorkbench(api, image, purpose) {
+  if (isOpen) return null;
+  isOpen = true;
+  const end = new AbortController();
+  try {
+    const [catalog, photo] = await Promise.all([Catalog.load(api), loadPhoto(api, image), useStyle(import.meta.url, "editor.css")]);
+    if (!photo.width) {
+      toast(`${photo.name} cannot be filtered: it is no photo that calotype can read.`, { kind: "error" });
+      return null;
+    }
+    const { signal } = end;
+    return await run({ api, catalog, draft: new Draft(photo), thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
+  } catch (error) {
+    showError(error);
+    return null;
+  } finally {
+    isOpen = false;
+    end.abort();
+  }
+}
+
+/**
+ * @template Result
+ * @param {Session} session
+ * @param {Purpose<Result>} purpose
+ * @returns {Promise<Result | null>}
+ */
+function run(session, { title, yes, mayCrop, finish, hasMore, extra }) {
+  const { draft, signal } = session;
+  /** @type {Result | null} */
+  let result = null;
+  let [isRecipeWrong, isFinishing, isComparing, isAsking] = [false, false, false, false];
+  const hasWork = () => !!draft.recipe || !!hasMore?.();
+
+  const problem = h("p", { id: "editor-error", class: "problem", role: "alert" });
+  const recipe = recipeField(session);
+  const preview = new Preview(session, (error) => {
+    fill(problem, error && errorText(error));
+    isRecipeWrong = error?.code === "usage";
+    showButtons();
+  });
+  const crop = mayCrop ? cropTool(session) : null;
+  const openCrop = crop && (() => tabs.show(CROP, true));
+  const panels = new Map(GROUPS.map((group) => [group, /** @type {HTMLElement} */ (lookList(session, group, openCrop))]));
+  if (crop) panels.set(CROP, crop.controls);
+  const sliders = stepSliders(session);
+  const canvas = h("div", { class: "editor-canvas" }, preview.element, crop?.area);
+  const tabs = tabList(panels, (name) => {
+    preview.element.hidden = sliders.hidden = name === CROP;
+    if (crop) crop.area.hidden = name !== CROP;
+    showDraft();
+  });
+
+  const undoButton = button({ label: "Undo the last change", icon: "undo", iconOnly: true, kind: "plain", onClick: () => draft.undo() });
+  const compareButton = button({ label: "Before and after", icon: "compare", iconOnly: true, kind: "plain", onClick: toggleComparing });
+  const yesButton = button({ label: yes, kind: "primary", onClick: tryFinishing });
+  const bar = h(
+    "div",
+    { class: "editor-bar" },
+    button({ label: "Close the editor", icon: "close", iconOnly: true, kind: "plain", onClick: tryLeaving }),
+    h("h2", null, title),
+    [undoButton, compareButton, yesButton],
+  );
+  const steps = stepList(session, () => openCrop?.());
+  const below = h("div", { class: "editor-below" }, sliders, steps, recipe.element, problem);
+  const panel = h("div", { class: "editor-panel" }, tabs.list, tabs.panel, below);
+  const main = h("div", { class: "editor-main" }, canvas, extra?.(session, () => !!draft.recipe && !isRecipeWrong));
+  const element = h("dialog", { class: "editor", "aria-label": title, on: { keydown } }, bar, main, panel);
+
+  function showButtons() {
+    yesButton.disabled = !hasWork() || isRecipeWrong;
+    // Not `disabled`, which would drop the focus at the last undo.
+    undoButton.setAttribute("aria-disabled", String(!draft.canUndo));
+    compareButton.setAttribute("aria-pressed", String(isComparing && !preview.element.hidden));
+    recipe.input.setAttribute("aria-invalid", String(isRecipeWrong));
+  }
+
+  function showDraft() {
+    // The crop tool draws by itself.
+    if (!preview.element.hidden) preview.update();
+    showButtons();
+  }
+
+  function toggleComparing() {
+    isComparing = preview.element.hidden || !isComparing;
+    if (preview.element.hidden) tabs.show(GROUPS[0]);
+    preview.compare(isComparing);
+    showButtons();
+  }
+
+  async function tryFinishing() {
+    if (isFinishing || yesButton.disabled) return;
+    isFinishing = main.inert = panel.inert = undoButton.inert = true;
+    try {
+      result = await finish(draft, signal);
+    } catch (error) {
+      showError(error);
+    }
+    isFinishing = main.inert = panel.inert = undoButton.inert = false;
+    if (result !== null) element.close();
+  }
+
+  async function tryLeaving() {
+    if (isAsking) return;
+    isAsking = true;
+    const text = "What you have chosen here will be lost. The photo stays as it is.";
+    const mayLeave = !hasWork() || (await confirm({ title: "Leave without your changes?", text, yes: "Leave", danger: true }));
+    isAsking = false;
+    if (mayLeave) element.close();
+  }
+
+  /** @param {KeyboardEvent} event */
+  function keydown(event) {
+    // The shortcuts of the viewer beneath must not see these keys.
+    event.stopPropagation();
+    const key = event.ctrlKey || event.metaKey ? `Ctrl+${event.key}` : event.key;
+    // A browser lets a page refuse `cancel` only once in a row, so Escape is taken before it becomes one.
+    if (key === "Escape") tryLeaving();
+    else if (key === "Ctrl+s") tryFinishing();
+    else if (isTyping(event) || isFinishing) return;
+    else if (key === "Ctrl+z") draft.undo();
+    else if (key === "b") toggleComparing();
+    else return;
+    event.preventDefault();
+  }
+
+  // A phone's gesture for "back" cancels the dialog; a browser's button changes the address.
+  element.addEventListener("cancel", (event) => {
+    event.preventDefault();
+    if (event.cancelable) tryLeaving();
+  });
+  addEventListener("hashchange", () => setTimeout(tryLeaving), { signal });
+  addEventListener("beforeunload", (event) => hasWork() && event.preventDefault(), { signal });
+  document.body.append(element);
+  element.showModal();
+  tabs.show(GROUPS[0], true);
+  draft.follow(showDraft);
+  return new Promise((resolve) =>
+    element.addEventListener("close", () => {
+      element.remove();
+      resolve(result);
+    }),
+  );
+}
+
+/**
+ * @param {Map<string, HTMLElement>} panels By the names of their tabs.
+ * @param {(name: string) => void} onShow
+ */
+function tabList(panels, onShow) {
+  const names = [...panels.keys()];
+  const panel = h("div", { id: "editor-tab-panel", class: "editor-tab-panel", role: "tabpanel" });
+  const tabs = names.map((name, index) => {
+    /** @param {KeyboardEvent} event */
+    const keydown = (event) => {
+      const next = { ArrowRight: (index + 1) % names.length, ArrowLeft: index - 1, Home: 0, End: -1 }[event.key];
+      if (next !== undefined) show(names.at(next) ?? name, true);
+    };
+    return h("button", { type: "button", role: "tab", "aria-controls": panel.id, on: { click: () => show(name), keydown } }, name);
+  });
+  /** @type {(name: string, takesFocus?: boolean) => void} */
+  const show = (name, takesFocus) => {
+    tabs.forEach((tab, index) => {
+      tab.setAttribute("aria-selected", String(names[index] === name));
+      tab.tabIndex = names[index] === name ? 0 : -1;
+    });
+    if (takesFocus) tabs[names.indexOf(name)].focus();
+    panel.setAttribute("aria-label", name);
+    fill(panel, panels.get(name));
+    panel.scrollTo(0, 0);
+    onShow(name);
+  };
+  return { list: h("div", { class: "editor-tabs", role: "tablist", "aria-label": "Tools" }, tabs), panel, show };
+}

@@ -1,0 +1,49 @@
+// Puts a photo on the stage.
+
+import { confirm } from "../core/dialogs.js";
+import { progress, showError } from "../core/feedback.js";
+import { go } from "../core/router.js";
+import { stageAddress } from "./state.js";
+
+/**
+ * Opens the stage with this image, and goes there. What would change something for the others is asked first.
+ * @param {{api: import("../core/api.js").Api, me?: import("../core/types.js").Me, image: {hash: string, name: string}}} options
+ * @returns {Promise<boolean>} Whether it went to the stage.
+ */
+export async function putOnStage({ api, image }) {
+  let bar;
+  try {
+    const [stage, details] = await Promise.all([api.get("api/stage"), api.get(`api/image/${image.hash}`)]);
+    if (stage.hash !== image.hash) {
+      const isFilm = details.image.media?.startsWith("video/");
+      if (isFilm && !(await askAboutClip())) return false;
+      if (stage.image && !(await askAboutClosing(stage.image))) return false;
+      if (stage.image) await api.act({ do: "stage", act: "close" });
+      bar = progress(isFilm ? "Making a clip of the film" : "Opening the stage");
+      await api.act({ do: "stage", act: { open: { name: details.image.name } } });
+    }
+    go(stageAddress(api));
+    return true;
+  } catch (error) {
+    showError(error);
+    return false;
+  } finally {
+    bar?.end();
+  }
+}
+
+const askAboutClip = () =>
+  confirm({
+    title: "Add a clip of this film to the album?",
+    text: "A film comes onto the stage as a clip of its first 20 seconds, without sound. All members get that clip.",
+    yes: "Add the clip",
+  });
+
+/** @param {string} name */
+const askAboutClosing = (name) =>
+  confirm({
+    title: "Another photo is on the stage",
+    text: `If this one takes its place, the stage of ${name} ends for everybody.`,
+    yes: "Take its place",
+    danger: true,
+  });

@@ -1,0 +1,58 @@
+// The proposals of a vote. Each is a picture, and the button that votes for it.
+
+import { fill, h, icon } from "../core/dom.js";
+import { avatar } from "../core/people.js";
+import { count } from "../core/text.js";
+import { stepsOf } from "../editor/names.js";
+import { QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
+import { proposalName } from "./events.js";
+import { AS_IT_IS, ballotsOf } from "./state.js";
+
+/**
+ * @param {import("./view.js").Scene} scene
+ * @param {(recipe: string) => void} onVote
+ */
+export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
+  const element = h("div", { class: "stage-proposals", role: "group", "aria-label": "Proposals" });
+  element.style.setProperty("--ratio", String(photo.width / photo.height || 1.5));
+  /** @type {Map<string, {button: HTMLButtonElement, tally: HTMLElement}>} They stay, and so do their pictures and the focus. */
+  const cards = new Map();
+
+  /** @param {string} recipe */
+  const cardOf = (recipe) => {
+    const picture = h("img", { alt: "" });
+    if (recipe === AS_IT_IS) picture.src = api.picture("large", photo);
+    else thumbnails.add(picture, quickRecipe(catalog, photo, stepsOf(recipe)) ?? recipe, QUICK_SIDE);
+    const tally = h("span", { class: "stage-tally" });
+    const words = h("span", { class: "stage-words" }, h("span", { class: "stage-mark" }, icon("check")), h("strong", null, proposalName(recipe)), tally);
+    const props = { type: "button", class: "stage-proposal", title: recipe === AS_IT_IS ? null : recipe, on: { click: () => onVote(recipe) } };
+    return { button: h("button", props, picture, words), tally };
+  };
+
+  /**
+   * @param {import("./state.js").Stage} stage
+   * @param {boolean} mayVote
+   */
+  function show(stage, mayVote) {
+    const { round } = stage;
+    element.hidden = !round;
+    if (!round) return;
+    const ballots = [...ballotsOf(stage)];
+    const buttons = round.proposed.map((recipe) => {
+      const card = cards.get(recipe) ?? cardOf(recipe);
+      cards.set(recipe, card);
+      const voters = ballots.filter(([, chosen]) => chosen === recipe).map(([user]) => avatar(user));
+      fill(card.tally, voters.slice(0, 4), h("span", null, count(round.ballots[recipe] ?? 0, "vote")));
+      card.button.disabled = !round.deadline || !mayVote;
+      card.button.setAttribute("aria-pressed", String(round.mine === recipe));
+      card.button.classList.toggle("won", round.winner === recipe);
+      return card.button;
+    });
+    // Up to three stand in one row, more in two.
+    const rows = buttons.length > 3 ? 2 : 1;
+    element.style.setProperty("--rows", String(rows));
+    element.style.setProperty("--columns", String(Math.ceil(buttons.length / rows)));
+    if (buttons.length !== element.children.length || buttons.some((button, index) => element.children[index] !== button)) fill(element, buttons);
+  }
+  return { element, show };
+}

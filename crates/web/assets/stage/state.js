@@ -1,0 +1,50 @@
+// The state of an album's stage, where the members who are here vote on recipes for one photo.
+
+import { isAbout } from "../core/news.js";
+
+/** @import { Api } from "../core/api.js" */
+
+/**
+ * @typedef {object} Round One vote.
+ * @property {number} number
+ * @property {string} by Who proposed.
+ * @property {string[]} proposed
+ * @property {Record<string, number>} ballots
+ * @property {string | null} mine
+ * @property {string | null} deadline By the node's clock; null when the vote has ended.
+ * @property {string | null} winner
+ */
+
+/**
+ * @typedef {object} Stage The answer of `api/stage`.
+ * @property {string | null} image The name of the photo; null while no stage is open.
+ * @property {string} hash
+ * @property {string | null} performer Who may propose.
+ * @property {string[]} queue Who waits for that.
+ * @property {Round | null} round The last vote.
+ * @property {string | null} style The recipe that won last.
+ * @property {{percent: number, width: number, height: number, rows: number[][]} | null} made How far members who share work are
+ *   with it.
+ * @property {string | null} result The name under which it was kept.
+ * @property {Record<string, any>[]} events
+ * @property {string} now The node's time.
+ */
+
+/** The recipe that changes nothing. As a proposal it is "leave it as it is", and the prompt can vote for it too. */
+export const AS_IT_IS = "rotate:0";
+
+/** @type {(api: Api) => string} */
+export const stageAddress = (api) => `#/album/${api.id}/stage`;
+
+/** @type {(notice: import("../core/types.js").Notice, album: {api: Api, me: import("../core/types.js").Me}) => boolean} */
+export const isStageNews = (notice, album) => notice.kind.startsWith("stage-") && isAbout(notice, album);
+
+/**
+ * What each member has voted for in the last vote.
+ * @param {Stage} stage
+ * @returns {Map<string, string>}
+ */
+export function ballotsOf({ events, round }) {
+  const votes = events.filter((event) => event.kind === "stage-voted" && event.round === round?.number);
+  return new Map(votes.map(({ user, recipe }) => [user, recipe]));
+}

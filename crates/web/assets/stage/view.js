@@ -1,0 +1,193 @@
+// The stage: the members who are here look at one photo, propose recipes for it and vote on them.
+
+import { home } from "../core/api.js";
+import { confirm } from "../core/dialogs.js";
+import { button, emptyState, fill, h, icon, useStyle } from "../core/dom.js";
+import { progress, showError, toast } from "../core/feedback.js";
+import { keepCurrent } from "../core/news.js";
+import { avatar } from "../core/people.js";
+import { isAtLeast } from "../core/rights.js";
+import { go } from "../core/router.js";
+import { duration } from "../core/text.js";
+import { Catalog } from "../editor/catalog.js";
+import { loadPhoto } from "../editor/photo.js";
+import { Thumbnails } from "../editor/pictures.js";
+import { eventList } from "./events.js";
+import { proposalList } from "./proposals.js";
+import { Proposer } from "./proposer.js";
+import { AS_IT_IS, ballotsOf, isStageNews } from "./state.js";
+import { winnerPicture } from "./winner.js";
+import { stageWords } from "./words.js";
+
+/** @import { Api } from "../core/api.js" */
+/** @import { Me } from "../core/types.js" */
+/** @import { Stage } from "./state.js" */
+
+/**
+ * What the parts of the stage share while one photo is on it.
+ * @typedef {{api: Api, catalog: Catalog, photo: import("../editor/photo.js").Photo, thumbnails: Thumbnails, signal: AbortSignal}} Scene
+ */
+
+/** News after which somebody else may be here, or the photo may have arrived or be turned. */
+const OTHER_NEWS = ["peer-joined", "peer-left", "member-added", "member-removed", "image-added", "image-removed", "bytes-ready", "noted"];
+const CLOCK_MS = 250;
+/** Members whose avatars are shown; further ones are counted. */
+const SHOWN_MEMBERS_MAX = 8;
+
+/**
+ * @param {HTMLElement} root
+ * @param {{api: Api, me: Me, signal: AbortSignal}} context
+ */
+export async function show(root, { api, me, signal }) {
+  const [catalog] = await Promise.all([Catalog.load(api), useStyle(import.meta.url, "stage.css")]);
+  root.classList.add("scrolls");
+  /** @type {{key: string, end: AbortController, show?: (stage: Stage, here: string[]) => void} | null} */
+  let shown = null;
+  let loads = 0;
+  signal.addEventListener("abort", () => shown?.end.abort());
+
+  async function load() {
+    const number = ++loads;
+    /** @type {[Stage, import("../core/types.js").Home]} */
+    const [stage, { albums }] = await Promise.all([api.get("api/stage", {}, signal), home.get("api/home", {}, signal)]);
+    const photo = stage.image ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
+    if (number !== loads || signal.aborted) return;
+    const key = JSON.stringify([stage.image, photo]);
+    if (key !== shown?.key) {
+      shown?.end.abort();
+      const end = new AbortController();
+      const scene = photo && { api, catalog, photo, thumbnails: new Thumbnails(api, photo, end.signal), signal: end.signal };
+      const open = scene && openStage(scene, me, act);
+      fill(root, open?.element ?? noPhoto(api, stage, act));
+      shown = { key, end, show: open?.show };
+    }
+    const members = albums.find((album) => album.id === api.id)?.members ?? [];
+    shown.show?.(stage, members.flatMap(({ name, online }) => (online ? name : [])));
+  }
+
+  /** @type {import("./proposer.js").Act} */
+  async function act(deed) {
+    const isDone = await api.act({ do: "stage", act: deed }).then(() => true, (error) => (showError(error), false));
+    // The news of the act load it too, but later.
+    await load().catch(() => {});
+    return isDone;
+  }
+
+  keepCurrent(load, (notice) => isStageNews(notice, { api, me }) || OTHER_NEWS.includes(notice.kind), signal);
+  await load();
+}
+
+/** @type {(error: {code?: string}) => Promise<null> | null} */
+const unlessMissing = (error) => (error.code === "not_found" ? null : Promise.reject(error));
+
+/**
+ * @param {Api} api
+ * @param {Stage} stage
+ * @param {import("./proposer.js").Act} act
+ */
+function noPhoto(api, { image }, act) {
+  const state = image
+    ? { title: `${image} is not in the album`, text: "It is on the stage, but it was removed, or has not reached this machine yet." }
+    : { title: "Nothing is on the stage", text: "Open a photo and put it on the stage. Everybody who is here can then propose looks for it, and vote." };
+  const back = button({ label: "Back to the photos", kind: "primary", onClick: () => go(`#/album/${api.id}`) });
+  const close = !!image && button({ label: "Close the stage", onClick: () => act("close") });
+  return [h("h1", { class: "visually-hidden" }, "Stage"), emptyState({ icon: "stage", ...state }, back, close)];
+}
+
+/**
+ * @param {Scene} scene
+ * @param {Me} me
+ * @param {import("./proposer.js").Act} act
+ */
+function openStage(scene, me, act) {
+  const { api, photo, signal } = scene;
+  const user = me.user ?? "";
+  const [mayAct, mayKeep] = [isAtLeast(me, "viewer"), isAtLeast(me, "contributor")];
+  const proposer = new Proposer(scene, user, act);
+  const winner = winnerPicture(scene);
+  const proposals = proposalList(scene, (recipe) => act({ vote: { recipe } }));
+  const events = eventList();
+  /** When the vote ends, by this browser's clock. */
+  let deadline = 0;
+  let hasSomethingToLose = false;
+
+  async function keep() {
+    const bar = progress("Adding the result to the album");
+    keepButton.disabled = true;
+    if (await act({ keep: { new_name: null } })) toast("The result is in the album");
+    keepButton.disabled = false;
+    bar.end();
+  }
+
+  async function close() {
+    const text = deadline ? "The vote ends without a result." : "The result has not been kept.";
+    if (hasSomethingToLose && !(await confirm({ title: "Close the stage for everybody?", text, yes: "Close the stage", danger: true }))) return;
+    if (await act("close")) go(`#/album/${api.id}`);
+  }
+
+  const people = h("ul", { class: "stage-people", "aria-label": "Who is here" });
+  const [title, text] = [h("h2", { tabindex: -1 }), h("p", { class: "muted" })];
+  const clock = h("span", { class: "chip stage-clock", role: "timer" });
+  const keepButton = button({ label: "Keep it", icon: "check", kind: "primary", onClick: keep });
+  const proposeButton = button({ label: "Propose", icon: "sparkle", onClick: () => proposer.choose() });
+  const closeButton = button({ label: "Close the stage", onClick: close });
+  const head = h(
+    "header",
+    { class: "stage-head" },
+    button({ label: "Back to the photos", icon: "back", iconOnly: true, kind: "plain", onClick: () => go(`#/album/${api.id}`) }),
+    h("h1", null, h("small", { class: "muted" }, "On the stage "), h("bdi", null, photo.name)),
+    people,
+  );
+  const call = h("div", { class: "stage-call" }, h("div", { role: "status" }, title, text), h("div", { class: "row" }, clock, keepButton, proposeButton));
+  const foot = h("div", { class: "stage-foot" }, events.element, mayAct && closeButton);
+  const element = h("div", { class: "stage" }, head, call, h("div", { class: "stage-floor" }, winner.element, proposals.element), foot);
+
+  const showClock = () => {
+    clock.hidden = !deadline;
+    if (deadline) fill(clock, deadline > Date.now() ? `${duration(deadline - Date.now())} left` : "Counting…");
+  };
+  const timer = setInterval(showClock, CLOCK_MS);
+  signal.addEventListener("abort", () => clearInterval(timer));
+
+  /** @type {(stage: Stage, here: string[]) => void} */
+  function show(stage, here) {
+    const { round, style, result } = stage;
+    const focused = element.contains(document.activeElement) ? document.activeElement : null;
+    const isVoting = !!round?.deadline;
+    const isUnkept = !isVoting && !!style && style !== AS_IT_IS && !result;
+    // The deadline is by the node's clock, which may differ from a phone's.
+    deadline = round?.deadline ? Date.now() + Date.parse(round.deadline) - Date.parse(stage.now) : 0;
+    hasSomethingToLose = isVoting || isUnkept;
+    element.classList.toggle("voting", isVoting);
+    proposer.show(stage);
+    const words = stageWords(stage, { user, here, mayKeep });
+    if (proposer.isWaiting) words.text += " Your proposals come next: stay on this page.";
+    // A screen reader would repeat words that are set anew.
+    if (title.textContent !== words.title) fill(title, words.title);
+    if (text.textContent !== words.text) fill(text, words.text);
+    keepButton.hidden = !isUnkept || !mayKeep;
+    proposeButton.hidden = !mayAct || proposer.isWaiting;
+    proposeButton.classList.toggle("primary", keepButton.hidden && !isVoting);
+    showPeople(people, here, isVoting ? ballotsOf(stage) : new Map());
+    winner.element.hidden = isVoting;
+    winner.show(stage);
+    proposals.show(stage, mayAct);
+    events.show(stage);
+    showClock();
+    if (focused?.matches(":disabled, [hidden]")) title.focus();
+  }
+  return { element, show };
+}
+
+/**
+ * @param {HTMLElement} list
+ * @param {string[]} here
+ * @param {Map<string, string>} ballots
+ */
+function showPeople(list, here, ballots) {
+  const entries = here.slice(0, SHOWN_MEMBERS_MAX).map((name) => {
+    const mark = ballots.has(name) && h("span", { class: "stage-voted", role: "img", "aria-label": `${name} has voted` }, icon("check"));
+    return h("li", null, avatar(name, { online: true }), mark);
+  });
+  fill(list, entries, here.length > entries.length && h("li", { class: "muted" }, `+${here.length - entries.length}`));
+}
