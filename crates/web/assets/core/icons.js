@@ -10,6 +10,7 @@ const RING = circle(12, 12, 9);
 const LENS = `${circle(10.5, 10.5, 6.5)}M15.5 15.5l5 5`;
 const SHIELD = "M12 3l7.5 2.8v6.2c0 4.3-3 7.4-7.5 9-4.5-1.6-7.5-4.7-7.5-9V5.8z";
 const CLOUD = "M7 18.5a4.3 4.3 0 0 1-.6-8.5 5.8 5.8 0 0 1 11.3-.4 4.5 4.5 0 0 1-.7 8.9z";
+const SPEAKER = "M3.5 9.5H7L12 5v14l-5-4.5H3.5z";
 const PERSON = `${circle(9.5, 8, 3.5)}M3 20c0-3.6 2.8-5.5 6.5-5.5S16 16.4 16 20`;
 
 /** @type {Record<string, string>} */
@@ -54,6 +55,7 @@ export const ICONS = {
   mirror: "M12 3v2m0 3v2m0 4v2m0 3v2M8.5 7v10H3zM15.5 7v10H21z",
   more: circle(5, 12, 0.9) + circle(12, 12, 0.9) + circle(19, 12, 0.9),
   move: "M3 7q0-2 2-2h4l2 2.5h8q2 0 2 2V17q0 2-2 2H5q-2 0-2-2zM8.5 13.2h7M13 10.7l2.5 2.5-2.5 2.5",
+  muted: `${SPEAKER}M16 9.5l5 5M21 9.5l-5 5`,
   offline: `${CLOUD}M4 4l16 17`,
   pause: "M8.5 5v14M15.5 5v14",
   pencil: "M4 20l1-4.5L16 4.5q1.2-1.2 2.4 0l1.1 1.1q1.2 1.2 0 2.4l-11 11zM14 6.5l3.5 3.5",
@@ -73,6 +75,7 @@ export const ICONS = {
   send: "M12 19.5V5M5.5 11L12 4.5l6.5 6.5",
   share: "M12 14.5v-11M8 7.3l4-4 4 4M8 10.5H7q-2 0-2 2v6q0 2 2 2h10q2 0 2-2v-6q0-2-2-2h-1",
   slideshow: `${box(3, 4.5, 18, 15)}M10 8.8v6.4l5.3-3.2z`,
+  sound: `${SPEAKER}M15.5 9a4.3 4.3 0 0 1 0 6M18.3 6.3a8 8 0 0 1 0 11.4`,
   sparkle: "M11 4q1 7 8 8.5-7 1.5-8 8.5-1-7-8-8.5Q10 11 11 4zM19 3v4M17 5h4",
   stack: `${box(3.5, 8, 12.5, 12.5)}M8 4h10q2 0 2 2v10`,
   stage: `${box(3, 4, 18, 12)}M8 20.5l4-4.5 4 4.5`,

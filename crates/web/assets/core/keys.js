@@ -21,6 +21,18 @@ const KEYS = {
     ["Ctrl+A", "Choose all"],
     ["/", "Filter by name"],
   ],
+  "In the viewer": [
+    ["← →", "The previous or next photo"],
+    ["+ - Z", "Zoom; the arrows then move the photo"],
+    ["Space", "Play a film or a Live Photo"],
+    ["Shift+← Shift+→", "Wind a film by 10 seconds"],
+    ["M", "Sound on or off"],
+    ["S", "Slideshow"],
+    ["Shift+F", "Full screen"],
+    ["I", "Details"],
+    ["C", "Write a comment"],
+    ["B", "Before and after, for a version"],
+  ],
   "One photo, or the chosen ones": [
     ["1–5", "Give stars; 0 takes them back"],
     ["D", "Download"],

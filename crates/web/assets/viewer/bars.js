@@ -1,0 +1,153 @@
+// The controls that lie over the picture, and their fading.
+
+import { button, fill, h, icon } from "../core/dom.js";
+import { count, day } from "../core/text.js";
+import { isMember } from "./image.js";
+import { relabel } from "./player.js";
+import { verifiedMark } from "./stack.js";
+import { starButtons } from "./stars.js";
+
+/** Milliseconds without a move of the mouse after which the controls fade. */
+const FADE_MS = 2500;
+/** Here the controls lie on black, and a finger has no cheap way to bring them back; a tap hides them. */
+const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
+
+/**
+ * @typedef {object} BarActions
+ * @property {() => unknown} close
+ * @property {(steps: number) => unknown} step
+ * @property {() => unknown} edit
+ * @property {() => unknown} toggleSlideshow
+ * @property {() => unknown} toggleFullScreen
+ * @property {() => unknown} toggleDetails
+ * @property {() => unknown} toggleCompare
+ * @property {() => unknown} showComments
+ * @property {(anchor: Element) => unknown} showMenu
+ * @property {(stars: number | null) => unknown} rate
+ * @property {(plays: boolean, isMuted?: boolean) => unknown} playLive
+ */
+
+/**
+ * @typedef {object} BarState
+ * @property {import("./image.js").Me} me
+ * @property {import("./image.js").Tile | null} tile
+ * @property {import("./image.js").Details | null} details
+ * @property {boolean} hasPrevious
+ * @property {boolean} hasNext
+ * @property {boolean} mayEdit
+ * @property {boolean} showsDetails
+ * @property {boolean} compares
+ * @property {boolean} runsSlideshow
+ */
+
+/** @type {(label: string, iconName: string, onClick: (event: MouseEvent) => unknown, className?: string) => HTMLButtonElement} */
+function control(label, iconName, onClick, className) {
+  const element = button({ label, icon: iconName, kind: "plain", iconOnly: true, onClick });
+  if (className) element.classList.add(className);
+  return element;
+}
+
+/** @type {(onClick: () => unknown, ...children: import("../core/dom.js").Child[]) => HTMLButtonElement} */
+const pill = (onClick, ...children) => h("button", { type: "button", class: "viewer-pill", on: { click: onClick } }, children);
+
+/** @param {BarActions} actions */
+export function makeBars(actions) {
+  const [title, subtitle] = [h("h2"), h("p")];
+  const edit = control("Edit", "edit", actions.edit);
+  const slideshow = control("Slideshow", "slideshow", actions.toggleSlideshow, "viewer-wide");
+  const fullScreen = control("Full screen", "fullscreen", actions.toggleFullScreen, "viewer-wide");
+  const info = control("Details", "info", actions.toggleDetails);
+  const more = control("More", "more", () => actions.showMenu(more));
+  const previous = control("Previous", "left", () => actions.step(-1), "viewer-previous");
+  const next = control("Next", "right", () => actions.step(1), "viewer-next");
+  const live = pill(() => actions.playLive(true), icon("live"), "Live");
+  const compare = pill(actions.toggleCompare, icon("compare"), "Compare");
+  const [stack, comments] = [pill(actions.toggleDetails), pill(actions.showComments)];
+  const mark = h("span", { class: "viewer-pill" });
+  const caption = h("p", { class: "viewer-caption", dir: "auto" });
+  const stars = starButtons(actions.rate);
+  const player = h("div");
+
+  live.addEventListener("pointerenter", ({ pointerType }) => pointerType === "mouse" && actions.playLive(true, true));
+  live.addEventListener("pointerleave", ({ pointerType }) => pointerType === "mouse" && actions.playLive(false));
+  fullScreen.hidden = !document.fullscreenEnabled;
+
+  const heading = h("div", { class: "viewer-title", "aria-live": "polite" }, title, subtitle);
+  const element = h(
+    "div",
+    { class: "viewer-bars" },
+    h("div", { class: "viewer-top" }, control("Close", "back", actions.close), heading, edit, slideshow, fullScreen, info, more),
+    previous,
+    next,
+    h("div", { class: "viewer-foot" }, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, compare, mark, stack, comments)),
+  );
+
+  /** @param {BarState} state */
+  function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, runsSlideshow }) {
+    const image = details?.image;
+    const name = image?.name ?? tile?.name;
+    const heads = tile?.taken ? [day(tile.taken), `${tile.taken.slice(11, 16)} · ${name}`] : [name ?? "", ""];
+    // Screen readers say each change of the heading.
+    [title, subtitle].forEach((line, index) => line.textContent === heads[index] || fill(line, heads[index]));
+    fill(caption, image ? image.caption : tile?.caption);
+    [previous.hidden, next.hidden] = [!hasPrevious, !hasNext];
+    [edit.hidden, info.hidden, more.hidden, live.hidden] = [!mayEdit, !tile, !tile, !tile?.live];
+    // Such a guest's menu has only what a narrow screen has no room for.
+    more.classList.toggle("viewer-narrow", Boolean(me.guest && !me.may_download));
+    info.ariaPressed = String(showsDetails);
+    relabel(slideshow, runsSlideshow ? "Stop the slideshow" : "Slideshow", runsSlideshow ? "pause" : "slideshow");
+    slideshow.classList.toggle("viewer-wide", !runsSlideshow);
+    compare.hidden = !details?.source;
+    compare.ariaPressed = String(compares);
+    mark.hidden = !image?.recipe;
+    fill(mark, image?.recipe && verifiedMark(image));
+    const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
+    stack.hidden = beneath < 1 || showsDetails;
+    fill(stack, icon("stack"), beneath === tile?.versions ? count(beneath, "version") : count(beneath + 1, "file"));
+    const said = image?.comments?.length ?? tile?.comments ?? 0;
+    stars.element.hidden = comments.hidden = !tile || !isMember(me, "viewer");
+    comments.ariaLabel = comments.title = said ? count(said, "comment") : "Comment";
+    fill(comments, icon("comment"), said || null);
+    stars.show(image?.rating?.mine ?? null);
+  }
+
+  return { element, player, draw };
+}
+
+/**
+ * Lets the controls fade while the user only looks.
+ * @param {HTMLElement} viewer has the class `calm` while they are faded
+ * @param {HTMLElement} bars
+ * @param {() => boolean} isPlaying
+ */
+export function fading(viewer, bars, isPlaying) {
+  let timer = 0;
+  let swallowsClick = false;
+  const isFaded = () => viewer.classList.contains("calm");
+  const fade = () => viewer.classList.add("calm");
+
+  function wake() {
+    viewer.classList.remove("calm");
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      const isInUse = matchMedia("(hover: hover)").matches ? bars.querySelector(":is(button, input):hover") : bars.querySelector(":active");
+      if (isInUse || document.querySelector("dialog.menu") || (matchMedia(UPRIGHT_TOUCH).matches && !isPlaying())) wake();
+      else fade();
+    }, FADE_MS);
+  }
+
+  viewer.addEventListener("pointermove", ({ pointerType }) => pointerType === "mouse" && wake());
+  bars.addEventListener("focusin", wake);
+  // A finger cannot have meant a button that it did not see.
+  bars.addEventListener("pointerdown", ({ pointerType }) => {
+    swallowsClick = pointerType !== "mouse" && isFaded();
+    wake();
+  });
+  const swallow = (/** @type {Event} */ event) => {
+    if (swallowsClick) event.stopPropagation();
+    swallowsClick = false;
+  };
+  bars.addEventListener("click", swallow, { capture: true });
+  wake();
+  return { wake, fade, toggle: () => (isFaded() ? wake() : fade()), stop: () => clearTimeout(timer) };
+}

@@ -1,0 +1,110 @@
+// What is known about an image: when and with what it was taken, its file, who added it, and where it is safe.
+
+import { ask } from "../core/dialogs.js";
+import { button, h, icon } from "../core/dom.js";
+import { ago, bytes, count, day, listed } from "../core/text.js";
+import { loadHolders, machineName } from "./holders.js";
+import { isMember, tileOf } from "./image.js";
+import { redrawer, write } from "./talk.js";
+
+/** @typedef {import("../core/dom.js").Child} Child */
+/** @typedef {{seconds?: number | null, aperture?: number | null, iso?: number | null, focal_length?: number | null}} Exposure */
+/** @typedef {{camera: string | null, lens: string | null, exposure: Exposure}} Camera */
+
+/** @type {(...parts: unknown[]) => string} */
+const joined = (...parts) => parts.filter(Boolean).join(" · ");
+/** @type {(number: number) => number} */
+const tenths = (number) => Math.round(number * 10) / 10;
+
+/** @param {Exposure} exposure */
+function exposureText({ seconds, aperture, iso, focal_length: length }) {
+  const time = seconds && (seconds < 0.3 ? `1/${Math.round(1 / seconds)} s` : `${tenths(seconds)} s`);
+  return joined(time, aperture && `f/${tenths(aperture)}`, iso && `ISO ${iso}`, length && `${tenths(length)} mm`);
+}
+
+/**
+ * @param {string} iconName
+ * @param {string} title
+ * @param {unknown[]} lines those that are empty are left out
+ * @param {Child} [action]
+ */
+function fact(iconName, title, lines, action) {
+  const small = lines.filter(Boolean).map((line) => h("p", { class: "muted" }, String(line)));
+  return h("li", { "data-fact": iconName }, icon(iconName), h("div", { class: "grows" }, h("p", null, h("bdi", null, title)), small), action);
+}
+
+/**
+ * @param {import("./holders.js").Holders} known
+ * @param {import("./image.js").Me} me
+ */
+function safety({ local, copies, holders }, me) {
+  const others = holders.map((holder) => machineName(holder, me) + (holder.online ? "" : ` (seen ${ago(holder.confirmed)})`));
+  const where = listed(local ? ["This machine", ...others] : others);
+  if (copies > 1) return fact("safe", `Safe on ${count(copies, "machine")}`, [where, !local && "The original is not on this machine"]);
+  if (local) return fact("unsafe", "Only on this machine", ["No other machine has a copy yet"]);
+  return fact("unsafe", copies ? `Only on ${where}` : "No machine is known to have it", ["The original is not on this machine"]);
+}
+
+/** @param {import("./talk.js").Subject} subject */
+export async function rename(subject) {
+  const { name } = subject.image();
+  for (let value = /** @type {string | null} */ (name); ; ) {
+    value = await ask({ title: "Rename", label: "Name", value });
+    if (!value || value === name || (await write(subject, "rename-image", { new_name: value }, "Renamed"))) return;
+  }
+}
+
+/**
+ * @param {import("./talk.js").Subject} subject
+ * @param {AbortSignal} signal
+ * @returns {import("./talk.js").Section}
+ */
+export function factSection(subject, signal) {
+  const { api, me } = subject;
+  const list = h("ul", { class: "viewer-facts" });
+  const redraw = redrawer(list);
+  /** @type {Camera | null} */
+  let camera = null;
+  /** @type {import("./holders.js").Holders | null} */
+  let holders = null;
+  /** @type {import("./image.js").Details} */
+  let details;
+
+  function rows() {
+    const { image, is_date_mended: isMended } = details;
+    const { width, height } = tileOf(image);
+    const pixels = width && height && `${width} × ${height}`;
+    const file = joined(pixels, image.size && bytes(image.size), image.media?.split("/")[1]?.toUpperCase());
+    const exposure = camera && exposureText(camera.exposure);
+    const renameButton = button({ label: "Rename", icon: "pencil", kind: "plain", iconOnly: true, onClick: () => rename(subject) });
+    const turned = image.turn && `Shown turned by ${image.turn}°; the file is as it was added`;
+    return [
+      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), isMended && "set by a member")]),
+      camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? "Camera", [camera.lens, exposure]),
+      fact("photo", image.name, [file, turned, image.damaged && "The file is damaged"], isMember(me, "contributor") && renameButton),
+      image.author && fact("invite", `Added by ${image.author}`, [image.added && ago(image.added), image.restored_by && `Restored by ${image.restored_by}`]),
+      holders && safety(holders, me),
+    ];
+  }
+
+  const draw = () => redraw([details, camera, holders?.local, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
+
+  async function loadMore() {
+    const { image } = details;
+    // The camera is read from the original, and does not change.
+    const info = camera ?? (image.local ? api.run("info", {}, [image], { signal }) : null);
+    [camera, holders] = await Promise.all([info, loadHolders(api, image, signal)]);
+    draw();
+  }
+
+  const checksum = h("details", { class: "viewer-checksum muted" }, h("summary", null, "Checksum (BLAKE3)"), subject.image().hash);
+  return {
+    element: h("section", null, list, checksum),
+    show(newDetails) {
+      details = newDetails;
+      draw();
+      // After a failure these two rows stay as they are, until the next news.
+      if (!me.guest) loadMore().catch(() => {});
+    },
+  };
+}

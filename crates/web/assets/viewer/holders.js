@@ -1,0 +1,36 @@
+// On which machines an image is.
+
+/** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
+/** @typedef {{local: boolean, copies: number, holders: Holder[]}} Holders `holders` are the other machines, those online first */
+
+/**
+ * @param {import("./image.js").Api} api
+ * @param {{hash: string, name: string}} image
+ * @param {AbortSignal} signal
+ * @returns {Promise<Holders>}
+ */
+export async function loadHolders(api, image, signal) {
+  const { images } = await api.run("holders", {}, [image], { signal });
+  return images.find((/** @type {{hash: string}} */ { hash }) => hash === image.hash) ?? images[0];
+}
+
+/**
+ * `alice's laptop`
+ * @param {Holder} holder
+ * @param {import("./image.js").Me} me
+ */
+export const machineName = ({ user, label }, me) => `${user === me.user ? "your" : `${user}'s`} ${label ?? "machine"}`;
+
+/**
+ * Says from whom a file will come that is not on this machine.
+ * @param {import("./image.js").Api} api
+ * @param {import("./image.js").Me} me
+ * @param {{hash: string, name: string}} image
+ * @param {AbortSignal} signal
+ */
+export async function originText(api, me, image, signal) {
+  const known = me.guest ? null : await loadHolders(api, image, signal).catch(() => null);
+  const holder = known?.holders[0];
+  if (!holder) return "It will come when a member who has it is online.";
+  return holder.online ? `It is coming from ${machineName(holder, me)}.` : `It will come from ${machineName(holder, me)} when that is online.`;
+}

@@ -1,0 +1,37 @@
+// What the user can do with the image in sight.
+
+import { showError } from "../core/feedback.js";
+import { actionsFor } from "../timeline/actions.js";
+import { rename } from "./facts.js";
+import { isMember } from "./image.js";
+
+/** @typedef {{id: string, label: string, icon: string, onClick: () => unknown}} Action */
+
+/**
+ * @param {import("./image.js").Me} me
+ * @param {import("./image.js").Tile} tile
+ */
+export const mayEdit = (me, { kind }) => isMember(me, "contributor") && (kind === "photo" || kind === "clip");
+
+/**
+ * The timeline's actions, and those that only make sense for one image.
+ * @param {import("./talk.js").Subject} subject
+ * @param {import("./image.js").Tile} tile
+ * @param {import("./image.js").Details | null} details
+ * @returns {Action[]}
+ */
+export function imageActions(subject, tile, details) {
+  const { api, me } = subject;
+  const image = { ...tile, ...subject.image(), ...(details && { author: details.image.author, restored_by: details.image.restored_by }) };
+  // The editor does all that the filter does.
+  const shared = actionsFor({ api, me, images: [image] }).filter(({ id }) => id !== "filter");
+  if (me.guest) return shared;
+  const stage = () => import("../stage/open.js").then(({ putOnStage }) => putOnStage({ api, me, image })).catch(showError);
+  const mayStage = tile.kind !== "other" && isMember(me, tile.kind === "film" ? "contributor" : "viewer");
+  const own = [
+    mayStage && { id: "stage", label: "On the stage", icon: "stage", onClick: stage },
+    isMember(me, "contributor") && { id: "rename", label: "Rename", icon: "pencil", onClick: () => rename(subject) },
+  ].filter((action) => typeof action === "object");
+  const isDownload = (/** @type {Action} */ { id }) => id.startsWith("download");
+  return [...shared.filter(isDownload), ...own, ...shared.filter((action) => !isDownload(action))];
+}

@@ -1,0 +1,83 @@
+// The details of the image in sight: beside it, or below it on a phone.
+
+import { button, fill, h } from "../core/dom.js";
+import { avatar } from "../core/people.js";
+import { count } from "../core/text.js";
+import { factSection } from "./facts.js";
+import { stackSection } from "./stack.js";
+import { starRow } from "./stars.js";
+import { captionSection, commentSection, redrawer, tagSection } from "./talk.js";
+
+/** Pixels that the head of the sheet must be dragged down to close it. */
+const CLOSE_DISTANCE = 40;
+
+/** @returns {import("./talk.js").Section} */
+function ratingSection() {
+  const element = h("section", { hidden: true });
+  const redraw = redrawer(element);
+  return {
+    element,
+    show({ image: { rating }, ratings = [] }) {
+      element.hidden = !ratings.length;
+      const line = (/** @type {{user: string, stars: number}} */ { user, stars }) =>
+        h("li", null, avatar(user), h("bdi", { class: "grows" }, user), starRow(stars));
+      redraw(ratings, () => [
+        h("h3", null, "Stars", h("span", null, `${rating?.mean?.toFixed(1)} from ${count(ratings.length, "member")}`)),
+        h("ul", { class: "viewer-ratings" }, ratings.map(line)),
+      ]);
+    },
+  };
+}
+
+export class Panel {
+  #body = h("div", { class: "viewer-panel-body" });
+  #onOpen;
+  /** @type {import("./talk.js").Section[]} */
+  #sections = [];
+  /** @type {HTMLElement | null} */
+  #commentField = null;
+  #visit = new AbortController();
+
+  /** @param {{onClose: () => unknown, onOpen: (entry: import("./image.js").Entry) => unknown}} listeners */
+  constructor({ onClose, onOpen }) {
+    this.#onOpen = onOpen;
+    const close = button({ label: "Close the details", icon: "close", kind: "plain", iconOnly: true, onClick: onClose });
+    const head = h("div", { class: "viewer-panel-head" }, h("h2", null, "Details"), close);
+    let startY = 0;
+    head.addEventListener("pointerdown", ({ clientY }) => (startY = clientY));
+    head.addEventListener("pointerup", ({ clientY, pointerType }) => pointerType === "touch" && clientY - startY > CLOSE_DISTANCE && onClose());
+    this.element = h("aside", { class: "viewer-panel", "aria-label": "Details", hidden: true }, head, this.#body);
+  }
+
+  get isOpen() {
+    return !this.element.hidden;
+  }
+
+  /**
+   * Begins the details of another image, or with null ends them. A caption that was typed is saved.
+   * @param {import("./talk.js").Subject | null} subject
+   */
+  turnTo(subject) {
+    this.#visit.abort();
+    this.#visit = new AbortController();
+    this.#sections = [];
+    if (subject) {
+      const [caption, comments] = [captionSection(subject), commentSection(subject)];
+      const { signal } = this.#visit;
+      signal.addEventListener("abort", caption.save);
+      this.#commentField = comments.field;
+      this.#sections = [caption, tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
+    }
+    fill(this.#body, this.#sections.map((section) => section.element));
+    this.#body.scrollTop = 0;
+  }
+
+  /** @param {import("./image.js").Details} details */
+  show(details) {
+    for (const section of this.#sections) section.show(details);
+  }
+
+  focusComment() {
+    this.#commentField?.focus();
+  }
+}

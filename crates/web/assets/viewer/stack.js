@@ -1,0 +1,87 @@
+// The other files of an image's stack, and for a version how it was made.
+
+import { button, h, icon } from "../core/dom.js";
+import { progress, showError, toast } from "../core/feedback.js";
+import { bytes, sentence } from "../core/text.js";
+import { redrawer } from "./talk.js";
+
+/** @typedef {import("./image.js").Entry} Entry */
+
+const PART_NAMES = { top: "The photo", raw: "RAW", film: "Film of the Live Photo", version: "Version" };
+
+/** @param {Entry} version */
+const isVerifiable = (version) => !version.recipe?.startsWith("algorithm:");
+
+/**
+ * Whether this machine has found that the recipe gives the version.
+ * @param {Entry} version
+ */
+export function verifiedMark(version) {
+  if (!isVerifiable(version)) return h("span", { class: "viewer-mark muted" }, "Not verifiable");
+  if (version.verified) return h("span", { class: "viewer-mark good" }, icon("check"), "Verified");
+  if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), "Not what its recipe gives");
+  return h("span", { class: "viewer-mark muted" }, "Not verified yet");
+}
+
+/** @param {import("./talk.js").Subject} subject */
+async function verify({ api, image, reload }) {
+  const stop = new AbortController();
+  const bar = progress("Making the version again", () => stop.abort());
+  try {
+    const { why } = await api.run("verify", {}, [image()], { onProgress: ({ done, total }) => bar.set(done, total), signal: stop.signal });
+    if (why) toast(sentence(why));
+  } catch (error) {
+    showError(error);
+  }
+  bar.end();
+  await reload();
+}
+
+/**
+ * @param {import("./talk.js").Subject} subject
+ * @param {(entry: Entry) => unknown} onOpen
+ * @returns {import("./talk.js").Section}
+ */
+export function stackSection(subject, onOpen) {
+  const { api, me } = subject;
+  const element = h("section", { hidden: true });
+  const redraw = redrawer(element);
+
+  /** @type {(entry: Entry, what: string) => HTMLElement} */
+  function link(entry, what) {
+    const error = (/** @type {{target: Element}} */ { target }) => target.remove();
+    const picture = h("span", { class: "cover" }, icon("file"), h("img", { loading: "lazy", src: api.picture("small", entry), alt: "", on: { error } }));
+    const words = [h("bdi", null, entry.name), h("small", { class: "muted" }, what), entry.recipe && verifiedMark(entry)];
+    return h("button", { type: "button", class: "choice", on: { click: () => onOpen(entry) } }, picture, h("span", { class: "grows" }, words));
+  }
+
+  /** @param {Entry} version */
+  function making(version) {
+    const steps = version.recipe?.split("+").map((step) => h("li", { class: "chip" }, step));
+    const why = isVerifiable(version) ? version.verified && "The same pixels come out again." : "A program at a job service made it.";
+    const mayVerify = !me.guest && isVerifiable(version) && typeof version.verified !== "boolean";
+    return [
+      h("h3", null, "Recipe"),
+      h("ol", { class: "row" }, steps),
+      h("p", { class: "row" }, verifiedMark(version), why && h("small", { class: "muted" }, why)),
+      mayVerify && button({ label: "Verify now", onClick: () => verify(subject) }),
+    ];
+  }
+
+  return {
+    element,
+    show({ image, source, versions = [], others = [] }) {
+      const describe = (/** @type {Entry} */ other) => `${PART_NAMES[other.stack?.part ?? "version"]} · ${bytes(other.size ?? 0)}`;
+      const hasStack = Boolean(source || versions.length || others.length);
+      element.hidden = !hasStack && !image.recipe;
+      redraw([image.recipe, image.verified, source, versions, others], () => [
+        image.recipe && making(image),
+        image.recipe && source === null && h("p", { class: "muted" }, "Its original is not in the album any more."),
+        hasStack && h("h3", null, "In this stack"),
+        source && link(source, "The original"),
+        versions.map((version) => link(version, version.recipe ?? "")),
+        others.map((other) => link(other, other.recipe ?? describe(other))),
+      ]);
+    },
+  };
+}

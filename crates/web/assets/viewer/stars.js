@@ -1,0 +1,34 @@
+// Five stars to click on.
+
+import { h, icon } from "../core/dom.js";
+import { count } from "../core/text.js";
+
+/** @param {(stars: number | null) => unknown} onRate gets null for a click on the rating that is given already */
+export function starButtons(onRate) {
+  /** @type {number | null} */
+  let given = null;
+  const buttons = [1, 2, 3, 4, 5].map((stars) => {
+    const click = () => onRate(stars === given ? null : stars);
+    return h("button", { type: "button", "aria-label": count(stars, "star"), on: { click } }, icon("star"));
+  });
+  return {
+    element: h("div", { class: "viewer-stars", role: "group", "aria-label": "Your stars" }, buttons),
+    /** @param {number | null} stars */
+    show(stars) {
+      given = stars;
+      buttons.forEach((star, index) => {
+        star.classList.toggle("filled", index < (stars ?? 0));
+        star.setAttribute("aria-pressed", String(index + 1 === stars));
+      });
+    },
+  };
+}
+
+/**
+ * Somebody's rating, to look at.
+ * @param {number} stars
+ */
+export function starRow(stars) {
+  const icons = [1, 2, 3, 4, 5].map((n) => h("span", { class: n <= stars ? "filled" : null }, icon("star")));
+  return h("span", { class: "viewer-stars small", role: "img", "aria-label": count(stars, "star") }, icons);
+}

@@ -1,0 +1,194 @@
+// An image's caption, tags and comments, to read and to write. News change what is shown, never a field that is being typed in.
+
+import { button, fill, h, icon } from "../core/dom.js";
+import { change } from "../core/feedback.js";
+import { avatar } from "../core/people.js";
+import { ago, clean } from "../core/text.js";
+import { isMember } from "./image.js";
+
+/**
+ * @typedef {object} Subject the image that the details are about
+ * @property {import("./image.js").Api} api
+ * @property {import("./image.js").Me} me
+ * @property {() => import("../core/types.js").ImageId} image
+ * @property {() => Promise<unknown>} reload
+ */
+/** @typedef {{element: HTMLElement, show(details: import("./image.js").Details): void}} Section */
+
+/**
+ * Comments that were begun and not sent, by album and image.
+ * @type {Map<string, string>}
+ */
+const drafts = new Map();
+
+/**
+ * Runs a command on the image, and offers to undo it. Resolves to whether it worked.
+ * @param {Subject} subject
+ * @param {string} command
+ * @param {object} fields
+ * @param {string} doneText
+ */
+export async function write({ api, image, reload }, command, fields, doneText) {
+  const answer = await change(api, api.run(command, fields, [image()]), doneText);
+  if (answer) await reload();
+  return Boolean(answer);
+}
+
+/**
+ * Replaces an element's children only if their data has changed, so that the focus and a selection in them last.
+ * @param {HTMLElement} element
+ * @returns {(data: unknown, children: () => import("../core/dom.js").Child) => void}
+ */
+export function redrawer(element) {
+  let drawn = "";
+  return (data, children) => {
+    if (drawn === JSON.stringify(data)) return;
+    drawn = JSON.stringify(data);
+    fill(element, children());
+  };
+}
+
+/**
+ * A field that grows with its text. Enter sends it, and Shift+Enter begins a new line.
+ * @param {string} label
+ * @param {string} placeholder
+ * @param {() => unknown} onEnter
+ */
+function textField(label, placeholder, onEnter) {
+  const keydown = (/** @type {KeyboardEvent} */ event) => {
+    if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
+    event.preventDefault();
+    onEnter();
+  };
+  return h("textarea", { rows: 1, dir: "auto", "aria-label": label, placeholder, enterkeyhint: "send", on: { keydown } });
+}
+
+/**
+ * @param {Subject} subject
+ * @returns {Section & {save(): unknown}}
+ */
+export function captionSection(subject) {
+  /** The caption that the field was last given or has sent. If the field differs, the user has typed. */
+  let base = "";
+  const field = textField("Caption", "Add a caption", save);
+  const text = h("p", { class: "viewer-text", dir: "auto" });
+
+  async function save() {
+    const [before, typed] = [base, field.value.trim()];
+    if (typed === before) return;
+    base = typed;
+    const fields = typed ? { words: [typed] } : { clear: true };
+    if (!(await write(subject, "caption", fields, typed ? "Caption saved" : "Caption removed"))) base = before;
+  }
+
+  field.addEventListener("change", save);
+  field.hidden = true;
+  return {
+    element: h("div", { class: "viewer-caption-field" }, field, text),
+    save,
+    show({ image }) {
+      field.hidden = !isMember(subject.me, "contributor");
+      text.hidden = !field.hidden || !image.caption;
+      const caption = clean(image.caption ?? "");
+      text.textContent = caption;
+      if (field.value.trim() === base && caption !== base) field.value = base = caption;
+    },
+  };
+}
+
+/**
+ * @param {Subject} subject
+ * @returns {Section}
+ */
+export function tagSection(subject) {
+  const known = h("datalist", { id: "viewer-known-tags" });
+  const field = h("input", { "aria-label": "Add a tag", placeholder: "Add a tag", list: known.id, autocapitalize: "none", dir: "auto" });
+  const list = h("ul", { "aria-label": "Tags" });
+  const redraw = redrawer(list);
+
+  async function offerKnown() {
+    /** @type {{tags: {tag: string}[]}} */
+    const { tags } = await subject.api.run("tags").catch(() => ({ tags: [] }));
+    fill(known, tags.map(({ tag }) => h("option", { value: tag })));
+  }
+
+  /** @param {Event} event */
+  async function submit(event) {
+    event.preventDefault();
+    const word = field.value.trim();
+    field.value = "";
+    if (word && !(await write(subject, "tag", { word }, `Tagged “${word}”`))) field.value ||= word;
+  }
+
+  /** @param {string} word */
+  function removeButton(word) {
+    const click = () => write(subject, "untag", { word }, `Removed the tag “${word}”`);
+    return h("button", { type: "button", "aria-label": `Remove the tag ${word}`, on: { click } }, icon("close"));
+  }
+
+  field.addEventListener("focus", offerKnown, { once: true });
+  const form = h("form", { hidden: true, on: { submit } }, field, known);
+  return {
+    element: h("div", { class: "viewer-tags" }, list, form),
+    show({ image: { tags = [] } }) {
+      const mayWrite = isMember(subject.me, "contributor");
+      form.hidden = !mayWrite;
+      redraw([tags, mayWrite], () => tags.map((tag) => h("li", { class: "chip" }, h("bdi", null, tag), mayWrite && removeButton(tag))));
+    },
+  };
+}
+
+/**
+ * @param {Subject} subject
+ * @returns {Section & {field: HTMLElement}}
+ */
+export function commentSection(subject) {
+  const { api, me } = subject;
+  const key = `${api.id}/${subject.image().hash}`;
+  const field = textField("Write a comment", "Write a comment", send);
+  const list = h("ol", { class: "viewer-comments" });
+  const redraw = redrawer(list);
+
+  /** @param {string} text */
+  function setDraft(text) {
+    field.value = text;
+    drafts.set(key, text);
+  }
+
+  async function send() {
+    const text = field.value.trim();
+    if (!text) return;
+    setDraft("");
+    if (await write(subject, "comment", { words: [text] }, "Comment added")) field.scrollIntoView({ block: "nearest" });
+    else setDraft(`${text} ${field.value}`.trim());
+  }
+
+  /** @type {(comment: import("./image.js").Comment, index: number) => HTMLElement} */
+  function item({ user, at, text }, index) {
+    const onClick = () => write(subject, "comments", { remove: index + 1 }, "Comment removed");
+    const mayRemove = isMember(me, user === me.user ? "viewer" : "curator");
+    const head = h("p", null, h("strong", null, h("bdi", null, user)), " ", h("small", { class: "muted" }, ago(at)));
+    return h(
+      "li",
+      null,
+      avatar(user),
+      h("div", { class: "grows" }, head, h("p", { class: "viewer-text", dir: "auto" }, text)),
+      mayRemove && button({ label: `Remove the comment of ${user}`, icon: "trash", kind: "plain", iconOnly: true, onClick }),
+    );
+  }
+
+  field.value = drafts.get(key) ?? "";
+  field.addEventListener("input", () => drafts.set(key, field.value));
+  const sendButton = button({ label: "Send", icon: "send", kind: "primary", iconOnly: true, onClick: send });
+  const form = h("div", { class: "viewer-reply", hidden: !isMember(me, "viewer") }, field, sendButton);
+  const element = h("section", { hidden: form.hidden }, h("h3", null, "Comments"), list, form);
+  return {
+    element,
+    field,
+    show({ image: { comments = [] } }) {
+      form.hidden = !isMember(me, "viewer");
+      element.hidden = form.hidden && !comments.length;
+      redraw([comments, me.role], () => comments.map(item));
+    },
+  };
+}

@@ -1,0 +1,122 @@
+// The viewer's details: facts, the stack, and what members say about a photo.
+import { MARKUP, checkAccessible, expect, shot, swipe, test } from "./harness/index.js";
+import { photoAt, viewerOf } from "./harness/viewer.js";
+
+test("the details tell of camera, copies, stars and versions", async ({ page, open, alice, sample, isMobile }) => {
+  const hashes = await sample.hashes();
+  const { viewer, slide, details, control, shows } = viewerOf(page);
+  await open(alice, photoAt(sample, hashes["lake.jpg"]));
+  await shows(hashes["lake.jpg"]);
+  await expect(details).toBeHidden();
+  await control("Details").click();
+  const facts = ["Sun, 14 July 2024", "Fujifilm X-T4", "XF23mmF2", "1/250 s · f/5.6 · ISO 160 · 23 mm", /\d+ × \d+ · [\d.]+ .B · JPEG/];
+  const people = ["Added by alice", "Safe on 3 machines", "bob's laptop", "4.5 from 2 members", "I want this one on my wall"];
+  for (const text of [...facts, ...people]) await expect(details).toContainText(text);
+  await expect(details.getByRole("listitem").filter({ hasText: /^bob$/ }).getByRole("img", { name: "4 stars" })).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "viewer-details");
+
+  await details.getByRole("button", { name: /lake-sepia\.jpg/ }).click();
+  await shows(hashes["lake-sepia.jpg"]);
+  await expect(details.getByRole("heading", { name: "Recipe" })).toBeVisible();
+  // The node also verifies by itself, when it has time.
+  await control("Verify now").evaluateAll((buttons) => buttons[0]?.click());
+  await expect(details.getByText("Verified", { exact: true })).toBeVisible();
+  await expect(slide.getByRole("img", { name: "Before" })).toHaveAttribute("src", new RegExp(hashes["lake.jpg"]));
+  await checkAccessible(page);
+  await shot(page, "viewer-version");
+  const slider = slide.getByRole("slider", { name: "Before and after" });
+  const { x, y, width, height } = await slider.boundingBox();
+  if (isMobile) await swipe(page, [x + width / 2, y + height / 2, x, y + height / 2]);
+  else await slider.press("Home");
+  await expect(slider).toHaveValue("0");
+  await control("Compare").click();
+  await expect(slider).toHaveCount(0);
+
+  await page.evaluate((hash) => (location.hash = hash), photoAt(sample, hashes[`${MARKUP}.jpg`]));
+  await expect(details.getByRole("textbox", { name: "Caption" })).toHaveValue(MARKUP);
+  await expect(details.getByText(MARKUP, { exact: true }).last()).toBeVisible();
+  await expect(viewer.locator(".viewer-title")).toContainText(`${MARKUP}.jpg`);
+  await expect(page.locator("img[src=x]")).toHaveCount(0);
+});
+
+test("members talk about a photo, live, and nothing typed is lost", async ({ page, open, alice, bob, newAlbum, consoleErrors }) => {
+  const album = await newAlbum({ photos: 2, members: { bob: "contributor" } });
+  const { "photo-2.jpg": first, "photo-1.jpg": second } = await album.hashes();
+  const { viewer, details, control, shows } = viewerOf(page);
+  const atBob = (name = "photo-2.jpg") => bob.attempt("--album", album.id, "info", name).then(({ reply }) => reply.image);
+  const [caption, comment] = ["Caption", "Write a comment"].map((name) => details.getByRole("textbox", { name }));
+  await open(alice, photoAt(album, first));
+  await shows(first);
+
+  await page.keyboard.press("4");
+  await page.keyboard.press("c");
+  await page.keyboard.type("Is this 3");
+  await album.run(bob, "comment", "photo-2.jpg", "What a sky");
+  await album.run(bob, "caption", "photo-2.jpg", "From bob");
+  await expect(details).toContainText("What a sky");
+  await expect(caption).toHaveValue("From bob");
+  await page.keyboard.type(" years ago?");
+
+  await page.keyboard.press("Escape");
+  await page.keyboard.press("ArrowRight");
+  await shows(second);
+  await expect(comment).toHaveValue("");
+  await page.keyboard.press("ArrowLeft");
+  await expect(comment).toHaveValue("Is this 3 years ago?");
+  await comment.press("Enter");
+  await expect(details.getByRole("listitem").filter({ hasText: "Is this 3 years ago?" })).toBeVisible();
+
+  await caption.fill("Our <b>hill</b>");
+  await album.run(bob, "caption", "photo-2.jpg", "From bob again");
+  await album.run(bob, "tag", "sky", "photo-2.jpg");
+  await expect(control("Remove the tag sky")).toBeVisible();
+  await expect(caption).toHaveValue("Our <b>hill</b>");
+  await details.getByLabel("Add a tag").fill("hills");
+  await page.keyboard.press("Enter");
+  await expect(control("Remove the tag hills")).toBeVisible();
+  await control("Remove the tag sky").press("Enter");
+  await control("Remove the comment of bob").press("Enter");
+  await expect.poll(atBob).toMatchObject({
+    caption: "Our <b>hill</b>",
+    tags: ["hills"],
+    comments: [{ user: "alice", text: "Is this 3 years ago?" }],
+    rating: { mean: 4 },
+  });
+
+  consoleErrors.allow(/status of 4\d\d .*api\/command/);
+  await comment.fill("long ".repeat(500));
+  await comment.press("Enter");
+  await expect(viewer.getByText("The comment is too long")).toBeVisible();
+  await expect(comment).toHaveValue("long ".repeat(500).trim());
+
+  await control("Rename").press("Enter");
+  await page.keyboard.type("hill");
+  await page.keyboard.press("Enter");
+  await expect(viewer.locator(".viewer-title")).toContainText("hill.jpg");
+  await expect.poll(() => atBob("hill.jpg")).toMatchObject({ hash: first });
+});
+
+test("a viewer and a guest are offered only what they may do @desktop", async ({ page, open, alice, carol, sample }) => {
+  const { "lake.jpg": lake } = await sample.hashes();
+  const { details, control, shows } = viewerOf(page);
+  await open(carol, photoAt(sample, lake));
+  await control("Details").click();
+  await expect(details).toContainText("The last evening");
+  await expect(details.getByRole("textbox")).toHaveAccessibleName("Write a comment");
+  for (const name of ["Edit", "Rename", "Remove the tag holiday"]) await expect(control(name)).toHaveCount(0);
+  await control("More").click();
+  await expect(page.getByRole("menuitem")).toHaveText(["Download", "Download all its files", "On the stage", "Copy to another album"]);
+
+  const { id, url } = await sample.run(alice, "guest-link");
+  await page.goto(url);
+  await page.locator(`img[src*="small/${lake}"]`).last().click({ force: true });
+  await shows(lake);
+  await control("Details").click();
+  await expect(details).toContainText("The last evening");
+  await expect(details).not.toContainText(/alice|carol|machine/);
+  await expect(details.getByRole("textbox")).toHaveCount(0);
+  for (const name of ["Edit", "Rename", "5 stars", "More"]) await expect(control(name)).toHaveCount(0);
+  await page.goto("about:blank");
+  await alice.run("guest-links", "--end", id);
+});
