@@ -44,10 +44,11 @@ async function goToStart(signal) {
   // Most likely the timeline comes next, so it loads meanwhile.
   loadView("timeline").catch(() => {});
   /** @type {import("./core/types.js").Home} */
-  const { albums, start_album } = await home.get("api/home", {}, signal);
+  const { albums, invited, start_album, user } = await home.get("api/home", {}, signal);
   const ids = albums.filter((album) => !album.deleted).map((album) => album.id);
-  const id = [start_album, recall("album"), ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));
-  go(id ? `#/album/${id}` : albums.length ? "#/albums" : "#/welcome", { replace: true });
+  const id = [start_album, user && recall("album"), user && ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));
+  const hasAlbums = user && albums.length + invited.length > 0;
+  go(id ? `#/album/${id}` : hasAlbums ? "#/albums" : "#/welcome", { replace: true });
 }
 
 /** @param {string} folder */

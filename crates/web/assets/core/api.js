@@ -8,14 +8,16 @@
  * `offline` (nobody answers), `ended` (this browser is not let in any more).
  */
 export class ApiError extends Error {
-  /** @param {{code: string, message: string, hint?: string, status?: number}} failure */
-  constructor({ code, message, hint = "", status = 0 }) {
+  /** @param {{code: string, message: string, hint?: string, status?: number, reply?: any}} failure */
+  constructor({ code, message, hint = "", status = 0, reply = {} }) {
     super(message);
     // Views tell a stopped request as they would with `fetch`.
     this.name = code === "stopped" ? "AbortError" : "ApiError";
     this.code = code;
     this.hint = hint;
     this.status = status;
+    /** The whole answer, which may say what was done before the failure. */
+    this.reply = reply;
   }
 }
 
@@ -44,7 +46,7 @@ const send = (url, options) => fetch(url, options).catch(() => Promise.reject(no
 
 /** @type {(reply: any, status: number) => any} */
 function unlessFailure(reply, status) {
-  if (reply?.error) throw new ApiError({ ...reply.error, status });
+  if (reply?.error) throw new ApiError({ ...reply.error, status, reply });
   return reply;
 }
 

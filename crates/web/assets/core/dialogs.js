@@ -5,6 +5,7 @@ import { button, h, icon } from "./dom.js";
 import { showError } from "./feedback.js";
 import { isAtLeast } from "./rights.js";
 import { count } from "./text.js";
+import { thumbnail } from "./thumbnail.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {import("./dom.js").ButtonOptions} ButtonOptions */
@@ -133,15 +134,6 @@ export function menu(anchor, items) {
 }
 
 /**
- * An album's cover, or a placeholder if it has none or the picture is not here.
- * @param {import("./types.js").Album} album
- */
-export function albumCover({ id, cover }) {
-  const on = { error: (/** @type {{target: Element}} */ { target }) => target.remove() };
-  return h("span", { class: "cover" }, icon("photo"), cover && h("img", { loading: "lazy", src: albumApi(id).picture("small", cover), alt: "", on }));
-}
-
-/**
  * Lets the user choose an album that they may add to. Resolves to null if they cancel.
  * @param {string | null} [exceptId]
  * @param {string} [title]
@@ -159,7 +151,7 @@ export async function chooseAlbum(exceptId, title = "Choose an album") {
       element.close();
     };
     const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, count(album.count, "photo")));
-    return h("button", { type: "button", class: "choice", on: { click } }, albumCover(album), words);
+    return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
   });
   const none = h("p", null, "There is no other album that you may add to. Make one under Albums.");
   const element = dialog({ title, body: choices.length ? h("div", null, choices) : none });

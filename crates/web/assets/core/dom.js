@@ -55,6 +55,39 @@ export function h(tag, props, ...children) {
  */
 export const fill = (element, ...children) => element.replaceChildren(...nodesOf(children));
 
+/** @type {WeakMap<Element, string>} */
+const shownItems = new WeakMap();
+
+/**
+ * Gives an element one child for each item. The children of items that have not changed stay, with their focus and pictures.
+ * @template Item
+ * @param {Element} list
+ * @param {Item[]} items
+ * @param {(item: Item) => Element} render
+ */
+export function fillList(list, items, render) {
+  const before = [...list.children];
+  const focusedAt = before.findIndex((child) => child.contains(document.activeElement));
+  const unused = new Map(before.map((child) => [shownItems.get(child), child]));
+  const children = items.map((item) => {
+    const key = JSON.stringify(item);
+    const child = unused.get(key) ?? render(item);
+    unused.delete(key);
+    shownItems.set(child, key);
+    return child;
+  });
+  const wanted = new Set(children);
+  for (const child of before) if (!wanted.has(child)) child.remove();
+  let next = list.firstElementChild;
+  for (const child of children) {
+    if (child === next) next = next.nextElementSibling;
+    else list.insertBefore(child, next);
+  }
+  if (focusedAt < 0 || list.contains(document.activeElement)) return;
+  const control = (children[focusedAt] ?? children.at(-1))?.querySelector("a, button, input, select");
+  if (control instanceof HTMLElement) control.focus({ preventScroll: true });
+}
+
 /**
  * An icon in the colour of the text. Screen readers skip it.
  * @param {string} name A key of `ICONS`.

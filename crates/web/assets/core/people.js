@@ -15,3 +15,10 @@ export function avatar(name, { online = false } = {}) {
   element.style.setProperty("--hue", String(letters.reduce((sum, letter) => (sum * 47 + (letter.codePointAt(0) ?? 0) * 13) % 360, 0)));
   return element;
 }
+
+/**
+ * A machine as people name it: `alice’s laptop`.
+ * @param {string} user
+ * @param {string | null} label
+ */
+export const machineName = (user, label) => `${user}’s ${label ?? "machine"}`;

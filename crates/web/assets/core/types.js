@@ -38,6 +38,9 @@
  * @property {boolean} [may_download]
  */
 
+/** @typedef {{label: string | null, online: boolean, here: boolean}} Machine `here`: it is the one that serves this page. */
+/** @typedef {{name: string, role: string, online: boolean, machines: Machine[]}} Member */
+
 /**
  * @typedef {object} Album
  * @property {string} id
@@ -46,7 +49,10 @@
  * @property {{hash: string, turn: number} | null} cover
  * @property {number} count
  * @property {string} role
- * @property {{name: string, online: boolean}[]} members
+ * @property {string} owner
+ * @property {string | null} first Day of its oldest photo.
+ * @property {string | null} last
+ * @property {Member[]} members
  * @property {boolean} deleted
  */
 
@@ -55,7 +61,9 @@
  * @typedef {object} Home
  * @property {string} word
  * @property {number} largest
- * @property {string | null} user
+ * @property {string | null} user Who is logged in.
+ * @property {string | null} account Whose home this is, also while they are logged out.
+ * @property {{id: string, name: string, owner: string}[]} invited Albums that the user was let into and has not opened here.
  * @property {string | null} start_album
  * @property {Album[]} albums
  */
@@ -66,7 +74,7 @@
 /** @typedef {import("./api.js").Api} Api */
 
 /**
- * What a view's `show` is given. Outside an album `api` is `home`, and `me` has only `user`, `word` and `largest`.
+ * What a view's `show` is given. Outside an album `api` is `home`, and `me` is the answer of `api/home`.
  * @typedef {object} ViewContext
  * @property {Api} api
  * @property {Me} me

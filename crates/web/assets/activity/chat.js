@@ -1,0 +1,83 @@
+// The album's chat.
+
+import { button, emptyState, fill, fillList, h } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { isAbout, keepCurrent } from "../core/news.js";
+import { avatar } from "../core/people.js";
+import { isAtLeast } from "../core/rights.js";
+import { sentence } from "../core/text.js";
+
+/** @typedef {{user: string, at: string, text: string}} Line */
+
+const LINES_AT_ONCE = 100;
+/** A line that follows one of the same person within this time has no heading of its own. */
+const PAUSE_MS = 10 * 60_000;
+
+/** @param {string} at */
+function timeOf(at) {
+  const date = new Date(at);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return date.toLocaleString("en-GB", { dateStyle: isToday ? undefined : "medium", timeStyle: "short" });
+}
+
+/** @param {Line & {isMine: boolean, isFirst: boolean}} line */
+const bubble = ({ user, at, text, isMine, isFirst }) =>
+  h(
+    "li",
+    { class: `line${isMine ? " mine" : ""}${isFirst ? " first" : ""}` },
+    isFirst && !isMine && avatar(user),
+    isFirst && h("small", { class: "muted" }, h("bdi", null, isMine ? "You" : user), " · ", h("time", { datetime: at }, timeOf(at))),
+    h("p", { dir: "auto" }, text),
+  );
+
+/** @param {import("../core/types.js").ViewContext} context */
+export async function chat(context) {
+  const { api, me, signal } = context;
+  let limit = LINES_AT_ONCE;
+  const list = h("ol");
+  const none = emptyState({ icon: "comment", title: "Nobody has said anything yet", text: "Those who are away read it when they are back." });
+  const showEarlier = () => {
+    limit += LINES_AT_ONCE;
+    load().catch(showError);
+  };
+  const earlier = button({ label: "Earlier messages", onClick: showEarlier });
+  const log = h("div", { class: "scrolls lines", role: "log", "aria-label": "Messages", tabindex: 0 }, h("div", null, earlier, none, list));
+
+  async function load() {
+    /** @type {{lines: Line[], total: number}} */
+    const { lines, total } = await api.run("chat", { limit }, null, { signal });
+    const marked = lines.map(({ user, at, text }, index) => {
+      const before = lines[index - 1];
+      return { user, at, text, isMine: user === me.user, isFirst: before?.user !== user || Date.parse(at) - Date.parse(before.at) > PAUSE_MS };
+    });
+    fillList(list, marked, bubble);
+    earlier.hidden = total <= lines.length;
+    none.hidden = total > 0;
+  }
+
+  const input = h("input", { "aria-label": "Message", placeholder: "Write to all members", autocomplete: "off", enterkeyhint: "send", dir: "auto" });
+  /** Messages are sent one after another, so that they keep their order. */
+  let sending = Promise.resolve();
+  const submit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const text = input.value.trim();
+    if (!text) return;
+    input.value = "";
+    sending = sending.then(async () => {
+      try {
+        await api.run("say", { text });
+      } catch (error) {
+        input.value = `${text} ${input.value}`.trim();
+        return showError(error);
+      }
+      await load().catch(showError);
+      log.scrollTop = 0;
+    });
+  };
+  const composer = h("form", { class: "composer", on: { submit } }, input, button({ label: "Send", icon: "send", iconOnly: true, kind: "primary", submits: true }));
+  if (!isAtLeast(me, "viewer")) fill(composer, h("p", { class: "muted" }, sentence(`you cannot write here: ${me.why ?? "you are no member"}`)));
+
+  await load();
+  keepCurrent(load, (notice) => ["chat", "more-changes"].includes(notice.kind) && isAbout(notice, context), signal);
+  return h("section", { class: "card chat", "aria-label": "Chat" }, h("h2", null, "Chat"), log, composer);
+}

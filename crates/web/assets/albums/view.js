@@ -1,0 +1,87 @@
+// All albums of this home, with their covers.
+
+import { albumApi, home } from "../core/api.js";
+import { menu } from "../core/dialogs.js";
+import { button, emptyState, fillList, h, icon, useStyle } from "../core/dom.js";
+import { progress, showError } from "../core/feedback.js";
+import { keepCurrent } from "../core/news.js";
+import { avatar } from "../core/people.js";
+import { isAtLeast } from "../core/rights.js";
+import { go } from "../core/router.js";
+import { count } from "../core/text.js";
+import { thumbnail } from "../core/thumbnail.js";
+import { openInvite } from "../members/invite.js";
+import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
+
+/** @typedef {import("../core/types.js").Album} Album */
+/** @typedef {import("../core/types.js").Home} Home */
+
+const AVATARS_SHOWN = 5;
+
+/** @param {Album} album */
+function summary({ count: photos, first, last, deleted, role }) {
+  const years = [...new Set([first, last].map((day) => day?.slice(0, 4)))].filter(Boolean).join("–");
+  const state = deleted ? "Deleted" : role === "none" && "Only to look at";
+  return [state, photos ? count(photos, "photo") : "No photos yet", years].filter(Boolean).join(" · ");
+}
+
+/** @type {(album: Album, load: () => Promise<unknown>) => HTMLElement} */
+function albumCard(album, load) {
+  const target = { api: albumApi(album.id), me: { album: album.name, role: album.role }, deleted: album.deleted };
+  const openMenu = () =>
+    menu(more, [
+      isAtLeast(album, "curator") && !album.deleted && { label: "Invite", icon: "invite", onClick: () => openInvite(target) },
+      ...albumActions(target).map((item) => ({ ...item, onClick: () => item.onClick().then(load).catch(showError) })),
+    ]);
+  /** @type {HTMLElement} */
+  const more = button({ label: `More for ${album.name}`, icon: "more", iconOnly: true, kind: "plain", onClick: openMenu });
+  const members = [...album.members].sort((a, b) => Number(b.online) - Number(a.online));
+  const others = members.length - AVATARS_SHOWN;
+  return h(
+    "li",
+    { class: `album${album.deleted ? " deleted" : ""}` },
+    h("a", { href: `#/album/${album.id}` }, thumbnail(target.api, album.cover), h("h2", { dir: "auto" }, album.name), h("p", { class: "muted" }, summary(album))),
+    h("div", { class: "album-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
+    more,
+  );
+}
+
+/** @param {Home["invited"][number]} album */
+function invitation({ id, name, owner }) {
+  const onClick = async () => {
+    const waiting = progress(`Fetching ${name}`);
+    await albumApi(id).run("enter-album").then(() => go(`#/album/${id}`), showError);
+    waiting.end();
+  };
+  const text = h("p", { class: "grows" }, "You were let into ", h("strong", null, h("bdi", null, name)), ` of ${owner}.`);
+  return h("li", null, icon("invite"), text, button({ label: "Open it", onClick }));
+}
+
+/** @type {(root: HTMLElement, context: {me: Home, signal: AbortSignal}) => Promise<void>} */
+export async function show(root, { me, signal }) {
+  if (!me.account) return go("#/welcome", { replace: true });
+  await useStyle(import.meta.url, "albums.css");
+  const invitations = h("ul", { class: "card list invitations", "aria-label": "Invitations" });
+  const albums = h("ul", { class: "albums", "aria-label": "Albums" });
+  const none = emptyState({ icon: "albums", title: "No albums yet", text: "Make one, or join somebody’s with their code." });
+  const load = async () => draw(await home.get("api/home", {}, signal));
+  /** @type {(known: Home) => void} */
+  const draw = (known) => {
+    const newestFirst = [...known.albums].sort((a, b) => Number(a.deleted) - Number(b.deleted) || (b.last ?? "9").localeCompare(a.last ?? "9"));
+    fillList(albums, newestFirst, (album) => albumCard(album, load));
+    fillList(invitations, known.invited, invitation);
+    invitations.hidden = !known.invited.length;
+    none.hidden = known.albums.length > 0;
+  };
+  const buttons = me.user
+    ? [
+        button({ label: "Join with a code", icon: "key", onClick: () => joinAlbum().then(load).catch(showError) }),
+        button({ label: "New album", icon: "plus", kind: "primary", onClick: makeAlbum }),
+      ]
+    : button({ label: "Log in", kind: "primary", onClick: () => go("#/welcome") });
+  const head = h("header", { class: "page-head" }, h("h1", null, "Albums"), h("div", { class: "row" }, buttons));
+  draw(me);
+  root.classList.add("scrolls");
+  root.append(h("div", { class: "page albums-page" }, head, invitations, albums, none));
+  keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
+}

@@ -1,0 +1,93 @@
+// Forms that wait for the node. After a failure they say why, and keep what was typed.
+
+import { closed, dialog } from "./dialogs.js";
+import { button, fill, h } from "./dom.js";
+import { errorText, toast } from "./feedback.js";
+import { sentence } from "./text.js";
+
+/**
+ * @typedef {object} FormOptions
+ * @property {import("./dom.js").Child} fields
+ * @property {string} yes The label of its button.
+ * @property {(values: Record<string, string>, options: import("./api.js").PostOptions) => Promise<unknown>} submit
+ */
+
+/**
+ * A labelled line of text, which is required unless `props` says otherwise.
+ * @param {string} label
+ * @param {string} name Its key in the form's values.
+ * @param {import("./dom.js").Props} [props]
+ */
+export const field = (label, name, props) =>
+  h("label", { class: "field" }, label, h("input", { name, required: true, autocomplete: "off", dir: "auto", ...props }));
+
+/**
+ * @param {FormOptions & {back: {label: string, onClick: () => unknown}, signal: AbortSignal, error?: unknown}} options
+ *   `signal` stops the request. `error` is shown at first.
+ */
+export function form({ fields, yes, submit, back, signal, error }) {
+  const problem = h("p", { class: "problem", role: "alert" }, Boolean(error) && errorText(error));
+  const doing = h("p", { class: "muted", role: "status" });
+  const waiting = h("div", { class: "column", hidden: true }, h("progress", { "aria-label": yes }), doing);
+  const send = async (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    if (!waiting.hidden) return;
+    waiting.hidden = false;
+    fill(problem);
+    /** @type {Record<string, string>} */
+    const values = {};
+    new FormData(element).forEach((value, name) => (values[name] = String(value)));
+    try {
+      await submit(values, { signal, onProgress: (progress) => fill(doing, sentence(`${progress.doing}…`)) });
+    } catch (failure) {
+      fill(problem, errorText(failure));
+    }
+    waiting.hidden = true;
+    fill(doing);
+  };
+  const buttons = h("div", { class: "sheet-buttons" }, button(back), button({ label: yes, kind: "primary", submits: true }));
+  const element = h("form", { class: "column", on: { submit: send } }, fields, problem, waiting, buttons);
+  return element;
+}
+
+/**
+ * A form in a dialog. Resolves to what `submit` gave, or to null if the user cancels.
+ * @param {FormOptions & {title: string}} options
+ * @returns {Promise<any>}
+ */
+export async function formDialog({ title, fields, yes, submit }) {
+  let result = null;
+  const stop = new AbortController();
+  const body = form({
+    fields,
+    yes,
+    signal: stop.signal,
+    back: { label: "Cancel", onClick: () => element.close() },
+    submit: async (values, options) => {
+      result = await submit(values, options);
+      element.close();
+    },
+  });
+  const element = dialog({ title, body });
+  body.querySelector("input")?.select();
+  await closed(element);
+  stop.abort();
+  return result;
+}
+
+/**
+ * A button that copies a text.
+ * @param {string} label
+ * @param {string} text
+ */
+export function copyButton(label, text) {
+  const onClick = async () => {
+    try {
+      await navigator.clipboard.writeText(text);
+      toast("Copied");
+    } catch {
+      toast("This browser does not let the page copy. Select the text and copy it yourself.", { kind: "error" });
+    }
+  };
+  return button({ label, icon: "copy", onClick });
+}

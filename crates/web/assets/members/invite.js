@@ -1,0 +1,81 @@
+// Makes a code that lets somebody into the album, and shows it.
+
+import { dialog } from "../core/dialogs.js";
+import { button, fill, h, icon, useStyle } from "../core/dom.js";
+import { change } from "../core/feedback.js";
+import { copyButton, field, formDialog } from "../core/forms.js";
+import { onNews } from "../core/news.js";
+import { count, sentence } from "../core/text.js";
+import { ROLES, rolesToGive } from "./roles.js";
+
+/** @typedef {import("../core/api.js").Api} Api */
+/** @typedef {{addresses: string[], central: string | null, closed: string | null, internet?: boolean}} Network */
+/** @typedef {{code: string, number: number, role: string, expires: string, uses: number, central?: string | null, network?: Network | null}} Invite */
+
+/** @param {Invite} invite */
+export function termsOf({ role, uses, expires }) {
+  const until = new Date(expires).toLocaleString("en-GB", { weekday: "short", hour: "2-digit", minute: "2-digit" });
+  return `For ${count(uses, "person", "people")}, as ${role}, until ${until}.`;
+}
+
+/** @param {Network} network */
+function reachOf({ closed, addresses, internet }) {
+  if (closed) return sentence(`it works on this machine only: ${closed}`);
+  if (!addresses.length) return "This machine is in no network, so the code works only here.";
+  return `It works in your local network${internet ? " and across the internet" : ""}, while calotype runs here.`;
+}
+
+/** @type {(api: Api, invite: Invite) => Promise<any>} */
+export const cancelInvite = (api, { number }) => change(api, api.run("cancel-invite", { number }), "The code works no more");
+
+/**
+ * Resolves when the dialog is closed.
+ * @type {(api: Api, invite: Invite) => Promise<unknown>}
+ */
+function showCode(api, invite) {
+  const { code, network } = invite;
+  const server = invite.central ?? network?.central;
+  const arrivals = h("p", { class: "arrivals", role: "status" });
+  const cancel = button({ label: "End the code", onClick: async () => (await cancelInvite(api, invite)) && element.close() });
+  /** @type {HTMLDialogElement} */
+  const element = dialog({
+    title: "Tell them this code",
+    body: [
+      h("div", { class: "code-box" }, h("p", { class: "code" }, code), copyButton("Copy", code)),
+      h("p", null, "They open calotype on their machine and choose “Join with a code”. Whoever has the code is let in, so tell nobody else."),
+      server && h("p", null, `If their calotype does not know your server, they run “calotype join ${code}@${server}”.`),
+      h("p", { class: "muted" }, termsOf(invite), " ", network && reachOf(network)),
+      arrivals,
+    ],
+    buttons: [cancel, { label: "Done", kind: "primary" }],
+  });
+  const open = new AbortController();
+  onNews(({ kind, number, user }) => {
+    if (number !== invite.number) return;
+    if (kind === "code-used") fill(arrivals, icon("select"), `${user} has joined`);
+    if (kind === "code-burnt") fill(arrivals, icon("warning"), "Somebody typed wrong words, which took one place of this code");
+  }, open.signal);
+  return new Promise((resolve) => element.addEventListener("close", () => resolve(open.abort())));
+}
+
+/** @param {{api: Api, me: {album: string, role?: string}}} album */
+export async function openInvite({ api, me }) {
+  await useStyle(import.meta.url, "members.css");
+  const choice = (/** @type {string} */ role) =>
+    h(
+      "label",
+      { class: "role-choice" },
+      h("input", { type: "radio", name: "role", value: role, checked: role === "contributor" }),
+      h("span", null, h("strong", null, ROLES[role].label), h("small", { class: "muted" }, ROLES[role].may)),
+    );
+  const invite = await formDialog({
+    title: `Invite to ${me.album}`,
+    fields: [
+      h("div", { class: "role-choices", role: "radiogroup", "aria-label": "What they may do" }, rolesToGive(me).map(choice)),
+      field("For how many people", "uses", { type: "number", min: 1, value: "1" }),
+    ],
+    yes: "Make a code",
+    submit: ({ role, uses }, options) => api.run("invite", { role, uses: Number(uses) }, null, options),
+  });
+  if (invite) await showCode(api, invite);
+}

@@ -1,0 +1,109 @@
+// The members of an album: who is here now, their roles, and the codes that are open.
+
+import { home } from "../core/api.js";
+import { confirm } from "../core/dialogs.js";
+import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
+import { change, showError } from "../core/feedback.js";
+import { keepCurrent } from "../core/news.js";
+import { avatar, machineName } from "../core/people.js";
+import { count, sentence } from "../core/text.js";
+import { cancelInvite, openInvite, termsOf } from "./invite.js";
+import { ROLES, rolesToGive } from "./roles.js";
+
+/** @typedef {import("../core/types.js").ViewContext} ViewContext */
+/** @typedef {{user: string, role: string, online: boolean, images: number, machines: string[], isChangeable: boolean}} Row */
+
+/** @type {(member: Row, context: ViewContext, reload: () => unknown) => HTMLElement} */
+function memberRow({ user, role, online, images, machines, isChangeable }, { api, me }, reload) {
+  const setRole = async (/** @type {{target: HTMLSelectElement}} */ { target }) => {
+    if (!(await change(api, api.run("set-role", { user, role: target.value }), `${user} is a ${target.value} now`))) target.value = role;
+    reload();
+  };
+  const remove = async () => {
+    const text = "They get nothing new and can change nothing. What they have added stays, and so does the copy on their machine.";
+    if (!(await confirm({ title: `Remove ${user}?`, text, yes: "Remove", danger: true }))) return;
+    await change(api, api.run("remove-user", { user }), `${user} is no member any more`);
+    reload();
+  };
+  const options = rolesToGive(me).map((value) => h("option", { value }, ROLES[value].label));
+  const controls = isChangeable
+    ? [
+        h("select", { "aria-label": `Role of ${user}`, value: role, on: { change: setRole } }, options),
+        button({ label: `Remove ${user}`, icon: "close", iconOnly: true, kind: "plain", onClick: remove }),
+      ]
+    : h("span", { class: "chip" }, ROLES[role]?.label ?? role);
+  const facts = [images > 0 && count(images, "photo"), ...machines].filter(Boolean).map((fact) => ` · ${fact}`);
+  return h(
+    "li",
+    { class: "member" },
+    avatar(user, { online }),
+    h(
+      "div",
+      { class: "grows" },
+      h("p", null, h("strong", null, h("bdi", null, user)), user === me.user && h("span", { class: "muted" }, " (you)")),
+      h("small", { class: "muted" }, h("span", { class: online ? "is-here" : null }, online ? "Here now" : "Away"), facts),
+    ),
+    h("div", { class: "member-controls" }, controls),
+  );
+}
+
+/** @type {(root: HTMLElement, context: ViewContext) => Promise<void>} */
+export async function show(root, context) {
+  const { api, me, signal } = context;
+  const summary = h("p", { class: "muted" });
+  const members = h("ul", { class: "card list members", "aria-label": "Members" });
+  const codes = h("ul", { class: "card list members" });
+  const codesSection = h("section", { class: "column" }, h("h2", null, "Open codes"), codes);
+  const invite = button({ label: "Invite", icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
+  const reload = () => load().catch(showError);
+
+  /** @param {import("./invite.js").Invite} code */
+  const codeRow = (code) =>
+    h(
+      "li",
+      null,
+      icon("key"),
+      h("div", { class: "grows" }, h("p", null, h("strong", null, code.code)), h("small", { class: "muted" }, termsOf(code))),
+      button({ label: "End the code", onClick: () => cancelInvite(api, code).then(reload) }),
+    );
+
+  async function loadCodes() {
+    // The list asks the central server, which may be away.
+    const { invites } = await api.run("invites", {}, null, { signal }).catch(() => ({ invites: [] }));
+    const open = invites.filter((/** @type {any} */ code) => code.code && code.album === me.album && ["open", "taken"].includes(code.state));
+    fillList(codes, open, codeRow);
+    codesSection.hidden = !open.length;
+  }
+
+  async function load() {
+    /** @type {[{members: Row[]}, import("../core/types.js").Home]} */
+    const [list, known] = await Promise.all([api.get("api/members", {}, signal), home.get("api/home", {}, signal)]);
+    const album = known.albums.find(({ id }) => id === api.id);
+    const changeable = album?.deleted ? [] : rolesToGive(me);
+    const rows = list.members.map(({ user, role, online, images }) => {
+      const machines = album?.members.find(({ name }) => name === user)?.machines.filter(({ label }) => label) ?? [];
+      return { user, role, online, images, machines: machines.map(({ label }) => machineName(user, label)), isChangeable: changeable.includes(role) };
+    });
+    fillList(members, rows, (row) => memberRow(row, context, reload));
+    fill(summary, h("bdi", null, me.album), ` · ${count(rows.length, "member")}, ${rows.filter(({ online }) => online).length} here now`);
+    invite.hidden = !changeable.length;
+    if (changeable.length) loadCodes();
+  }
+
+  codesSection.hidden = true;
+  await Promise.all([useStyle(import.meta.url, "members.css"), load()]);
+  const explained = Object.values(ROLES).map(({ label, may }) => h("div", null, h("dt", null, label), h("dd", { class: "muted" }, may)));
+  root.classList.add("scrolls");
+  root.append(
+    h(
+      "div",
+      { class: "page narrow" },
+      h("header", { class: "page-head" }, h("div", null, h("h1", null, "Members"), summary), invite),
+      me.why && h("p", { class: "problem" }, sentence(me.why)),
+      members,
+      codesSection,
+      h("section", { class: "column", tabindex: 0, "aria-label": "Roles" }, h("h2", null, "Roles"), h("dl", { class: "roles" }, explained)),
+    ),
+  );
+  keepCurrent(load, ({ kind }) => /^(member-|role-|peer-|code-|album-|more-changes)/.test(kind), signal);
+}

@@ -1,0 +1,112 @@
+// On how many machines the album's photos are, and which of them are on one only.
+
+import { home } from "../core/api.js";
+import { button, fill, fillList, h, icon } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { machineName } from "../core/people.js";
+import { isAtLeast } from "../core/rights.js";
+import { count } from "../core/text.js";
+import { thumbnail } from "../core/thumbnail.js";
+import { openInvite } from "../members/invite.js";
+
+/** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null}[]}} Held */
+
+const PHOTOS_AT_ONCE = 12;
+/** The classes of photos by their number of copies, from none to three or more. */
+const LEVELS = [
+  { label: "On no known machine", colour: "var(--danger)" },
+  { label: "On one machine only", colour: "var(--at-risk)" },
+  { label: "On two machines", colour: "var(--twice)" },
+  { label: "On three or more", colour: "var(--thrice)" },
+];
+
+/**
+ * @param {number[]} counts Number of photos at each level.
+ * @param {boolean} areAllHere Whether all photos that are on one machine are known to be on this one.
+ * @returns {[string, string]} A heading, and what follows from it.
+ */
+function verdict([none, one, two, three], areAllHere) {
+  const are = (/** @type {number} */ n) => count(n, "photo is", "photos are");
+  if (none) return [`${are(none)} on no known machine`, "The files arrive when a member who has them is online."];
+  if (one) return [`${are(one)} only on ${areAllHere ? "this" : "one"} machine`, "If it breaks, that is lost. Each member who comes online makes a copy."];
+  if (two) return ["Every photo is safe on two machines", "One of them can break, and nothing is lost."];
+  if (three) return ["Every photo is safe on three machines or more", "Two of them can break, and nothing is lost."];
+  return ["No photos yet", "Each member’s machine keeps a copy of what is added."];
+}
+
+/** @param {{name: string, online: boolean, here: boolean}} machine */
+const machineChip = ({ name, online, here }) =>
+  h(
+    "li",
+    { class: `machine${online || here ? " online" : ""}` },
+    icon("laptop"),
+    h("span", null, h("bdi", null, name), h("small", { class: "muted" }, here ? "This machine" : online ? "Here now" : "Away")),
+  );
+
+/** @param {{label: string, colour: string, text: string}} part */
+export function legendRow({ label, colour, text }) {
+  const dot = h("span", { class: "dot" });
+  dot.style.background = colour;
+  return h("li", null, dot, h("bdi", { class: "grows" }, label), h("span", { class: "muted" }, text));
+}
+
+/** @param {import("../core/types.js").ViewContext} context */
+export function safety(context) {
+  const { api, me, signal } = context;
+  let limit = PHOTOS_AT_ONCE;
+  const ring = h("div", { class: "ring" });
+  const [heading, advice] = [h("h2"), h("p", { class: "muted" })];
+  const legend = h("ul", { class: "legend", "aria-label": "Photos by their number of copies" });
+  const machines = h("ul", { class: "machines", "aria-label": "Machines" });
+  const invite = button({ label: "Invite somebody", icon: "invite", kind: "primary", onClick: () => openInvite(context) });
+  const atRisk = h("ul", { class: "at-risk", "aria-label": "Photos without a second copy" });
+  const showMore = () => {
+    limit *= 4;
+    load().catch(showError);
+  };
+  const more = button({ label: "Show more", onClick: showMore });
+  const atRiskPart = h("div", { class: "column" }, h("h3", null, "Without a second copy"), atRisk, h("div", null, more));
+
+  /** @param {{name: string, hash: string, place: string}} image */
+  const photo = (image) =>
+    h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${image.hash}` }, thumbnail(api, image), h("span", null, h("bdi", null, image.name), h("small", { class: "muted" }, image.place))));
+
+  /** @param {Held} image */
+  function placeOf({ local, holders: [holder] }) {
+    if (local) return "Only on this machine";
+    return holder ? `Only on ${machineName(holder.user, holder.label)}` : "Nobody is known to have it";
+  }
+
+  async function load() {
+    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number}>} */
+    const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
+    /** @type {Promise<import("../core/types.js").Home>} */
+    const asked = home.get("api/home", {}, signal);
+    const [none, one, two, known] = await Promise.all([atMost(0, 0), atMost(1, limit), atMost(2, 0), asked]);
+    const total = two.in_album;
+    // The answers are from three moments, between which copies may have arrived.
+    const counts = [none.total, one.total - none.total, two.total - one.total, total - two.total].map((n) => Math.max(0, n));
+    const members = known.albums.find(({ id }) => id === api.id)?.members ?? [];
+    const all = members.flatMap((member) => member.machines.map((machine) => ({ ...machine, name: machineName(member.name, machine.label) })));
+
+    const levels = LEVELS.map((level, copies) => ({ ...level, photos: counts[copies] })).filter(({ photos }) => photos).reverse();
+    let start = 0;
+    const stops = levels.map(({ colour, photos }) => `${colour} ${start / total}turn ${(start += photos) / total}turn`);
+    ring.style.setProperty("--parts", total ? `conic-gradient(${stops.join(", ")})` : "var(--surface)");
+    const share = Math.floor((100 * (counts[2] + counts[3])) / total);
+    fill(ring, icon(one.total ? "unsafe" : "safe"), total > 0 && [h("strong", null, `${share} %`), h("small", { class: "muted" }, "safe")]);
+    ring.classList.toggle("is-safe", total > 0 && !one.total);
+    const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
+    [heading.textContent, advice.textContent] = verdict(counts, areAllHere);
+    fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: count(photos, "photo") })), legendRow);
+    fillList(machines, all, machineChip);
+    fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);
+    invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
+    atRiskPart.hidden = !one.total;
+    more.hidden = one.images.length >= one.total;
+  }
+
+  const words = h("div", { class: "verdict" }, heading, advice, legend, invite);
+  const element = h("section", { class: "card safety", "aria-label": "Copies" }, h("div", { class: "safety-head" }, ring, words), machines, atRiskPart);
+  return { element, load };
+}

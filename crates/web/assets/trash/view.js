@@ -1,0 +1,114 @@
+// The trash: what was removed, to restore it or to delete it for good.
+
+import { button, emptyState, fill, fillList, h, isTyping, useStyle } from "../core/dom.js";
+import { change, showError } from "../core/feedback.js";
+import { isAbout, keepCurrent } from "../core/news.js";
+import { isAtLeast } from "../core/rights.js";
+import { ago, count } from "../core/text.js";
+import { thumbnail } from "../core/thumbnail.js";
+import { deleteForGood, periodText, purgeList } from "./purges.js";
+
+/** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null}} Removed */
+
+/** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
+export async function show(root, context) {
+  const { api, me, signal } = context;
+  const mayChange = isAtLeast(me, "contributor");
+  /** @type {Removed[]} */
+  let images = [];
+  let pagesWanted = 1;
+  const summary = h("p", { class: "muted" });
+  const grid = h("ul", { class: "trash-grid", "aria-label": "Removed photos", on: { change: showChoice } });
+  const none = emptyState({ icon: "trash", title: "The trash is empty", text: "Removed photos wait here, and can be restored." });
+  const purges = purgeList(context, reload);
+
+  const boxes = () => [...grid.querySelectorAll("input")];
+  const chosen = () => boxes().flatMap((box, index) => (box.checked ? [{ hash: images[index].hash, name: images[index].name }] : []));
+  const chooseAll = (/** @type {boolean} */ checked) => {
+    for (const box of boxes()) box.checked = checked;
+    showChoice();
+  };
+  const restore = async () => {
+    const doneText = (/** @type {{done: number}} */ { done }) => `Restored ${count(done, "photo")}`;
+    await change(api, api.act({ do: "restore", images: chosen(), stacks: true }), doneText);
+    reload();
+  };
+  const showMore = () => {
+    pagesWanted += 1;
+    reload();
+  };
+  const more = button({ label: "Show more", onClick: showMore });
+  const forAll = h(
+    "div",
+    { class: "row" },
+    button({ label: "Choose all", onClick: () => chooseAll(true) }),
+    button({ label: "Empty the trash", kind: "danger", onClick: () => deleteForGood(api, null).then(reload) }),
+  );
+  const chosenCount = h("strong", { class: "grows", role: "status" });
+  const bar = h(
+    "div",
+    { class: "trash-bar", role: "group", "aria-label": "Chosen photos" },
+    button({ label: "End the choice", icon: "close", iconOnly: true, kind: "plain", onClick: () => chooseAll(false) }),
+    chosenCount,
+    button({ label: "Restore", kind: "primary", onClick: restore }),
+    button({ label: "Delete for good", kind: "danger", onClick: () => deleteForGood(api, chosen()).then(reload) }),
+  );
+
+  function showChoice() {
+    const { length } = chosen();
+    bar.hidden = !length;
+    fill(chosenCount, `${length} chosen`);
+  }
+
+  /** @param {Removed} image */
+  const tile = (image) =>
+    h(
+      "li",
+      null,
+      h(
+        "label",
+        null,
+        mayChange && h("input", { type: "checkbox" }),
+        thumbnail(api, image),
+        h("bdi", null, image.name),
+        h("small", { class: "muted" }, `by ${image.removed_by === me.user ? "you" : image.removed_by}`, image.removed && `, ${ago(image.removed)}`),
+      ),
+    );
+
+  async function load() {
+    const first = await api.get("api/trash", {}, signal);
+    /** @type {Removed[]} */
+    const loaded = first.images;
+    for (let page = 1; page < pagesWanted && loaded.length < first.total; page++) {
+      loaded.push(...(await api.get("api/trash", { offset: loaded.length }, signal)).images);
+    }
+    images = loaded;
+    fillList(grid, images, tile);
+    const stays = first.expires_after ? `Photos are deleted for good after ${periodText(first.expires_after)} here` : "Photos stay here until somebody deletes them for good";
+    const rights = mayChange ? "" : " Only contributors and curators can restore them.";
+    fill(summary, h("bdi", null, me.album), first.total > 0 && ` · ${count(first.total, "photo")}. ${stays}.${rights}`);
+    more.hidden = images.length >= first.total;
+    none.hidden = first.total > 0;
+    forAll.hidden = !first.total || !mayChange;
+    showChoice();
+    await purges.load();
+  }
+
+  function reload() {
+    load().catch(showError);
+  }
+
+  await Promise.all([useStyle(import.meta.url, "trash.css"), load()]);
+  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, "Trash"), summary), forAll);
+  root.classList.add("scrolls");
+  root.append(h("div", { class: "page trash", tabindex: mayChange ? null : 0 }, head, none, grid, more, purges.element, bar));
+  const keydown = (/** @type {KeyboardEvent} */ event) => {
+    if (isTyping(event)) return;
+    if (event.key === "Escape") chooseAll(false);
+    else if (event.key === "a" && (event.ctrlKey || event.metaKey)) chooseAll(true);
+    else return;
+    event.preventDefault();
+  };
+  addEventListener("keydown", keydown, { signal });
+  keepCurrent(load, (notice) => isAbout(notice, context) && !/^(chat|peer-|stage-|rated|noted)/.test(notice.kind), signal);
+}

@@ -1,0 +1,140 @@
+// The first page of a home: start an album, join one, or log in.
+
+import { codeField, nameField } from "../albums/actions.js";
+import { ApiError, home } from "../core/api.js";
+import { fill, h, icon, useStyle } from "../core/dom.js";
+import { field, form } from "../core/forms.js";
+import { go } from "../core/router.js";
+import { keepWords } from "./words.js";
+
+/** @typedef {import("../core/api.js").PostOptions} PostOptions */
+
+/**
+ * One way to a first album.
+ * @typedef {object} Way
+ * @property {string} title
+ * @property {string} text
+ * @property {string} icon
+ * @property {string} yes
+ * @property {(value: string) => HTMLElement} field Its one field, for the album's name or the code.
+ * @property {(value: string, account: object, options: PostOptions) => Promise<any>} makeAccount
+ * @property {(value: string, options: PostOptions) => Promise<any>} enter
+ */
+
+/** @type {Way[]} */
+const WAYS = [
+  {
+    title: "Start an album",
+    text: "Add your photos, then invite family and friends.",
+    icon: "plus",
+    yes: "Start",
+    field: nameField,
+    makeAccount: (_name, account, options) => home.run("register", account, null, options),
+    enter: (name, options) => home.run("create-album", { name }, null, options),
+  },
+  {
+    title: "Join with a code",
+    text: "Somebody has told you a number and three words.",
+    icon: "key",
+    yes: "Join",
+    field: codeField,
+    makeAccount: (code, account, options) => home.run("begin", { code, account }, null, options),
+    enter: (code, options) => home.run("join", { code }, null, options),
+  },
+];
+
+const accountFields = () => [
+  field("Your name", "user", { autocomplete: "username", autocapitalize: "none", spellcheck: false }),
+  field("Password", "password", { type: "password", autocomplete: "new-password" }),
+  field("Password again", "again", { type: "password", autocomplete: "new-password" }),
+];
+
+/** @type {(root: HTMLElement, context: {me: import("../core/types.js").Home, signal: AbortSignal}) => Promise<void>} */
+export async function show(root, { me, signal }) {
+  await useStyle(import.meta.url, "welcome.css");
+  let { user } = me;
+  const panel = h("div", { class: "welcome" });
+  root.classList.add("scrolls", "welcome-view");
+  root.append(panel);
+  let step = new AbortController();
+  signal.addEventListener("abort", () => step.abort());
+
+  /** @type {(title: string, ...content: import("../core/dom.js").Child[]) => void} */
+  function showStep(title, ...content) {
+    const heading = h("h1", { tabindex: -1 }, title);
+    fill(panel, h("img", { src: "icon.svg", alt: "", width: 56, height: 56 }), heading, content);
+    (panel.querySelector("input") ?? heading).focus();
+  }
+
+  function showWays() {
+    step.abort();
+    step = new AbortController();
+    const choice = (/** @type {Way} */ way) =>
+      h(
+        "button",
+        { type: "button", class: "card way", on: { click: () => showForm(way, "") } },
+        icon(way.icon),
+        h("strong", null, way.title),
+        h("span", { class: "muted" }, way.text),
+      );
+    showStep(
+      user ? `Welcome, ${user}` : "Welcome to calotype",
+      h("p", { class: "lead" }, "Shared albums that live on your own machines, with nobody in between."),
+      h("div", { class: "ways" }, WAYS.map(choice)),
+      !user && h("p", { class: "muted" }, h("small", null, "Do you use calotype on another machine? Then “calotype link” brings your account here.")),
+    );
+  }
+
+  /** @type {(way: Way, value: string, error?: unknown) => void} */
+  function showForm(way, value, error) {
+    /** @type {import("../core/forms.js").FormOptions["submit"]} */
+    const submit = async (values, options) => {
+      const typed = values.name ?? values.code;
+      if (user) return openAlbum(await way.enter(typed, options));
+      if (values.password !== values.again) throw new ApiError({ code: "usage", message: "the two passwords differ" });
+      const session = await way.makeAccount(typed, { user: values.user, password: values.password }, options).catch((failure) => {
+        // The account may have been made before something else failed, and its words must be shown.
+        if (!failure.reply?.recovery_words) throw failure;
+        return failure.reply;
+      });
+      user = session.user ?? values.user;
+      // The album is entered meanwhile, so that a code does not expire while the words are written down.
+      const entered = Promise.allSettled([way.enter(typed, { signal })]);
+      if (session.recovery_words) await keepWords({ ...session, user }, showStep, signal);
+      showStep("Opening the album", h("progress", { "aria-label": "Opening the album" }));
+      const [result] = await entered;
+      if (result.status === "fulfilled") openAlbum(result.value);
+      else showForm(way, typed, result.reason);
+    };
+    const fields = [way.field(value), !user && accountFields()];
+    showStep(
+      way.title,
+      !user && h("p", { class: "lead" }, "Members see your name. You need no e-mail address."),
+      form({ fields, yes: way.yes, submit, error, signal: step.signal, back: { label: "Back", onClick: showWays } }),
+    );
+  }
+
+  /** @param {string} account */
+  function showLogin(account) {
+    const submit = async (/** @type {Record<string, string>} */ { password }) => {
+      await home.run("login", { user: account, password });
+      go("#/", { replace: true });
+    };
+    const fields = [
+      h("input", { hidden: true, autocomplete: "username", value: account }),
+      field("Password", "password", { type: "password", autocomplete: "current-password" }),
+    ];
+    showStep(
+      `Welcome back, ${account}`,
+      h("p", { class: "lead" }, "Log in to add photos and to hear from the others."),
+      form({ fields, yes: "Log in", submit, signal, back: { label: "Only look", onClick: () => go("#/albums") } }),
+    );
+    /** @type {HTMLElement | null} */ (panel.querySelector("[type=password]"))?.focus();
+  }
+
+  if (!user && me.account) showLogin(me.account);
+  else showWays();
+}
+
+/** @param {{album_id?: string}} answer A code that gives a member their albums back names none. */
+const openAlbum = ({ album_id }) => go(album_id ? `#/album/${album_id}` : "#/albums", { replace: true });
