@@ -1,0 +1,252 @@
+// The timeline of an album: what it shows, choosing photos, and what can be done with them.
+import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
+import { isScreenFull, measureScreen } from "./harness/screen.js";
+
+/** @typedef {import("@playwright/test").Page} Page */
+
+/** @param {Page} page @param {string} name */
+const tile = (page, name) => page.locator(`.tile[aria-label^="${name},"]`);
+/** @param {Page} page */
+const names = (page) => page.locator(".tile").evaluateAll((tiles) => tiles.map((it) => it.ariaLabel.split(",")[0]));
+/** @param {Page} page */
+const chosen = (page) => page.getByRole("toolbar", { name: "Chosen photos" });
+/** @param {Page} page @param {string} name */
+const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
+
+/** Three days, the newest first. */
+const DAYS = [14, 14, 14, 13, 13, 12].map((day, index) => ({ name: `${"abcdef"[index]}.jpg`, taken: `2024-07-${day}T${19 - index}:00:00` }));
+const ALL = DAYS.map((photo) => photo.name);
+
+test("an album has its head, and full rows under the days and months", async ({ page, open, alice, sample, isMobile }) => {
+  await open(alice, `#/album/${sample.id}`);
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Summers");
+  await expect(page.getByText("June 2019 – July 2024 · 34 photos")).toBeVisible();
+  await expect(page.getByText("Where we were when it was warm")).toBeVisible();
+  await expect(page.getByRole("link", { name: "3 members, 3 here now" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "July 2024" })).toBeVisible();
+  expect((await names(page)).slice(0, 4)).toEqual([expect.stringMatching(/^lake/), "live.jpg", "tower.jpg", "waves.mp4"]);
+  await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, stack of 2/);
+  await expect(tile(page, "live.jpg")).toHaveAccessibleName(/Live Photo/);
+  await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/5 stars/);
+  await expect(tile(page, "waves.mp4")).toHaveText("0:04");
+  await expect(page.locator(".timeline-canvas")).not.toContainText(".jpg");
+
+  await page.waitForFunction(isScreenFull);
+  const { rows, width, share } = await measureScreen(page);
+  for (const row of rows.slice(0, -1)) {
+    expect(Math.abs(row.at(-1).right - row[0].left - width), "a row is full").toBeLessThanOrEqual(1);
+    expect(row.length).toBeGreaterThanOrEqual(isMobile ? 3 : 2);
+  }
+  console.log(share);
+  await checkAccessible(page);
+  await shot(page, "timeline");
+
+  await page.getByRole("slider").press("End");
+  await expect(tile(page, "undated.jpg")).toBeInViewport();
+  await expect(page.getByRole("heading", { name: "No date" })).toBeAttached();
+  await expect(page.getByRole("link", { name: `${MARKUP}.jpg, ${MARKUP}` })).toBeVisible();
+  await expect(page.locator("img[src=x]")).toHaveCount(0);
+  await expect(page.getByRole("button", { name: "Add", exact: true })).toBeInViewport();
+  await shot(page, "timeline-end");
+
+  await tile(page, "undated.jpg").click();
+  await expect(page).toHaveURL(/\/photo\/[0-9a-f]{64}$/);
+  await expect(page.getByRole("dialog")).toBeVisible();
+  await page.goBack();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
+  await expect(tile(page, "undated.jpg")).toBeFocused();
+});
+
+test("the list is narrowed to this day, a name or a tag, and put in another order @desktop", async ({ page, open, carol, sample }) => {
+  await open(carol, `#/album/${sample.id}`);
+  await expect(page.getByText(/^You may see/)).toBeVisible();
+  await expect(page.getByRole("button", { name: /^(Add|Invite)$/ })).toHaveCount(0);
+  const onThisDay = page.getByRole("button", { name: /^On this day/ });
+  await onThisDay.click();
+  await expect(tile(page, "on-this-day.jpg")).toBeVisible();
+  await expect(page.getByText(/ found$/)).toBeVisible();
+  await onThisDay.click();
+
+  await page.keyboard.press("/");
+  await page.keyboard.type("TOWER");
+  await expect.poll(() => names(page)).toEqual(["tower.jpg"]);
+  await page.keyboard.type("s");
+  await expect(page.getByText("No photo here has “TOWERs” in its name.")).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "timeline-nothing");
+  await page.getByRole("searchbox").fill("");
+  await page.getByLabel("Tag", { exact: true }).selectOption("holiday");
+  await expect.poll(() => names(page)).toEqual([expect.stringMatching(/^lake/), "tower.jpg"]);
+  await page.getByLabel("Order").selectOption("Best rated first");
+  await expect.poll(async () => (await names(page))[0]).toBe("tower.jpg");
+  await page.getByRole("searchbox").press("Escape");
+  await expect.poll(async () => (await names(page))[2]).toBe("tower.jpg");
+
+  await tile(page, "tower.jpg").press("x");
+  await expect(chosen(page).getByRole("button", { name: "Download" })).toBeVisible();
+  await expect(chosen(page).getByRole("button", { name: /trash|Tag/ })).toHaveCount(0);
+});
+
+test("photos chosen with the mouse are changed together, and each change is undone @desktop", async ({ page, open, alice, newAlbum }) => {
+  const [album, other] = [await newAlbum({ photos: DAYS }), await newAlbum({ photos: 0 })];
+  const images = async (of = album) => Object.fromEntries((await of.run(alice, "get-images")).images.map((image) => [image.name, image]));
+  const fromMenu = async (opener, item) => {
+    await press(page, opener);
+    await page.getByRole("menuitem", { name: item }).click();
+  };
+  const undo = async () => {
+    await press(page, "Undo");
+    await expect(page.getByText(/^Undone/)).toBeVisible();
+  };
+  await open(alice, `#/album/${album.id}`);
+  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/only on this machine/);
+  await tile(page, "b.jpg").click({ position: { x: 18, y: 18 } });
+  await tile(page, "e.jpg").click({ modifiers: ["Shift"] });
+  await expect(chosen(page)).toContainText("4 chosen");
+  await checkAccessible(page);
+  await shot(page, "timeline-choice");
+  await press(page, "End the choice");
+  await press(page, "Choose all of Sat, 13 July 2024");
+  await expect(page.getByRole("checkbox", { checked: true })).toHaveCount(2);
+
+  await fromMenu("Give stars", "4 stars");
+  await expect(tile(page, "e.jpg")).toHaveAccessibleName(/4 stars/);
+  await undo();
+  await expect(tile(page, "e.jpg")).not.toHaveAccessibleName(/stars/);
+
+  await press(page, "Tag");
+  await page.getByRole("textbox", { name: "Tag" }).fill("on the way");
+  await checkAccessible(page);
+  await page.keyboard.press("Enter");
+  await expect(page.getByText("Tagged 2 photos with “on the way”")).toBeVisible();
+  expect((await album.run(alice, "tags")).tags).toEqual([{ tag: "on the way", images: 2 }]);
+  await undo();
+
+  await press(page, "Change the date");
+  await page.getByLabel("Day", { exact: true }).fill("2025-01-02");
+  await checkAccessible(page);
+  await shot(page, "timeline-date");
+  await press(page, "Change");
+  await expect.poll(() => names(page)).toEqual(["d.jpg", "e.jpg", "a.jpg", "b.jpg", "c.jpg", "f.jpg"]);
+  await undo();
+  await expect.poll(() => names(page)).toEqual(ALL);
+
+  await press(page, "Turn right");
+  await expect(tile(page, "d.jpg").locator("img")).toHaveAttribute("src", /turn=90$/);
+  await undo();
+  await expect(tile(page, "d.jpg").locator("img")).not.toHaveAttribute("src", /turn/);
+
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+  expect([download.suggestedFilename(), await download.failure()]).toEqual([`${album.name}.zip`, null]);
+
+  await press(page, "Copy to another album");
+  await page.getByRole("button", { name: other.name }).click();
+  await expect(page.getByText(`Copied 2 photos to ${other.name}`)).toBeVisible();
+  expect(Object.keys(await images(other)).sort()).toEqual(["d.jpg", "e.jpg"]);
+  await undo();
+  expect(await images(other)).toEqual({});
+
+  await fromMenu("More for the chosen photos", "Move to another album");
+  await page.getByRole("button", { name: other.name }).click();
+  await expect.poll(() => names(page)).toEqual(["a.jpg", "b.jpg", "c.jpg", "f.jpg"]);
+  await undo();
+  await expect.poll(() => names(page)).toEqual(ALL);
+
+  await tile(page, "c.jpg").click({ modifiers: ["Control"] });
+  await fromMenu("More for the chosen photos", "Use as the album's cover");
+  await expect(page.getByText("c.jpg is the album's cover")).toBeVisible();
+  await tile(page, "f.jpg").click();
+  await press(page, "Apply a filter");
+  await page.getByRole("dialog").getByRole("button", { name: /^sepia/i }).click();
+  await press(page, "Add 2 versions");
+  await expect(page.getByRole("link", { name: /stack of 2/ })).toHaveCount(2);
+  await undo();
+  await expect(page.getByRole("link", { name: /stack of 2/ })).toHaveCount(0);
+});
+
+test("all works by keys @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: DAYS });
+  const type = async (...keys) => {
+    for (const key of keys) await page.keyboard.press(key);
+  };
+  await open(alice, `#/album/${album.id}`);
+  await expect(tile(page, "a.jpg")).toBeVisible();
+  for (let tabs = 0; tabs < 30 && !(await page.locator(".tile:focus").count()); tabs++) await type("Tab");
+  await expect(tile(page, "a.jpg")).toBeFocused();
+  await type("End", "ArrowLeft");
+  await expect(tile(page, "e.jpg")).toBeFocused();
+  await type("ArrowUp");
+  expect((await page.locator(".tile:focus").boundingBox()).y).toBeLessThan((await tile(page, "e.jpg").boundingBox()).y);
+  await type("Home", "3");
+  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/3 stars/);
+  await type("Shift+ArrowRight");
+  await expect(chosen(page)).toContainText("2 chosen");
+  await type("Escape", "Shift+X");
+  await expect(chosen(page)).toContainText("3 chosen");
+  await type("Control+a");
+  await expect(chosen(page)).toContainText("6 chosen");
+  await type("Escape", "Delete");
+  await expect.poll(() => names(page)).toEqual(ALL.toSpliced(1, 1));
+  await expect(tile(page, "c.jpg")).toBeFocused();
+  await type("Control+z");
+  await expect.poll(() => names(page)).toEqual(ALL);
+  const [download] = await Promise.all([page.waitForEvent("download"), type("d")]);
+  expect(download.suggestedFilename()).toBe("c.jpg");
+  await type("Enter");
+  await expect(page.getByRole("dialog")).toBeVisible();
+  await type("Escape");
+  await expect(page).toHaveURL(new RegExp(`${album.id}$`));
+  await expect(tile(page, "c.jpg")).toBeFocused();
+});
+
+test("a finger that rests on a photo chooses it @phone", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: DAYS });
+  await open(alice, `#/album/${album.id}`);
+  const { x, y } = await tile(page, "b.jpg").boundingBox();
+  const session = await page.context().newCDPSession(page);
+  await session.send("Input.dispatchTouchEvent", { type: "touchStart", touchPoints: [{ x: x + 50, y: y + 50 }] });
+  await expect(chosen(page)).toContainText("1 chosen");
+  await session.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
+  await tile(page, "f.jpg").tap();
+  await page.getByRole("button", { name: "Choose all of Sat, 13 July 2024" }).tap();
+  await expect(chosen(page)).toContainText("4 chosen");
+  await checkAccessible(page);
+  await shot(page, "timeline-choice");
+  await page.getByRole("button", { name: "Move to the trash" }).tap();
+  await expect.poll(() => names(page)).toEqual(["a.jpg", "c.jpg"]);
+  await expect(chosen(page)).toBeHidden();
+});
+
+test("what others add comes without moving the screen, and is new until it was seen @desktop", async (fixtures) => {
+  const { page, open, alice, bob, newAlbum } = fixtures;
+  const album = await newAlbum({ photos: 0, members: { bob: "contributor" } });
+  const address = await open(alice, `#/album/${album.id}`);
+  await expect(page.getByRole("heading", { name: "No photos yet" })).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "timeline-empty");
+  await album.run(alice, "--no-sync", "add-image", ...(await makePhotos(36)));
+  await expect(page.getByText("July 2024 · 36 photos")).toBeVisible();
+  await page.locator(".timeline-scroll").evaluate((area) => area.scrollTo(0, 600));
+  await expect(tile(page, "photo-36.jpg")).not.toBeInViewport();
+  const [[before]] = (await measureScreen(page)).rows;
+
+  const later = (name) => makePhotos([1, 2].map((number) => ({ name: `${name}-${number}.jpg`, taken: `2024-08-0${number}T12:00:00` })));
+  await album.run(bob, "add-image", ...(await later("live")));
+  await expect(page.getByText("2 new since your last visit")).toBeAttached();
+  await expect(page.getByRole("slider")).toHaveAttribute("aria-valuemax", "1");
+  await expect.poll(() => page.locator(".timeline-scroll").evaluate((area) => area.scrollTop)).not.toBe(600);
+  expect((await tile(page, before.name).boundingBox()).y).toBe(before.top);
+
+  await page.close();
+  await album.run(bob, "add-image", ...(await later("away")));
+  const next = await page.context().newPage();
+  await next.goto(`${address}#/album/${album.id}`);
+  await expect(tile(next, "away-1.jpg")).toHaveAccessibleName(/, new/);
+  await expect(tile(next, "live-1.jpg")).not.toHaveAccessibleName(/, new/);
+  await shot(next, "timeline-new");
+  await press(next, "2 new since your last visit");
+  await expect.poll(() => names(next)).toEqual(["away-2.jpg", "away-1.jpg"]);
+  await press(next, "Mark as seen");
+  await expect(next.getByText("40 photos")).toBeVisible();
+  await expect(next.getByText(/new since your last visit/)).toBeHidden();
+});
