@@ -20,7 +20,7 @@ const ALL = DAYS.map((photo) => photo.name);
 test("an album has its head, and full rows under the days and months", async ({ page, open, alice, sample, isMobile }) => {
   await open(alice, `#/album/${sample.id}`);
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Summers");
-  await expect(page.getByText("June 2019 – July 2024 · 34 photos")).toBeVisible();
+  await expect(page.getByText("Jun 2019 – Jul 2024 · 34 photos")).toBeVisible();
   await expect(page.getByText("Where we were when it was warm")).toBeVisible();
   await expect(page.getByRole("link", { name: "3 members, 3 here now" })).toBeVisible();
   await expect(page.getByRole("heading", { name: "July 2024" })).toBeVisible();
@@ -225,7 +225,7 @@ test("what others add comes without moving the screen, and is new until it was s
   await checkAccessible(page);
   await shot(page, "timeline-empty");
   await album.run(alice, "--no-sync", "add-image", ...(await makePhotos(36)));
-  await expect(page.getByText("July 2024 · 36 photos")).toBeVisible();
+  await expect(page.getByText("Jul 2024 · 36 photos")).toBeVisible();
   await page.locator(".timeline-scroll").evaluate((area) => area.scrollTo(0, 600));
   await expect(tile(page, "photo-36.jpg")).not.toBeInViewport();
   const [[before]] = (await measureScreen(page)).rows;

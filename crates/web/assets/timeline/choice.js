@@ -36,9 +36,14 @@ export class Choice {
     return [...this.#chosen.values()];
   }
 
+  /** @param {Tile} tile */
+  has(tile) {
+    return this.#chosen.has(keyOf(tile));
+  }
+
   /** Shows on a tile's element whether it is chosen. @param {HTMLElement} element @param {Tile} tile */
   mark(element, tile) {
-    const checked = this.#isActive ? String(this.#chosen.has(keyOf(tile))) : null;
+    const checked = this.#isActive ? String(this.has(tile)) : null;
     if (element.ariaChecked === checked) return;
     element.role = this.#isActive ? "checkbox" : null;
     element.ariaChecked = checked;

@@ -2,6 +2,7 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { recall, remember } from "../core/memory.js";
+import { count } from "../core/text.js";
 import { today } from "./tiles.js";
 
 const TYPING_PAUSE = 200; // ms after the last key until the list is filtered
@@ -24,9 +25,8 @@ export class Filter {
   #order = h("select", { "aria-label": "Order" }, Object.entries(ORDERS).map(([value, label]) => h("option", { value }, label)));
   form = h("form", { class: "timeline-filter", role: "search", hidden: true }, this.#name, this.#tag, this.#order);
   #newText = h("span");
-  #dayText = h("span");
   #newChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("new") } }, icon("sparkle"), this.#newText);
-  #dayChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("day") } }, icon("clock"), this.#dayText);
+  #dayChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("day") } }, icon("clock"), "On this day");
   #seenChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#markSeen() } }, icon("check"), "Mark as seen");
   chips = h("div", { class: "album-chips" }, this.#newChip, this.#seenChip, this.#dayChip);
   /** @type {"new" | "day" | null} */
@@ -132,8 +132,9 @@ export class Filter {
       this.#seen = markOfVisit(this.#key, mark);
       this.#tell();
     }
-    fill(this.#newText, `${newCount.toLocaleString("en")} new since your last visit`);
-    fill(this.#dayText, `On this day · ${onThisDay.toLocaleString("en")}`);
+    fill(this.#newText, `${newCount.toLocaleString("en")} new`, h("span", { class: "where-room" }, " since your last visit"));
+    this.#newChip.title = "New since your last visit";
+    this.#dayChip.title = `${count(onThisDay, "photo")} from this day in earlier years`;
     this.#newChip.hidden = !newCount && this.#only !== "new";
     this.#dayChip.hidden = !onThisDay && this.#only !== "day";
     this.#seenChip.hidden = this.#only !== "new";

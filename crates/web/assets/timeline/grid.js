@@ -1,8 +1,9 @@
 // Draws the rows that are on the screen and a little beyond, and loads their tiles. Whenever the layout changes (a block gets its
 // real height, the window its width, the album a photo), the photo at the top of the screen stays where it is.
 
+import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { Layout } from "./layout.js";
+import { Layout, tilesOfDay } from "./layout.js";
 import { shapeFor } from "./rows.js";
 import { Scroller } from "./scroller.js";
 import { TileElement, headingElement } from "./tile.js";
@@ -36,7 +37,9 @@ export class Grid {
   /** Whether the list has changed, and the layout is still the old one. */
   #isStale = false;
   #rebuilds = 0;
-  #startsAnew = false;
+  #rebuilt = Promise.resolve();
+  /** The photo at which the next layout is shown, whatever is on the screen now. @type {number | null} */
+  #startOffset = null;
   /** @type {Set<Block>} */
   #loading = new Set();
   /** @type {Map<string, TileElement>} */
@@ -56,7 +59,7 @@ export class Grid {
     this.#options = options;
     this.element.append(options.intro, this.#canvas);
     this.element.classList.toggle("choosable", options.choice !== null);
-    options.tiles.onChange(() => this.#rebuild(), options.signal);
+    options.tiles.onChange(() => (this.#rebuilt = this.#rebuild()), options.signal);
     const observer = new ResizeObserver(() => this.#resized());
     for (const element of [this.element, options.intro]) observer.observe(element);
     options.signal.addEventListener("abort", () => {
@@ -76,9 +79,14 @@ export class Grid {
     return this.#layout.height > this.element.clientHeight;
   }
 
-  /** Has the next change of the list shown from its beginning. */
-  startAnew() {
-    this.#startsAnew = true;
+  /** Resolves when the last change of the list is on the screen. */
+  get rebuilt() {
+    return this.#rebuilt;
+  }
+
+  /** Has the next change of the list shown from this photo on. @param {number} offset */
+  startAt(offset) {
+    this.#startOffset = offset;
   }
 
   /** The tile that this element is, or is in. @param {EventTarget | null} target */
@@ -161,7 +169,7 @@ export class Grid {
     this.#introHeight = this.#canvas.offsetTop;
     if (this.#canvas.clientWidth === this.#width) return this.draw();
     this.#width = this.#canvas.clientWidth;
-    this.#rebuild(false);
+    this.#rebuilt = this.#rebuild(false);
   }
 
   /** Makes a new layout, and shows it once the rows for the screen are ready. @param {boolean} hasListChanged */
@@ -171,7 +179,9 @@ export class Grid {
     const isOvertaken = () => number !== this.#rebuilds || signal.aborted;
     this.#isStale ||= hasListChanged;
     const layout = new Layout(tiles.months, shapeFor(Math.max(200, this.#canvas.clientWidth)), tiles.isByDay);
-    const before = this.#startsAnew ? null : this.#anchor();
+    const start = this.#startOffset;
+    const findAnchor = () => (start === null ? this.#anchor() : start ? { offset: start, y: 0, tile: undefined } : null);
+    const before = findAnchor();
     let moved = 0;
     try {
       if (before?.tile && this.#isStale) moved = await this.#distanceMoved(before.offset, before.tile);
@@ -183,17 +193,17 @@ export class Grid {
         if (!block) break;
         layout.fill(block, ...(await this.#tilesOf(block)));
       }
-    } catch {
-      // The old rows stay while the node is away.
-      setTimeout(() => isOvertaken() || tiles.reload().catch(() => this.#rebuild()), RETRY_DELAY);
+    } catch (error) {
+      // The old rows stay meanwhile.
+      this.#recover(error, isOvertaken);
       return;
     }
     if (isOvertaken()) return;
-    const anchor = this.#startsAnew ? null : this.#anchor();
+    const anchor = findAnchor();
     if (anchor) anchor.offset = (anchor.tile && layout.offsetOf(anchor.tile)) ?? Math.max(0, anchor.offset + moved);
-    if (this.#startsAnew) this.#focusOffset = 0;
+    if (start !== null) [this.#focusOffset, this.#startOffset] = [start, null];
     this.#goal &&= anchor;
-    [this.#layout, this.#isStale, this.#startsAnew] = [layout, false, false];
+    [this.#layout, this.#isStale] = [layout, false];
     this.#loading = new Set();
     if (anchor) this.#scroller.adjust(layout.height, this.#topFor(anchor));
     else this.#scroller.jump(layout.height, this.#topFor(null));
@@ -233,12 +243,21 @@ export class Grid {
         layout.fill(block, ...tiles);
         this.#scroller.adjust(layout.height, this.#topFor(anchor));
       }
-    } catch {
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY));
-      if (layout === this.#layout && !this.#options.signal.aborted) await this.#options.tiles.reload().catch(() => {});
+    } catch (error) {
+      // The block stays marked as loading, until a new layout comes.
+      this.#recover(error, () => layout !== this.#layout || this.#isStale);
+      return;
     }
     loading.delete(block);
     this.draw();
+  }
+
+  /** Loads the list anew until that works. @param {unknown} error @param {() => boolean} isNeedless */
+  #recover(error, isNeedless) {
+    const { tiles, signal } = this.#options;
+    // A browser that is shut out must not ask on: to the server that looks like guessing.
+    if (error instanceof ApiError && (error.code === "ended" || error.status === 410)) return;
+    setTimeout(() => signal.aborted || isNeedless() || tiles.reload().catch((error) => this.#recover(error, isNeedless)), RETRY_DELAY);
   }
 
   draw() {
@@ -287,7 +306,9 @@ export class Grid {
           if (cell.begins) {
             const room = (row.cells.find((next) => next.begins && next.left > left)?.left ?? width) - left;
             const key = `${offset} ${tile.taken} ${cell.begins} ${room}`;
-            put(other(key, () => headingElement(cell, room, choice !== null)), [left, y - headingHeight, room, headingHeight]);
+            const heading = other(key, () => headingElement(cell, room, choice !== null));
+            heading.classList.toggle("chosen", Boolean(choice?.has(tile) && tilesOfDay(block, tile).every((it) => choice.has(it))));
+            put(heading, [left, y - headingHeight, room, headingHeight]);
           }
           let key = `${tile.hash} ${tile.name}`;
           while (this.#tiles.has(key)) key += "/";

@@ -28,6 +28,10 @@ export function lastBegun(items, hasBegun) {
   return low;
 }
 
+/** The photos in a block that are of the same day as this one. @param {Block} block @param {Tile} tile */
+export const tilesOfDay = (block, tile) =>
+  (block.rows ?? []).flatMap((row) => row.cells.map((cell) => cell.tile)).filter((other) => dayOf(other) === dayOf(tile));
+
 export class Layout {
   /** @type {Block[]} */
   #blocks = [];

@@ -18,16 +18,18 @@
  */
 
 const PHONE_WIDTH = 600;
-const COST_OF_MIXED_DAYS = 0.12;
+const COST_OF_MIXED_DAYS = 0.2;
 const COST_OF_MONTH_IN_ROW = 0.06;
 const COST_OF_HOLE = 1;
 
 /** @param {number} width @returns {Shape} */
 export function shapeFor(width) {
   if (width < PHONE_WIDTH) {
-    return { width, rowHeight: Math.min(width / 3, 150), gap: 2, headingHeight: 26, countMin: 3, ratios: [0.7, 1.1] };
+    return { width, rowHeight: Math.min(width / 2.7, 160), gap: 2, headingHeight: 24, countMin: 3, ratios: [0.68, 1] };
   }
-  return { width, rowHeight: Math.max(180, Math.round(width / 5.4)), gap: 3, headingHeight: 32, countMin: 1, ratios: [0.5, 2.6] };
+  // A very wide window gets higher rows, which bounds the number of tiles.
+  const rowHeight = Math.max(180, Math.min(width / 4.4, 265), width / 8);
+  return { width, rowHeight, gap: 2, headingHeight: 28, countMin: 1, ratios: [0.5, 2.6] };
 }
 
 /** @param {{width: number | null, height: number | null}} tile @param {Shape} shape */

@@ -36,7 +36,7 @@ export class TileElement {
   #retryTimer = 0;
 
   constructor() {
-    Object.assign(this.#picture, { alt: "", decoding: "async", draggable: false });
+    Object.assign(this.#picture, { alt: "", draggable: false });
     this.#picture.onload = () => {
       this.element.classList.add("loaded");
       delete this.element.dataset.missing;

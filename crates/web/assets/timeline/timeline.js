@@ -15,11 +15,15 @@ import { Scrubber } from "./scrubber.js";
 import { TileList } from "./tiles.js";
 
 const PICTURES_FIRST = 500; // ms for which the rest of the page waits at most for the first picture
+const RECOUNT = 20_000; // ms; no news tell that a photo has reached a second machine
 
-/** `July 2019 – May 2024 · 214 photos`. @param {TileList} tiles */
+/** Where the user left each timeline, by its address. @type {Map<string, number>} */
+const lastPlaces = new Map();
+
+/** `Jul 2019 – May 2024 · 214 photos`. @param {TileList} tiles */
 function summary({ months, total, isFiltered }) {
   const dated = months.map((entry) => entry.month).filter((name) => name !== "none");
-  const ends = [...new Set([dated.at(-1), dated[0]])].flatMap((name) => (name ? [month(name)] : []));
+  const ends = [...new Set([dated.at(-1), dated[0]])].flatMap((name) => (name ? [month(name).replace(/(?<=^...)\S+/, "")] : []));
   return [ends.join(" – "), count(total, "photo") + (isFiltered ? " found" : "")].filter(Boolean).join(" · ");
 }
 
@@ -33,7 +37,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
   const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor");
   const add = () => import("../upload/upload.js").then(({ chooseFiles }) => chooseFiles({ api, me })).catch(showError);
   const filter = new Filter({ api, me, signal }, tiles, () => {
-    grid.startAnew();
+    grid.startAt(0);
     tiles.reload().catch(showError);
   });
   await Promise.all([useStyle(import.meta.url, "timeline.css"), tiles.reload()]);
@@ -48,16 +52,29 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
     about: h("p", { class: "album-about", dir: "auto" }),
     notes: h("div", { class: "album-notes" }),
   };
-  const titleBar = h("div", { class: "album-bar" }, head.title, head.people, head.tools);
   const facts = h("p", { class: "album-facts" });
+  const titleBar = h("div", { class: "album-bar title-bar" }, head.title, head.people, facts, head.tools);
+  const line = h("div", { class: "album-line" });
+  const wide = matchMedia("(min-width: 1200px)");
+  // What has no room in the bar scrolls away above the photos.
+  const placeExtras = () => (wide.matches ? facts.after(head.about, filter.chips) : line.append(head.about, filter.chips));
+  placeExtras();
+  wide.addEventListener("change", placeExtras, { signal });
   const empty = h("div");
-  const intro = h("div", { class: "album-intro" }, h("div", { class: "album-line" }, facts, head.about, filter.chips), head.notes, empty);
+  const intro = h("div", { class: "album-intro" }, line, head.notes, empty);
   const scrubber = new Scrubber((offset) => grid.goTo(offset), signal);
-  const onClose = async (/** @type {string} */ hash) => grid.focus((await tiles.positionOf(hash).catch(() => null)) ?? grid.place);
+  const onClose = async (/** @type {string} */ hash) => {
+    const [offset] = await Promise.all([tiles.positionOf(hash).catch(() => null), grid.rebuilt]);
+    grid.focus(offset ?? grid.place);
+  };
   const address = new PhotoAddress({ api, me, tiles, base, onClose, signal });
   const linkOf = (/** @type {{hash: string}} */ { hash }) => address.of(hash);
   /** @type {Grid} */
   const grid = new Grid({ api, tiles, intro, linkOf, choice, onDraw: () => scrubber.show(grid.place, grid.isLong), signal });
+
+  scrubber.element.addEventListener("wheel", ({ deltaY }) => grid.element.scrollBy(0, deltaY), { passive: true });
+  grid.startAt(lastPlaces.get(base) ?? 0);
+  signal.addEventListener("abort", () => lastPlaces.set(base, tiles.isByDay && !tiles.isFiltered ? grid.place : 0));
 
   function showChoice() {
     const hadFocus = [titleBar, bar?.element].some((element) => element?.contains(document.activeElement));
@@ -89,7 +106,10 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
   const controls = { grid, tiles, choice, bar, open: (/** @type {string} */ hash) => address.open(hash), openFilter, signal };
   listenToPointer(controls);
   listenToKeys(controls);
-  keepCurrent(() => tiles.reload(), (notice) => isAbout(notice, { api, me }) && !/^(chat|stage-)/.test(notice.kind), signal);
+  const refresh = () => tiles.reload().then(() => grid.rebuilt);
+  const recount = setInterval(() => document.hidden || !root.querySelector(".tile-safety") || refresh().catch(() => {}), RECOUNT);
+  signal.addEventListener("abort", () => clearInterval(recount));
+  keepCurrent(refresh, (notice) => isAbout(notice, { api, me }) && !/^(chat|stage-)/.test(notice.kind), signal);
   address.navigate(parts);
 
   /** Resolves when the photos no longer need the browser's few connections for themselves. */

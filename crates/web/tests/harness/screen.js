@@ -35,5 +35,8 @@ export function isScreenFull() {
     const { top, bottom } = element.getBoundingClientRect();
     return bottom > area.top + 1 && top < area.bottom - 1;
   });
-  return inSight.length > 0 && inSight.every((element) => element.classList.contains("loaded"));
+  if (!inSight.length || !inSight.every((element) => element.classList.contains("loaded"))) return false;
+  // Rows are drawn a frame after the scrolling. A heading is all that may lie between them and the edge.
+  const [first, last, canvas] = [inSight[0], inSight.at(-1), inSight[0].parentElement].map((element) => element.getBoundingClientRect());
+  return first.top < Math.max(area.top, canvas.top) + 40 && last.bottom > Math.min(area.bottom, canvas.bottom) - 40;
 }
