@@ -19,13 +19,12 @@ pub(crate) struct NoteTable {
 impl NoteTable {
     pub(crate) fn insert(&mut self, graph: &Graph, note: FactPosition) {
         if is_honoured(graph, note) {
-            let prefix = key_prefix(&note_keys(graph, note).file.0);
-            self.index.insert(prefix, note, |other| compare(graph, other, note));
+            self.index.insert(prefix_of(graph, note), note, |other| compare(graph, other, note));
         }
     }
 
     pub(crate) fn remove(&mut self, graph: &Graph, note: FactPosition) {
-        self.index.remove(key_prefix(&note_keys(graph, note).file.0), |other| compare(graph, other, note));
+        self.index.remove(prefix_of(graph, note), |other| compare(graph, other, note));
     }
 
     /// The notes of one field of a file, from the slot of `key` on.
@@ -37,10 +36,17 @@ impl NoteTable {
         key: &str,
     ) -> impl Iterator<Item = (FactPosition, NoteKeys<'a>)> + use<'a> {
         let order = |other| note_keys(graph, other).slot().cmp(&(file, field, key)).then(Ordering::Greater);
-        let prefix = key_prefix(&file.0);
-        // Most files have no note, which the prefixes tell without a look at any fact.
+        let prefix = prefix(&file, field);
+        // Most files have no such note, which the prefixes tell without a look at any fact.
         let notes = self.index.range_of_prefix(prefix, &order).map(|note| (note, note_keys(graph, note)));
         notes.take_while(move |(_, keys)| (keys.file, keys.field) == (file, field))
+    }
+
+    /// The notes that give entries new names and dates, found without a look at any fact.
+    pub(crate) fn names_and_dates(&self) -> impl Iterator<Item = (u64, FactPosition)> + '_ {
+        self.index
+            .slots()
+            .filter(|(prefix, _)| [Field::Name as u8, Field::Taken as u8].contains(&(*prefix as u8)))
     }
 
     /// The value of the newest note of a slot.
@@ -65,10 +71,23 @@ pub(crate) fn is_honoured(graph: &Graph, note: FactPosition) -> bool {
     !note_keys(graph, note).field.is_of_album() || graph.user_of(note.op) == graph.user_of(genesis)
 }
 
+/// Seven bytes of the file's hash, and the field. So a search for tags reads no captions: reading a fact is a cache miss.
+fn prefix(file: &BlobHash, field: Field) -> u64 {
+    key_prefix(&file.0[..7]) | field as u64
+}
+
+fn prefix_of(graph: &Graph, note: FactPosition) -> u64 {
+    let keys = note_keys(graph, note);
+    prefix(&keys.file, keys.field)
+}
+
 /// The order of the index.
 pub(crate) fn compare(graph: &Graph, note: FactPosition, other: FactPosition) -> Ordering {
-    let by_slot = note_keys(graph, note).slot().cmp(&note_keys(graph, other).slot());
-    by_slot.then_with(|| graph.order(other).cmp(&graph.order(note)))
+    let place = |note| {
+        let keys = note_keys(graph, note);
+        (prefix(&keys.file, keys.field), keys.slot())
+    };
+    place(note).cmp(&place(other)).then_with(|| graph.order(other).cmp(&graph.order(note)))
 }
 
 /// Any fact but a note would give empty keys.

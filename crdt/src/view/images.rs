@@ -92,15 +92,44 @@ impl Album {
         offset: usize,
         limit: usize,
     ) -> (Vec<ImageView>, usize) {
-        let entries: Vec<_> =
-            self.live.images.by_file.iter().filter(|entry| is_wanted(&self.glance(*entry))).collect();
+        let mut entries = self.entries_as_stored();
+        entries.retain(|entry| is_wanted(&self.glance(*entry)));
         let count = entries.len();
         (self.page_of(entries, reverse, offset, limit), count)
     }
 
-    /// A glance at each live entry, in the order of the files' hashes.
+    /// A glance at each live entry, in an order that differs between devices.
     pub fn glances(&self) -> impl Iterator<Item = Glance<'_>> {
-        self.live.images.by_file.iter().map(|entry| self.glance(entry))
+        self.entries_as_stored().into_iter().map(|entry| self.glance(entry))
+    }
+
+    /// A glance at each live entry with this file.
+    pub fn glances_of(&self, file: &BlobHash) -> impl Iterator<Item = Glance<'_>> + use<'_> {
+        self.live.images.of_file(&self.graph, file).into_iter().map(|entry| self.glance(entry))
+    }
+
+    /// Each live entry as it is now and who first added it, in the order of [`Album::glances`]. Quicker than [`Album::images`].
+    pub fn entries(&self) -> impl Iterator<Item = (Image, UserId)> + '_ {
+        let read = |entry| Some((self.image_now(entry)?, self.first_adder(entry)));
+        self.entries_as_stored().into_iter().filter_map(read)
+    }
+
+    /// A number that changes with the live entries, their names and their dates, and with nothing else. It tells whether what
+    /// was derived from them still holds, and means nothing to another device.
+    pub fn entries_mark(&self) -> u64 {
+        // 2^64 divided by the golden ratio, the usual factor of multiplicative hashing.
+        let mix = |mark: u64, word: u64| (mark ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29);
+        let slots = self.live.images.by_file.slots().chain(self.live.notes.names_and_dates());
+        slots.fold(0, |mark, (prefix, fact)| {
+            mix(mix(mark, prefix), u64::from(fact.op) << 16 | u64::from(fact.index))
+        })
+    }
+
+    /// In this order a pass reads memory from front to back, and mostly so for the entries' notes too.
+    fn entries_as_stored(&self) -> Vec<FactPosition> {
+        let mut entries: Vec<_> = self.live.images.by_file.iter().collect();
+        entries.sort_unstable();
+        entries
     }
 
     fn glance(&self, entry: FactPosition) -> Glance<'_> {

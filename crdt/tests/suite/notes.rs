@@ -65,7 +65,9 @@ fn seen(album: &Album) -> String {
         (values, album.turn(&file), album.tags(&file).collect::<Vec<_>>(), album.comments(&file))
     };
     let of_album = (album.description(), album.cover(), album.is_deleted());
-    let images = (album.images().collect::<Vec<_>>(), album.glances().collect::<Vec<_>>(), album.gone());
+    let mut glances: Vec<_> = album.glances().map(|glance| (glance.file, glance.taken)).collect();
+    glances.sort();
+    let images = (album.images().collect::<Vec<_>>(), glances, album.gone());
     format!("{:?}", (FILES.map(blob).map(of_file), of_album, images, standings(album), album.digest()))
 }
 
@@ -311,6 +313,19 @@ fn a_new_name_finds_the_image_also_in_the_trash_and_equal_ones_are_told_apart() 
     assert_eq!(view.added_by, all[0].author.user());
     all[0].kill(view.id);
     assert_eq!(all[0].album.gone()[0].name, "z.jpg");
+}
+
+#[test]
+fn the_mark_of_the_entries_changes_with_them_their_names_and_dates_only() {
+    let mut owner = family().remove(0);
+    let mut changes_mark = |fact: Fact| {
+        let before = owner.album.entries_mark();
+        owner.say(fact);
+        owner.album.entries_mark() != before
+    };
+    assert_eq!([caption("a"), tag(true), chat("hello")].map(&mut changes_mark), [false; 3]);
+    let date = Note::of_file(blob("a.jpg"), Field::Taken, Some("2024-07-14T12:00:00".into()), AT);
+    assert_eq!([rename("a.jpg", "z.jpg"), date.into(), image("c.jpg")].map(changes_mark), [true; 3]);
 }
 
 #[test]

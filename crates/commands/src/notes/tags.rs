@@ -45,8 +45,13 @@ pub(crate) fn count_tags(album: &Album) -> Vec<TagCount> {
         let tags: BTreeMap<String, &str> =
             album.tags(&image.file).map(|tag| (tag.to_lowercase(), tag)).collect();
         for (lowercase, tag) in tags {
-            counts.entry(lowercase).or_insert_with(|| TagCount { tag: tag.to_owned(), images: 0 }).images +=
-                1;
+            let count =
+                counts.entry(lowercase).or_insert_with(|| TagCount { tag: tag.to_owned(), images: 0 });
+            count.images += 1;
+            // So every device shows the same spelling.
+            if tag < count.tag.as_str() {
+                tag.clone_into(&mut count.tag);
+            }
         }
     }
     counts.into_values().collect()

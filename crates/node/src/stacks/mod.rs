@@ -2,7 +2,7 @@
 //! files of its *pair* (its RAW, or the film of a Live Photo; `pairs`), and the versions that were made of any of them.
 //!
 //! No fact states a stack. They follow from the entries, so every member finds the same ones, whichever program added the files.
-//! Finding them takes one pass over the album; [`current`] keeps the result until the album changes.
+//! Finding them takes one pass over the album; [`current`] keeps the result until its entries change.
 
 mod pairs;
 
@@ -10,7 +10,8 @@ use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crdt::id::{AlbumId, BlobHash, Digest};
+use crdt::fact::Image;
+use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, ImageView};
 use serde::{Deserialize, Serialize};
 
@@ -81,22 +82,28 @@ struct Member {
 
 impl Stacks {
     pub fn of(album: &Album) -> Self {
-        Self::among(album.images())
+        Self::of_entries(|take| album.entries().for_each(|(image, added_by)| take(&image, added_by)))
     }
 
     /// The stacks among these entries, which may be removed ones. Their order does not matter.
     pub fn among(views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
+        Self::of_entries(|take| {
+            views.into_iter().for_each(|view| take(&view.borrow().image, view.borrow().added_by))
+        })
+    }
+
+    /// `hand_over` calls its argument with each entry and who first added it.
+    fn of_entries(hand_over: impl FnOnce(&mut dyn FnMut(&Image, UserId))) -> Self {
         let (mut files, mut pair_finder) = (Vec::new(), PairFinder::default());
         // A file, its part, and the file that it lies beneath.
         let mut links = Vec::new();
-        for view in views {
-            let view = view.borrow();
-            files.push(view.image.hash);
-            match &view.image.version {
-                Some(version) => links.push((view.image.hash, Part::Version, version.source)),
-                None => pair_finder.add(view),
+        hand_over(&mut |image, added_by| {
+            files.push(image.hash);
+            match &image.version {
+                Some(version) => links.push((image.hash, Part::Version, version.source)),
+                None => pair_finder.add(image, added_by),
             }
-        }
+        });
         if !links.is_empty() {
             let present: HashSet<&BlobHash> = files.iter().collect();
             links.retain(|(file, _, source)| file != source && present.contains(source));
@@ -206,12 +213,12 @@ impl Stacks {
 #[derive(Default)]
 pub(crate) struct LastStacks(Mutex<Option<(AlbumState, Arc<Stacks>)>>);
 
-/// An album, and a hash of the newest ops of each device in it.
-type AlbumState = (AlbumId, Digest);
+/// An album, and the mark of its entries.
+type AlbumState = (AlbumId, u64);
 
 impl LastStacks {
     fn get_or(&self, album: &Album, find: impl FnOnce() -> Stacks) -> Arc<Stacks> {
-        let state = (album.id(), album.heads_root());
+        let state = (album.id(), album.entries_mark());
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         last.take_if(|(last_state, _)| *last_state != state);
         last.get_or_insert_with(|| (state, Arc::new(find()))).1.clone()

@@ -4,9 +4,8 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::UNIX_EPOCH;
 
-use crdt::ImageView;
 use crdt::fact::Image;
-use crdt::id::BlobHash;
+use crdt::id::{BlobHash, UserId};
 
 use super::Part;
 
@@ -38,12 +37,11 @@ struct Candidate {
 }
 
 impl PairFinder {
-    pub(super) fn add(&mut self, view: &ImageView) {
-        let image = &view.image;
+    pub(super) fn add(&mut self, image: &Image, added_by: UserId) {
         let Some((stem, ending)) = image.name.rsplit_once('.') else { return };
         let Some(part) = part_of(image, ending) else { return };
         self.files.push(Candidate {
-            group: self.hasher.hash_one((stem, view.added_by.0)),
+            group: self.hasher.hash_one((stem, added_by.0)),
             file: image.hash,
             part,
             added_ms: image.at,

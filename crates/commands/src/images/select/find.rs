@@ -4,7 +4,6 @@
 //! An `ImageView` is one entry of the album: an image, with its id and who added it.
 
 use std::cmp::Reverse;
-use std::collections::HashSet;
 
 use crdt::fact::Image;
 use crdt::note::is_same_tag;
@@ -65,15 +64,10 @@ impl SelectFlags {
 
     /// The page of the images with the date and the tags, without those whose top has them too.
     fn page_of_stacks(&self, album: &Album, stacks: &Stacks) -> SelectedImages {
-        let matching: Option<HashSet<BlobHash>> = self.asks_date_or_tags().then(|| {
-            let glances =
-                album.glances().filter(|it| self.has_date_and_tags(album, &it.file, it.taken.as_deref()));
-            glances.map(|image| image.file).collect()
-        });
-        let matches = |file: &BlobHash| matching.as_ref().is_none_or(|files| files.contains(file));
-        let is_wanted = |image: &Glance<'_>| {
-            matches(&image.file) && !stacks.top_above(&image.file).is_some_and(|top| matches(&top))
-        };
+        let matches = |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
+        let top_matches = |top| !self.asks_date_or_tags() || album.glances_of(&top).any(|top| matches(&top));
+        let is_wanted =
+            |image: &Glance<'_>| matches(image) && !stacks.top_above(&image.file).is_some_and(top_matches);
         let (views, total) =
             album.images_where(&is_wanted, self.reverse, self.offset, self.limit.unwrap_or(usize::MAX));
         SelectedImages { views, total: total as u64, offset: self.offset as u64 }
