@@ -1,0 +1,55 @@
+// The page as a whole: where it opens, its navigation, and a node that goes away.
+import { checkAccessible, expect, shot, test } from "./harness/index.js";
+
+test("the page opens at the album last seen, and its places are reached by keys", async ({ page, open, alice, sample, consoleErrors }) => {
+  const address = await open(alice, `#/album/${sample.id}/members`);
+  await expect(page).toHaveTitle("Summers · calotype");
+  await page.goto(address);
+  await expect(page).toHaveURL(`${address}#/album/${sample.id}`);
+  await expect(page.getByRole("link", { name: "Photos", exact: true })).toHaveAttribute("aria-current", "page");
+
+  for (let tabs = 0; tabs < 3; tabs++) await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("heading", { name: "Activity" })).toBeVisible();
+  await page.keyboard.press("?");
+  await expect(page.getByRole("dialog", { name: "Keys" })).toContainText("Undo");
+  await checkAccessible(page);
+  await shot(page, "keys");
+  await page.keyboard.press("Escape");
+  await expect(page.getByRole("link", { name: "Activity" })).toBeFocused();
+
+  consoleErrors.allow(/status of 404 .*api\/me/);
+  await page.goto(`${address}#/album/${"0".repeat(64)}`);
+  await expect(page.getByRole("heading", { name: "This album is not here" })).toBeVisible();
+});
+
+test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+  consoleErrors.allow(/net::ERR_/, /status of 503/, /dynamically imported module/);
+  const album = await newAlbum({ photos: 1 });
+  await open(alice, `#/album/${album.id}/activity`);
+  const message = page.getByRole("textbox", { name: "Message" });
+  await message.fill("Anybody there?");
+  await alice.stop("SIGKILL");
+  const banner = page.getByText("This page goes on by itself");
+  await expect(banner).toBeVisible();
+  await message.press("Enter");
+  await expect(page.getByText("Try again when it is back")).toBeVisible();
+  await expect(message).toHaveValue("Anybody there?");
+  await shot(page, "node-gone");
+
+  await album.run(alice, "say", "Said meanwhile");
+  await alice.start();
+  await expect(banner).toBeHidden();
+  await expect(page.getByRole("log")).toContainText("Said meanwhile");
+  await message.press("Enter");
+  await expect(page.getByRole("log")).toContainText("Anybody there?");
+  await album.run(alice, "say", "Said afterwards");
+  await expect(page.getByRole("log")).toContainText("Said afterwards");
+
+  // A view that could not be loaded meanwhile comes by itself.
+  await alice.stop("SIGKILL");
+  await page.getByRole("link", { name: "Trash" }).click();
+  await expect(page.getByRole("heading", { name: "This cannot be shown now" })).toBeVisible();
+  await alice.start();
+  await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
+});

@@ -1,0 +1,46 @@
+// Members, their roles, and codes.
+import { checkAccessible, expect, shot, test } from "./harness/index.js";
+
+test("the owner sees who is here, gives roles, removes, and ends a code", async ({ page, open, newPage, alice, bob, carol, newAlbum }) => {
+  const album = await newAlbum({ photos: 2, members: { bob: "contributor", carol: "viewer" } });
+  const carols = await newPage();
+  await open(carol, `#/album/${album.id}/members`, carols);
+  await expect(carols.getByText("3 members")).toBeVisible();
+  await expect(carols.getByRole("main").locator("button:visible, select")).toHaveCount(0);
+
+  await open(alice, `#/album/${album.id}/members`);
+  const bobs = page.getByRole("list", { name: "Members" }).getByRole("listitem").filter({ hasText: "bob" });
+  await expect(bobs).toContainText("Here now · bob’s laptop");
+  await bob.stop();
+  await expect(bobs).toContainText("Away");
+
+  await page.getByRole("button", { name: "Invite" }).click();
+  await expect(page.getByRole("radio")).toHaveCount(3);
+  await checkAccessible(page);
+  await shot(page, "invite");
+  await page.keyboard.press("Enter");
+  const code = await page.locator(".code").textContent();
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.bringToFront();
+  await shot(page, "invite-code");
+  await page.getByRole("button", { name: "Copy" }).click();
+  await expect(page.getByText("Copied")).toBeVisible();
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(code);
+  await page.keyboard.press("Escape");
+  await expect(page.getByRole("listitem").filter({ hasText: code })).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "members");
+  await page.getByRole("button", { name: "End the code" }).click();
+  await expect(page.getByText(code)).toHaveCount(0);
+  expect((await alice.run("invites")).invites.map((invite) => invite.code)).not.toContain(code);
+
+  // A curator may change contributors and viewers, but not the owner.
+  await page.getByLabel("Role of carol").selectOption("Curator");
+  await expect(carols.getByRole("combobox")).toHaveCount(1);
+  await expect(carols.getByLabel("Role of bob").getByRole("option")).toHaveText(["Viewer", "Contributor"]);
+  await page.getByRole("button", { name: "Remove bob" }).click();
+  await page.getByRole("button", { name: "Remove", exact: true }).click();
+  await expect(bobs).toHaveCount(0);
+  expect((await album.run(alice, "members")).members.map(({ user, role }) => `${user} ${role}`)).toEqual(["alice owner", "carol curator"]);
+  await bob.start();
+});

@@ -1,0 +1,46 @@
+// Copies and room.
+import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
+
+test("the page names the machines that keep an album", async ({ page, open, carol, sample }) => {
+  await open(carol, `#/album/${sample.id}/storage`);
+  await expect(page.getByRole("heading", { name: "Every photo is safe on three machines or more" })).toBeVisible();
+  const machines = page.getByRole("list", { name: "Machines" }).getByRole("listitem");
+  await expect(machines).toHaveText([/alice’s laptop\s*Here now/, /bob’s laptop\s*Here now/, /carol’s laptop\s*This machine/]);
+  await checkAccessible(page);
+  await shot(page, "storage");
+});
+
+test("what is only here is named and is not freed; room is freed and limited", async ({ page, open, alice, bob, newAlbum, consoleErrors }) => {
+  const album = await newAlbum({ photos: 3, members: { bob: "contributor" } });
+  await bob.stop();
+  await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
+  await open(alice, `#/album/${album.id}/storage`);
+  await expect(page.getByRole("heading", { name: "1 photo is only on this machine" })).toBeVisible();
+  await expect(page.getByRole("list", { name: "Photos without a second copy" }).getByRole("link")).toHaveText([`${MARKUP}.jpgOnly on this machine`]);
+  await expect(page.getByText("75 %")).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "storage-at-risk");
+
+  consoleErrors.allow(/status of \d+ .*api\/command/);
+  const free = async () => {
+    await page.getByRole("button", { name: "Free up space" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Free up space" }).click();
+  };
+  await free();
+  await expect(page.getByText("Nothing was freed. Kept 4 originals")).toBeVisible();
+  await bob.start();
+  await expect(page.getByRole("heading", { name: "Every photo is safe on two machines" })).toBeVisible();
+  await free();
+  await expect(page.getByText("0 of 4 on this machine")).toBeVisible();
+  await expect(page.getByText("Only on bob’s laptop")).toHaveCount(4);
+  await page.getByRole("button", { name: "Fetch all originals" }).click();
+  await expect(page.getByText("4 of 4 on this machine")).toBeVisible();
+
+  for (const [typed, shown, limit] of [["1.5", "of 1.5 GB used", 1.5e9], ["", "used, no limit", null]]) {
+    await page.getByRole("button", { name: "Set a limit" }).click();
+    await page.getByLabel("Limit in GB").fill(typed);
+    await page.keyboard.press("Enter");
+    await expect(page.getByText(shown)).toBeVisible();
+    expect((await album.run(alice, "storage")).limit).toBe(limit);
+  }
+});

@@ -1,0 +1,88 @@
+// Beginning in a new home.
+import { readFileSync } from "node:fs";
+
+import { PASSWORD, checkAccessible, expect, shot, test } from "./harness/index.js";
+
+/** @type {(page: import("@playwright/test").Page, name: string, again?: string) => Promise<void>} */
+async function sendAccount(page, name, again = PASSWORD) {
+  await page.getByLabel("Your name").fill(name);
+  await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
+  await page.getByLabel("Password again").fill(again);
+  await page.keyboard.press("Enter");
+}
+
+/** @type {(page: import("@playwright/test").Page) => Promise<string[]>} */
+async function shownWords(page) {
+  const words = page.getByRole("list", { name: "Recovery words" }).getByRole("listitem");
+  await expect(words).toHaveCount(24);
+  return words.allTextContents();
+}
+
+/** @type {(page: import("@playwright/test").Page, words: string[]) => Promise<void>} */
+async function typeAskedWords(page, words) {
+  for (const label of await page.getByText(/^Word \d+$/).all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
+  await page.keyboard.press("Enter");
+}
+
+test("a new home starts an album, keeps its recovery words, and logs in again", async ({ page, open, newHome, consoleErrors }) => {
+  const user = await newHome();
+  const address = await open(user);
+  await expect(page.getByRole("button", { name: /Join with a code/ })).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "welcome");
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await page.keyboard.type("Our family");
+  await sendAccount(page, user.name, "another");
+  await expect(page.getByRole("alert")).toHaveText("The two passwords differ.");
+  await shot(page, "welcome-form");
+  await sendAccount(page, user.name);
+
+  const words = await shownWords(page);
+  await checkAccessible(page);
+  await shot(page, "welcome-words");
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save as a file" }).click()]);
+  expect(readFileSync(await download.path(), "utf8")).toContain(words.join(" "));
+  await page.getByRole("button", { name: "I have kept them" }).click();
+  await typeAskedWords(page, words.map(() => "wrong"));
+  await expect(page.getByRole("alert")).toContainText("That is not word");
+  await typeAskedWords(page, words);
+  await expect(page.getByRole("heading", { name: "Our family" })).toBeVisible();
+  expect((await user.run("list")).albums).toMatchObject([{ name: "Our family", owner: user.name }]);
+
+  consoleErrors.allow(/status of 403/);
+  await user.run("logout");
+  await page.goto(address);
+  await expect(page.getByRole("heading", { name: `Welcome back, ${user.name}` })).toBeVisible();
+  await page.getByLabel("Password").fill("not it");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("alert")).toContainText(/password/i);
+  await page.getByLabel("Password").fill(PASSWORD);
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("heading", { name: "Our family" })).toBeVisible();
+});
+
+test("a new home joins with the code that another page shows", async ({ page, open, newPage, newHome, newAlbum, alice, consoleErrors }) => {
+  const [album, user, host] = [await newAlbum({ photos: 2 }), await newHome(), await newPage()];
+  await open(alice, `#/album/${album.id}/members`, host);
+  await host.getByRole("button", { name: "Invite" }).click();
+  await host.getByRole("radio", { name: /Viewer/ }).check();
+  await host.getByRole("button", { name: "Make a code" }).click();
+  const code = await host.locator(".code").textContent();
+
+  consoleErrors.allow(/status of 4\d\d .*api\/command/);
+  await open(user);
+  await page.getByRole("button", { name: /Join with a code/ }).click();
+  await page.getByLabel("Code").fill("no code");
+  await sendAccount(page, user.name);
+  await expect(page.getByRole("alert")).toContainText(/code/);
+  await page.getByLabel("Code").fill(code.replaceAll("-", " "));
+  await sendAccount(page, user.name);
+  const words = await shownWords(page);
+  await page.getByRole("button", { name: "I have kept them" }).click();
+  await typeAskedWords(page, words);
+  await expect(page.getByRole("link", { name: /^photo-1\.jpg/ })).toBeVisible();
+  await expect(host.getByRole("dialog")).toContainText(`${user.name} has joined`);
+  await host.getByRole("button", { name: "Done" }).click();
+  await expect(host.getByLabel(`Role of ${user.name}`)).toHaveValue("viewer");
+});
