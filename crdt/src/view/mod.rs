@@ -5,6 +5,7 @@
 //! removes facts. A fact is *live* if its author had the right to write it and nobody has removed it. The album is the
 //! set of its live facts.
 
+mod by_date;
 mod images;
 mod invites;
 mod members;
@@ -15,6 +16,7 @@ use crate::album::{Album, FactId};
 use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::{ActorId, HeaderHash, UserId};
+pub use by_date::DatedFile;
 pub use images::{Found, Glance, ImageView};
 pub use members::MemberView;
 pub use ratings::RatingView;
