@@ -9,7 +9,7 @@ use crdt::id::{PublicKey, UserId};
 
 use crate::act::{MemberAct, SignedAct};
 use crate::event::{Entry, EntryKind};
-use crate::limits::TURN_MS;
+use crate::limits::{LAST_WORD_MS, TURN_MS};
 use crate::show::Refusal;
 use crate::wire::Message;
 use crate::{Action, Stage};
@@ -81,7 +81,7 @@ impl Stage {
             };
             let decision = if !self.is_in_use() {
                 EntryKind::End {}
-            } else if is_voting && is_over {
+            } else if is_voting && (is_over || self.have_all_voted(now)) {
                 EntryKind::Decide {}
             } else if !is_voting && is_next_turn_due {
                 EntryKind::Turn { user: show.queue.first().copied() }
@@ -92,6 +92,14 @@ impl Stage {
                 return;
             }
         }
+    }
+
+    /// Whether each member who is here has voted, and has had a moment to change their mind. It needs no timer: beats come oftener.
+    fn have_all_voted(&self, now: u64) -> bool {
+        let Some(round) = self.show().and_then(|show| show.round.as_ref()) else { return false };
+        let others = self.peers.values().filter(|peer| peer.is_live(now)).map(|peer| peer.user);
+        self.wall_ms.saturating_sub(self.acted_at) >= LAST_WORD_MS
+            && others.chain([self.author.user()]).all(|user| round.ballots.contains_key(&user))
     }
 
     /// Appends an event and sends it to all. `false` if it does not fit those before it.

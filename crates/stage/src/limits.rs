@@ -80,5 +80,7 @@ pub const TURN_MS: u64 = 60_000;
 pub const VOTE_MS_MIN: u64 = 1_000;
 /// Longest time for votes, milliseconds.
 pub const VOTE_MS_MAX: u64 = 10 * 60_000;
+/// Milliseconds for which a vote stays open after the last act, once all who are here have voted.
+pub const LAST_WORD_MS: u64 = 3_000;
 /// Milliseconds without an act after which the coordinator closes the stage.
 pub const FORGOTTEN_MS: u64 = 60 * 60_000;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use crdt::id::AlbumId;
 use crdt::keys::Domain;
 use proptests::stage::{Net, World, run_random_world};
-use stage::limits::FORGOTTEN_MS;
+use stage::limits::{FORGOTTEN_MS, LAST_WORD_MS};
 use stage::{Action, Event, EventKind, MemberAct, Refusal};
 
 /// How many random worlds are run. `STAGE_SEEDS=20000` runs more.
@@ -187,6 +187,30 @@ fn what_a_replaced_coordinator_says_changes_nothing() {
     assert_eq!(round.counts(), [("sepia", round.ballots.len())]);
     assert!(round.ballots.contains_key(&world.actors[0].author.user()));
     assert!(round.ballots.contains_key(&world.actors[3].author.user()));
+}
+
+#[test]
+fn a_vote_ends_once_all_who_are_here_have_voted() {
+    let mut world = World::new(3, 3, PERFECT_NET);
+    world.open_stage(0);
+    world.run(1_500);
+    world.act(0, MemberAct::Ask {});
+    world.run(10);
+    world.act(0, MemberAct::Propose { recipes: vec!["sepia".into(), "invert".into()], vote_ms: 60_000 });
+    world.run(10);
+    let style = |world: &World| world.actors[0].stage.as_ref().unwrap().show().unwrap().style.clone();
+    world.act(0, vote("sepia"));
+    world.run(3 * LAST_WORD_MS);
+    assert_eq!(style(&world), None, "others have not voted");
+    world.act(1, vote("sepia"));
+    world.act(2, vote("sepia"));
+    world.run(LAST_WORD_MS - 100);
+    for device in 0..3 {
+        world.act(device, vote("invert"));
+    }
+    world.run(LAST_WORD_MS + 1_000);
+    assert_eq!(style(&world).as_deref(), Some("invert"), "there was time to change a vote");
+    world.audit().unwrap();
 }
 
 #[test]
