@@ -91,6 +91,10 @@ pub const CHUNKS_PER_FETCH_MAX: u64 = CHUNK_RUNS_MAX as u64;
 pub(crate) const CHOICE_CHUNKS: usize = 128;
 /// Of chunks that only one peer has, so many for each other linked device are enough to choose from.
 pub(crate) const CHOICE_CHUNKS_PER_RIVAL: usize = 6;
+/// Number of places in blobs at which people read, and whose chunks are fetched first.
+pub(crate) const READ_PLACES_MAX: usize = 4;
+/// Chunks from such a place on that are fetched in their order: 16 MiB, some seconds of a phone's film.
+pub const READ_AHEAD_CHUNKS: u32 = 64;
 /// Milliseconds in which a peer should deliver all that is asked of it at a time.
 pub(crate) const WINDOW_MS: u64 = 1_500;
 /// Bytes that may always be asked of a peer. A fetch may begin while fewer are under way, however large it is.

@@ -3,7 +3,8 @@
 //! The rarest chunks are fetched first. A device with the only copy of a blob tells which chunks it has given out, and these count
 //! as less rare at once. So it sends each chunk about once, and the members pass them on (as BitTorrent's super-seeding, BEP 16).
 //!
-//! Peers tell and choose by `pieces`, and a fetch takes some chunks of the chosen ones.
+//! Peers tell and choose by `pieces`, and a fetch takes some chunks of the chosen ones. Only where somebody reads a blob, as in
+//! a film that plays, chunks are fetched in their order.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,9 @@ use super::pieces::Pieces;
 use super::window::{Share, Window};
 use super::{Transfer, WantedBlob};
 use crate::event::{FetchId, Held, Outcome};
-use crate::limits::{FETCH_RETRY_MS, OLDER_BLOB_BYTES_MAX, PARTS_MAX, SLOW_FRAME_MS};
+use crate::limits::{
+    FETCH_RETRY_MS, OLDER_BLOB_BYTES_MAX, PARTS_MAX, READ_AHEAD_CHUNKS, READ_PLACES_MAX, SLOW_FRAME_MS,
+};
 use crate::wire::{Bits, Holding};
 use crate::{Action, Engine};
 
@@ -94,6 +97,17 @@ impl OpenChunks<'_> {
 }
 
 impl Engine {
+    /// Notes that somebody reads a blob at this chunk. If the blob is fetched, that chunk and those behind it come first.
+    pub fn note_read(&mut self, blob: BlobHash, chunk: u32) {
+        if self.transfer.is_here(&blob) {
+            return;
+        }
+        let places = &mut self.transfer.read_places;
+        places.retain(|place| *place != (blob, chunk));
+        places.insert(0, (blob, chunk));
+        places.truncate(READ_PLACES_MAX);
+    }
+
     /// Whether a fetch of chunks can still bring any that are missing. Another peer may have been quicker.
     pub fn is_fetch_needed(&self, fetch: FetchId) -> bool {
         self.transfer.chunk_fetches.get(&fetch).is_some_and(|fetch| {
@@ -130,6 +144,21 @@ impl Transfer {
         let waits_for_others = !holder.is_swarming && want.missing_chunks().nth(1).is_some();
         let held_back = waits_for_others.then(|| want.pieces().chunk_count() - 1);
         Some(OpenChunks { peer: *peer, want, fetches: fetches.collect(), held_back })
+    }
+
+    /// The next chunks that a reader will need and that a peer can be asked for now, as many as one fetch takes.
+    pub(super) fn chunks_to_read(&self, peer: &PublicKey) -> Option<(BlobHash, Bits)> {
+        let holder = self.holders.get(peer)?;
+        let count = holder.window.as_ref()?.chunks_per_fetch();
+        self.read_places.iter().find_map(|(blob, first)| {
+            let (offered, open) = (holder.offer(blob)?, self.open_chunks(peer, blob)?);
+            let ahead = *first..first.saturating_add(READ_AHEAD_CHUNKS);
+            let pieces = open.want.pieces().around(ahead.clone()).filter(|piece| offered.has(*piece));
+            let chunks = pieces.flat_map(|piece| open.of_piece(piece)).map(|(chunk, _)| chunk);
+            let chunks: Bits = chunks.filter(|chunk| ahead.contains(chunk)).take(count).collect();
+            let is_by_chunks = open.want.fetch.is_none() && !holder.is_by_itself(blob);
+            (is_by_chunks && !chunks.is_empty()).then_some((*blob, chunks))
+        })
     }
 
     /// The rarest pieces of a blob that a peer can be asked for now, how many other peers hold each, and the number of all pieces
@@ -209,6 +238,17 @@ impl Transfer {
         let of_blob = pieces.into_iter().filter(|(of, _)| *of == blob);
         let chunks = of_blob.flat_map(|(_, piece)| open.of_piece(piece)).map(|(chunk, _)| chunk);
         let chunks: Bits = chunks.take(count).collect();
+        self.start_fetch_of(now, peer, blob, chunks)
+    }
+
+    /// Books a fetch of these chunks, and returns the action that starts it.
+    pub(super) fn start_fetch_of(
+        &mut self,
+        now: u64,
+        peer: PublicKey,
+        blob: BlobHash,
+        chunks: Bits,
+    ) -> Option<Action> {
         let (holder, want) = (self.holders.get_mut(&peer)?, self.wants.get(&blob)?);
         let (album, size) = (holder.common_album(want)?, want.size);
         let share = Some(holder.window.as_mut()?.take(want.pieces().bytes_of_chunks(&chunks)));

@@ -19,10 +19,13 @@ use crate::limits::{
     CHOICE_CHUNKS, CHOICE_CHUNKS_PER_RIVAL, FETCH_RETRY_MS, FETCHES_MAX, SLOW_FRAME_MS, SMALL_BYTES,
     SMALL_FETCHES_MAX, SMALL_FETCHES_PER_PEER, WINDOW_MS,
 };
+use crate::wire::Bits;
 use crate::{Action, Engine};
 
 enum Choice {
     Whole(BlobHash),
+    /// Chunks that somebody is about to read.
+    Read(BlobHash, Bits),
     /// Chunks of some of these pieces, which are equally rare; never empty.
     Chunks(Vec<(BlobHash, u32)>),
 }
@@ -48,7 +51,7 @@ impl Engine {
         let me = self.me.as_ref().map(|me| me.author.certificate.device);
         while let Some(choice) = self.transfer.choose(&peer) {
             let is_booked = match &choice {
-                Choice::Whole(blob) => self.transfer.book(*blob),
+                Choice::Whole(blob) | Choice::Read(blob, _) => self.transfer.book(*blob),
                 Choice::Chunks(chunks) => chunks.iter().all(|(blob, _)| self.transfer.book(*blob)),
             };
             if !is_booked {
@@ -56,6 +59,7 @@ impl Engine {
             }
             let action = match choice {
                 Choice::Whole(blob) => self.transfer.start_fetch(now, peer, blob),
+                Choice::Read(blob, chunks) => self.transfer.start_fetch_of(now, peer, blob, chunks),
                 Choice::Chunks(chunks) => {
                     let first = self.transfer.own_place(me, &peer, chunks.len(), &mut self.rng);
                     self.transfer.start_chunk_fetch(now, peer, chunks, first)
@@ -115,6 +119,9 @@ impl Transfer {
         let is_full = holder.window.as_ref().is_some_and(Window::is_full) || self.is_at_limit();
         let has_room =
             holder.fetches.large < holder.large_fetches_max() && self.fetch_counts.large < FETCHES_MAX;
+        if has_room && let Some((blob, chunks)) = self.chunks_to_read(peer) {
+            return Some(Choice::Read(blob, chunks));
+        }
         let (mut least, mut rarest): (Option<(Class, usize)>, Vec<_>) = (None, Vec::new());
         let mut chunks_seen = 0;
         for (rank, blob) in holder.held_blobs() {

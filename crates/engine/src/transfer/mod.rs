@@ -61,6 +61,8 @@ pub(crate) struct Transfer {
     given: BTreeMap<BlobHash, Bits>,
     /// The chunks that had come of blobs that are no longer wanted. They stay on the disk, and the blobs may be wanted again.
     left_chunks: BTreeMap<BlobHash, Bits>,
+    /// Where people read blobs that are not here yet, as blob and chunk; the latest first.
+    read_places: Vec<(BlobHash, u32)>,
     /// Most bytes a second that the user allows for downloads.
     download_limit: Option<NonZeroU64>,
     /// Blobs of which more or less is here than the peers that follow these albums know.

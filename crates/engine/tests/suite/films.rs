@@ -2,7 +2,7 @@
 
 use crdt::fact::{Fact, Image};
 use crdt::id::BlobHash;
-use engine::limits::{CHUNK_BYTES, CHUNKS_MAX, OLDER_BLOB_BYTES_MAX, TELL_MS};
+use engine::limits::{CHUNK_BYTES, CHUNKS_MAX, OLDER_BLOB_BYTES_MAX, READ_AHEAD_CHUNKS, TELL_MS};
 use engine::wire::{Bits, BucketStock, Call, decode_call, encode_answer, encode_call};
 use engine::{Action, CallId, Event, Held, LinkTraits, Outcome};
 use proptests::world::people;
@@ -69,4 +69,22 @@ fn the_longest_film_is_fetched_once_and_told_of_in_few_bytes() {
         }
     }
     assert!(alice.engine.is_here(&blob) && told_max > 1_000, "{count} chunks, {told_max} pieces told");
+}
+
+#[test]
+fn a_film_is_fetched_in_order_from_where_somebody_reads() {
+    const PLACE: u32 = 100_003;
+    let (mut alice, blob, linked) = with_film(u64::from(CHUNKS_MAX) * CHUNK_BYTES, true);
+    alice.engine.note_read(blob, PLACE);
+    let stock = asks(&linked).into_iter().find(|(_, call)| matches!(call, Call::Stock { .. })).unwrap().0;
+    let mut actions = alice.answer(stock, vec![encode_answer::stock(&[Some(BucketStock::Each(true))])], true);
+    let mut fetched = Vec::new();
+    while fetched.len() < READ_AHEAD_CHUNKS as usize {
+        if let Action::FetchChunks { fetch, chunks, .. } = actions.remove(0) {
+            fetched.extend(chunks.iter());
+            let here = Held::Chunks(fetched.iter().copied().collect());
+            actions.extend(alice.feed(Event::ChunksFetched { fetch, outcome: Outcome::Done, here }));
+        }
+    }
+    assert_eq!(fetched, Vec::from_iter(PLACE..PLACE + READ_AHEAD_CHUNKS));
 }
