@@ -1,4 +1,4 @@
-//! Checks many small pictures quickly, with decoder processes that stay for the next picture. To start a process takes several
+//! Checks or decodes many small pictures quickly, with decoder processes that stay for the next picture. To start a process takes several
 //! times as long as to decode a small picture.
 //!
 //! The answer of such a shared decoder counts only if it could decode the picture. After any other answer, or none, the file goes
@@ -7,15 +7,15 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::ask::MemoryReservation;
+use crate::ask::{MemoryReservation, PictureAnswer};
 use crate::error::{AnswerFailure, DecodeError};
 use crate::limits::{IMPORT_TIMES_HEIC, Limits};
 use crate::process::{DecoderProcess, Lifetime, end_process};
 use crate::wire::Question;
-use crate::{CheckedPicture, Decoder};
+use crate::{CheckedPicture, Decoder, Picture};
 
-/// The decoders of one import. They are not shared with other imports: a hostile picture that takes over a decoder can falsify
-/// the answers about later pictures, but only about those of the same person and album.
+/// The decoders of one import, or of one album's tiles in the gallery. They are not shared with others: a hostile picture that
+/// takes over a decoder can falsify the answers about later pictures, but only about those of the same album.
 pub struct Series {
     /// Starts a process for one file: for large files, and for those that a shared process could not decode.
     for_one_file: Decoder,
@@ -37,8 +37,8 @@ impl Decoder {
 impl Series {
     /// Decodes a file to check it, and makes a preview, as [`Decoder::check`] does.
     pub async fn check(&self, file: &[u8]) -> Result<CheckedPicture, DecodeError> {
-        match self.check_in_shared_process(file).await {
-            Some(picture) => Ok(picture),
+        match self.ask_shared_process(file, Question::Check).await {
+            Some(answer) => Ok(answer.into()),
             None if codec::Media::sniff(file) == Ok(codec::Media::Heic) => {
                 let mut decoder = self.for_one_file.clone();
                 decoder.limits.cpu_seconds *= u64::from(IMPORT_TIMES_HEIC);
@@ -49,8 +49,16 @@ impl Series {
         }
     }
 
+    /// Decodes a file and turns the picture upright, as [`Decoder::decode`] does.
+    pub async fn decode(&self, file: &[u8]) -> Result<Picture, DecodeError> {
+        match self.ask_shared_process(file, Question::Pixels).await {
+            Some(answer) => answer.into_picture(),
+            None => self.for_one_file.decode(file).await,
+        }
+    }
+
     /// `None` if the file is too large for a shared process, or if such a process could not decode it.
-    async fn check_in_shared_process(&self, file: &[u8]) -> Option<CheckedPicture> {
+    async fn ask_shared_process(&self, file: &[u8], question: Question) -> Option<PictureAnswer> {
         let decoder = &self.for_small_files;
         if file.len() as u64 > decoder.limits.codec.file_bytes_max {
             return None;
@@ -62,9 +70,8 @@ impl Series {
             None => decoder.start(Lifetime::ManyFiles).ok()?,
         };
         // If this future is dropped here, `process` is dropped too, which ends the process.
-        let answer = decoder
-            .ask_process_for_picture(file, Question::Check, MemoryReservation::Made, &mut process)
-            .await;
+        let answer =
+            decoder.ask_process_for_picture(file, question, MemoryReservation::Made, &mut process).await;
         // A process that kept to the protocol can take the next picture.
         let kept_to_protocol = matches!(&answer, Ok(_) | Err(AnswerFailure::Error(DecodeError::File(_))));
         if kept_to_protocol {
@@ -72,7 +79,7 @@ impl Series {
         } else {
             end_process(&mut process.child).await;
         }
-        answer.ok().map(CheckedPicture::from)
+        answer.ok()
     }
 
     fn idle_processes(&self) -> std::sync::MutexGuard<'_, Vec<DecoderProcess>> {

@@ -1,4 +1,4 @@
-//! Reads and writes videos for `calotype apply` and the lab, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
+//! Reads and writes videos for `calotype apply`, the gallery and the lab, with the programs `ffmpeg` and `ffprobe` if they are installed: calotype itself
 //! decodes no video. [`VideoReader`] gets frames from ffmpeg through a pipe, and [`VideoWriter`] sends frames to it. This file has
 //! what both need: the child process, and safe ways to name a file and its format to it. [`Track`] says how frames get their right look.
 
@@ -6,6 +6,7 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod matroska;
+mod playing_copy;
 mod reader;
 mod track;
 mod writer;
@@ -19,6 +20,7 @@ use std::process::{Child, Command};
 use codec::UndecodedMedia;
 use messages::{Code, Failure};
 
+pub use playing_copy::make_playing_copy;
 pub use reader::VideoReader;
 pub use track::Track;
 pub use writer::{SoundSource, VideoWriter};

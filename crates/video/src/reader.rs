@@ -155,7 +155,7 @@ fn rate_and_length(track: &Track, path: &Path) -> Result<(FrameRate, ClipInfo)> 
     let rate = track.value("avg_frame_rate").and_then(FrameRate::parse).unwrap_or(DEFAULT_RATE);
     let is_too_fast = rate.frames > RATE_MAX.frames * rate.seconds;
     let rate = if is_too_fast { RATE_MAX } else { rate };
-    let seconds = track.value("duration").and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0).max(0.0);
+    let seconds = track.seconds();
     // Without a duration this is 1, and more frames come.
     let frames = (seconds * rate.frames as f64 / rate.seconds as f64).round().max(1.0) as u64;
     let info = ClipInfo { frames, length_ms: (seconds * 1000.0) as u64, plays: None };
@@ -165,7 +165,7 @@ fn rate_and_length(track: &Track, path: &Path) -> Result<(FrameRate, ClipInfo)> 
 }
 
 /// What ffprobe says of the first video stream of a file.
-fn run_ffprobe(path: &Path, format: &str) -> Result<Track> {
+pub(crate) fn run_ffprobe(path: &Path, format: &str) -> Result<Track> {
     let mut ffprobe = FfmpegProcess::start(
         Command::new("ffprobe")
             .args(["-f", format])

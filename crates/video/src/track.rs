@@ -15,7 +15,7 @@ impl Track {
         "-select_streams",
         "v:0",
         "-show_entries",
-        "stream=width,height,avg_frame_rate,sample_aspect_ratio,field_order,color_space,color_transfer,color_primaries:format=duration",
+        "stream=codec_name,pix_fmt,width,height,avg_frame_rate,sample_aspect_ratio,field_order,color_space,color_transfer,color_primaries:format=duration",
         "-of",
         "default=noprint_wrappers=1",
     ];
@@ -43,6 +43,15 @@ impl Track {
         Some((width.max(1), height))
     }
 
+    pub(crate) fn is_interlaced(&self) -> bool {
+        matches!(self.value("field_order"), Some("tt" | "bb" | "tb" | "bt"))
+    }
+
+    /// The length of the file in seconds; 0 if it states none.
+    pub(crate) fn seconds(&self) -> f64 {
+        self.value("duration").and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0).max(0.0)
+    }
+
     fn hdr(&self) -> Option<Hdr> {
         // ffprobe names the codes of ITU-T H.273.
         let code = |key| match self.value(key) {
@@ -57,8 +66,7 @@ impl Track {
 
     /// The filters, for frames whose sides have at most `side_max` pixels. `timing` is a filter that chooses frames.
     pub fn filters(&self, timing: &str, side_max: Option<u32>) -> String {
-        let is_interlaced = matches!(self.value("field_order"), Some("tt" | "bb" | "tb" | "bt"));
-        let deinterlace = if is_interlaced { "yadif=deint=interlaced," } else { "" };
+        let deinterlace = if self.is_interlaced() { "yadif=deint=interlaced," } else { "" };
         let factor = side_max.map_or("1".to_owned(), |side| format!("min(1,{side}/max(iw*sar,ih))"));
         let hdr = self.hdr();
         // Where a video does not name its matrix, ffmpeg takes BT.601, but players do that only below HD.

@@ -11,6 +11,10 @@ use filters::{Raster, Samples};
 
 use super::{FfmpegProcess, Result, file_argument, matroska};
 
+/// The last filters before H.264. Many players need an even width and height, so the last row or column may be doubled. They guess
+/// the colours of a video that does not name them, and differently for each size.
+pub(crate) const FOR_PLAYERS: &str = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neighbor+accurate_rnd:out_color_matrix=bt709:out_range=tv,\
+    format=yuv420p,setsar=1,setparams=range=tv:color_primaries=bt709:color_trc=bt709:colorspace=bt709";
 /// How long a frame is shown if its file does not say, in milliseconds. Browsers do the same.
 const DEFAULT_FRAME_MS: u32 = 100;
 /// A video stores when a frame begins, but not when it ends. So the last frame is written a second time, this many milliseconds
@@ -51,12 +55,8 @@ impl VideoWriter {
             // An MP4 cannot hold all sound that a MOV can have, such as PCM. So the sound is always converted.
             command.args(["-c:a", "aac"]);
         }
-        // Many players need an even width and height, so the last row or column may be doubled. They guess the colours of a video
-        // that does not name them, and differently for each size.
-        let filters = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neighbor+accurate_rnd:out_color_matrix=bt709:out_range=tv,\
-                       format=yuv420p,setsar=1,setparams=range=tv:color_primaries=bt709:color_trc=bt709:colorspace=bt709";
         // With a variable frame rate (`vfr`) each frame keeps its own time.
-        command.args([frame_rate_option(), "vfr", "-vf", filters]);
+        command.args([frame_rate_option(), "vfr", "-vf", FOR_PLAYERS]);
         command.args([
             "-colorspace", "bt709", "-color_primaries", "bt709", "-color_trc", "bt709", "-color_range", "tv",
         ]);
@@ -91,7 +91,7 @@ impl VideoWriter {
 }
 
 /// ffmpeg knows `-fps_mode` from 5.1 on, and is giving up the older name. Its builds spell their versions in many ways, so it is tried.
-fn frame_rate_option() -> &'static str {
+pub(crate) fn frame_rate_option() -> &'static str {
     let mut trial = Command::new("ffmpeg");
     trial.args(["-fps_mode", "vfr", "-version"]).stdin(Stdio::null()).stdout(Stdio::null());
     let is_known =

@@ -30,8 +30,8 @@ use uploads::Uploads;
 
 mod changes;
 mod clips;
-mod download_stream;
 mod downloads;
+mod films;
 mod guard;
 mod in_album;
 mod limits;
@@ -43,9 +43,11 @@ mod picture_cache;
 mod picture_routes;
 mod pictures;
 mod queries;
+mod ranges;
 mod responses;
 mod routes;
 mod serve;
+mod stored_files;
 mod uploads;
 
 /// What the handlers of all requests share.
@@ -56,6 +58,7 @@ struct Gallery {
     guard: Guard,
     pictures: Pictures,
     clips: Clips,
+    film_copies: films::Copies,
     /// One permit for each open stream of news.
     news_permits: Arc<Semaphore>,
     /// One permit for each change that is being made.
@@ -104,6 +107,7 @@ pub async fn run_server(
         guard: Guard::new(address, flags.phone),
         pictures: Pictures::new(),
         clips: Clips::new(),
+        film_copies: films::Copies::default(),
         news_permits: Arc::new(Semaphore::new(limits::NEWS_STREAMS_MAX)),
         change_permits: Arc::new(Semaphore::new(limits::CHANGES_MAX)),
         uploads: Uploads::new(&settings.home.value, limits::UPLOADS_BYTES_MAX),

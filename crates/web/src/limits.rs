@@ -18,12 +18,26 @@ pub const NEWS_STREAMS_MAX: usize = 16;
 pub const NEWS_QUEUE_MAX: usize = 64;
 /// Most images in one answer. It is an error to ask for more.
 pub const PAGE_IMAGES_MAX: usize = 200;
-/// Number of pictures decoded at once. It limits the memory for decoded pixels.
+/// Number of large pictures decoded at once. It limits the memory for decoded pixels.
 pub const DECODES_MAX: usize = 2;
+/// Number of tiles made at once.
+pub const TILES_MAX: usize = 4;
+/// Number of pictures filtered at once.
+pub const FILTERINGS_MAX: usize = 2;
+/// Least side that a filtered picture can be asked for with, in pixels.
+pub const FILTERED_SIDE_MIN: u32 = 160;
+/// Size of the copies of films for playing, in bytes: of each, and of all that are kept.
+pub const PLAYING_COPIES_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
+/// Number of such copies that are being made or wait for their turn. Further ones are answered with 503.
+pub const PLAYING_COPIES_WAITING_MAX: usize = 16;
+/// How long the making of a copy goes on after a page has last asked for it.
+pub const PLAYING_COPY_WAIT: Duration = Duration::from_secs(60);
 /// Clips that are read or filtered at once. Of any further clip only the first frame is shown.
 pub const CLIPS_MAX: usize = 2;
 /// Longest side of a large picture, in pixels. Small pictures, for the tiles, are as large as previews.
 pub const PICTURE_SIDE_MAX: u32 = 2048;
+/// Longest side of a picture into which somebody zooms, in pixels.
+pub const ZOOMED_SIDE_MAX: u32 = 4096;
 /// Size of the cache of pictures, in bytes. The picture that was not used for the longest time is dropped first.
 pub const PICTURES_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Longest request for a change, in bytes. A request about 10,000 images takes a third of that.
@@ -42,5 +56,17 @@ pub const UPLOADS_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 pub const UPLOAD_KEEP_TIME: Duration = Duration::from_secs(15 * 60);
 /// How long the browser may pause while it sends a file.
 pub const UPLOAD_PAUSE_MAX: Duration = Duration::from_secs(30);
-/// Number of prepared downloads that have not begun. If there are more, the oldest is dropped.
+/// Most bytes of a file that one request of an upload in pieces brings.
+pub const UPLOAD_PIECE_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Number of such pieces received at once. Further ones are answered with 503.
+pub const UPLOAD_PIECES_AT_ONCE_MAX: usize = 16;
+/// Most files that one request of such an upload names.
+pub const UPLOAD_GROUP_FILES_MAX: usize = 64;
+/// Largest file of such an upload, in bytes: the longest film that an album takes.
+pub const UPLOAD_FILE_BYTES_MAX: u64 = 64 * 1024 * 1024 * 1024;
+/// How long the pieces of a file wait for the rest.
+pub const UNFINISHED_UPLOAD_KEEP_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+/// Number of files whose pieces are kept. If there are more, the oldest are deleted.
+pub const UNFINISHED_UPLOADS_MAX: usize = 1024;
+/// Number of prepared downloads. If there are more, the one that was not used for the longest time is dropped.
 pub const DOWNLOADS_MAX: usize = 16;

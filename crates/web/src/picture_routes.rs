@@ -3,28 +3,32 @@
 //! | address | what is sent |
 //! |---|---|
 //! | `small/HASH` | a small JPEG, for a tile of the grid |
-//! | `large/HASH` | a JPEG that fills the window, or a GIF if the image is a clip |
-//! | `filtered/HASH?recipe=…` | the image with a chain of filters applied |
+//! | `large/HASH` | a JPEG that fills the window, or a GIF if the image is a clip; with `?side=4096` a larger one |
+//! | `filtered/HASH?recipe=…&side=…` | the image with a chain of filters applied |
 //! | `made/HASH/ROW` | a strip of the picture that has won a vote on the album's stage |
 //!
-//! `pictures.rs` makes the JPEGs, and `clips.rs` the GIFs.
+//! `pictures/` makes the JPEGs, and `clips.rs` the GIFs.
 
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode, header};
 use serde::Deserialize;
 
 use super::in_album::InAlbum;
-use super::pictures::Size;
-use super::responses::{Answer, json_response, refuse_query, response};
+use super::limits::{FILTERED_SIDE_MIN, PICTURE_SIDE_MAX};
+use super::pictures::{Jpeg, Size};
+use super::responses::{Answer, json_response, or_failure, refuse_query, response, set_header};
 use super::{Gallery, GalleryState};
-use commands::api::{Code, Failure, StageRows, StageStrip};
+use commands::api::{Code, Failure, Result, StageRows, StageStrip, StoredFile};
 
 /// The query of `filtered/…`: a recipe as the command `preview` takes it.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FilteredQuery {
     recipe: String,
+    /// Longest side of the picture, in pixels.
+    side: Option<u32>,
     /// Whether a clip shall play. Otherwise only its first frame is sent.
     #[serde(default, rename = "moves")]
     plays_clip: bool,
@@ -38,21 +42,29 @@ pub async fn send_filtered_picture(
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
     query: Result<Query<FilteredQuery>, QueryRejection>,
+    headers: HeaderMap,
 ) -> Answer {
-    let Ok(Query(FilteredQuery { recipe, plays_clip, .. })) = query else {
-        return refuse_query("there is no recipe");
+    let Ok(Query(FilteredQuery { recipe, plays_clip, side, .. })) = query else {
+        return refuse_query("there is no recipe, or side is no number");
     };
-    if plays_clip {
-        let clip_recipe = Some(recipe.clone());
-        let gif = gallery.clips.stream_gif(&gallery.node, &album, &hash, clip_recipe).await;
-        if let Some(gif) = gif {
-            return response("image/gif", gif);
+    if side.is_some_and(|side| !(FILTERED_SIDE_MIN..=PICTURE_SIDE_MAX).contains(&side)) {
+        return refuse_query(&format!("side is from {FILTERED_SIDE_MIN} to {PICTURE_SIDE_MAX}"));
+    }
+    let Gallery { node, pictures, clips, .. } = &*gallery;
+    let answer = async {
+        let image = pictures.find(node, &album, &hash).await?;
+        if plays_clip
+            && may_move(&image)
+            && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(recipe.clone())).await
+        {
+            return Ok(response("image/gif", gif));
         }
-    }
-    match gallery.pictures.filtered(&gallery.node, &album, &hash, recipe).await {
-        Ok(picture) => response("image/jpeg", Body::from(picture)),
-        Err(failure) => json_response(Err(failure)),
-    }
+        let recipe = pictures.read_recipe(node, &album, &hash, recipe).await?;
+        let making = format!("{side:?} {recipe}");
+        send_jpeg(&headers, &image, &making, Box::pin(pictures.filtered(node, &album, &image, recipe, side)))
+            .await
+    };
+    or_failure(answer.await)
 }
 
 /// Sends some rows of the picture that a stage has made, from the row `first` on. The running peer has encoded them as a JPEG.
@@ -76,25 +88,74 @@ pub async fn send_small_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
+    headers: HeaderMap,
 ) -> Answer {
-    send_picture(&gallery, &album, &hash, Size::Small).await
+    or_failure(send_picture(&gallery, &album, &hash, Size::Small, &headers).await)
+}
+
+#[derive(Deserialize)]
+pub struct LargeQuery {
+    side: u32,
 }
 
 pub async fn send_large_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
+    query: Result<Query<LargeQuery>, QueryRejection>,
+    headers: HeaderMap,
 ) -> Answer {
-    let no_recipe = None;
-    if let Some(gif) = gallery.clips.stream_gif(&gallery.node, &album, &hash, no_recipe).await {
-        return response("image/gif", gif);
-    }
-    send_picture(&gallery, &album, &hash, Size::Large).await
+    let is_zoomed = query.is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
+    let size = if is_zoomed { Size::Zoomed } else { Size::Large };
+    or_failure(send_picture(&gallery, &album, &hash, size, &headers).await)
 }
 
-async fn send_picture(gallery: &Gallery, album: &str, hash: &str, size: Size) -> Answer {
-    match gallery.pictures.get(&gallery.node, album, hash, size).await {
-        Ok(picture) => response("image/jpeg", Body::from(picture)),
-        Err(failure) => json_response(Err(failure)),
+async fn send_picture(
+    gallery: &Gallery,
+    album: &str,
+    hash: &str,
+    size: Size,
+    headers: &HeaderMap,
+) -> Result<Answer> {
+    let Gallery { node, pictures, clips, .. } = gallery;
+    let image = pictures.find(node, album, hash).await?;
+    if size != Size::Small
+        && may_move(&image)
+        && let Some(gif) = clips.stream_gif(node, album, hash, None).await
+    {
+        return Ok(response("image/gif", gif));
     }
+    send_jpeg(headers, &image, &format!("{size:?}"), Box::pin(pictures.get(node, album, &image, size))).await
+}
+
+fn may_move(image: &StoredFile) -> bool {
+    matches!(image.media.as_deref(), None | Some("image/gif" | "image/webp"))
+}
+
+/// Sends the picture that `make` makes of an image, unless the browser has it. `making` tells it from the image's other pictures.
+///
+/// A browser may keep it, but asks before each use. So it shows no picture that it may not see any more.
+async fn send_jpeg(
+    headers: &HeaderMap,
+    image: &StoredFile,
+    making: &str,
+    make: impl Future<Output = Result<Jpeg>>,
+) -> Result<Answer> {
+    let name = blake3::hash(format!("{} {} {making}", image.hash, image.turn).as_bytes());
+    // Weak, as the same picture may be made of the preview or of the original.
+    let tag = format!("W/\"{}\"", name.to_hex());
+    let known_tags = headers.get(header::IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+    let mut answer = response("image/jpeg", Body::empty());
+    if known_tags.is_some_and(|tags| tags.contains(&tag[2..])) {
+        *answer.status_mut() = StatusCode::NOT_MODIFIED;
+    } else {
+        let Jpeg { bytes, is_stand_in } = make.await?;
+        *answer.body_mut() = Body::from(bytes);
+        if is_stand_in {
+            return Ok(answer);
+        }
+    }
+    set_header(&mut answer, header::ETAG, &tag);
+    set_header(&mut answer, header::CACHE_CONTROL, "private, no-cache");
+    Ok(answer)
 }

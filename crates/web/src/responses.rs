@@ -27,6 +27,16 @@ pub fn json_response(answer: Result<Reply>) -> Answer {
     response
 }
 
+/// The response of a handler that may fail.
+pub fn or_failure(answer: Result<Answer>) -> Answer {
+    answer.unwrap_or_else(|failure| json_response(Err(failure)))
+}
+
+/// Sets a header. Its text must be printable ASCII.
+pub fn set_header(answer: &mut Answer, name: header::HeaderName, text: &str) {
+    answer.headers_mut().extend(HeaderValue::from_str(text).map(|value| (name, value)));
+}
+
 /// The answer as `--json` prints it.
 pub fn json_text(answer: &Result<Reply>) -> String {
     match answer {

@@ -13,7 +13,9 @@ use axum::routing::{get, post};
 use super::guard::{self, Verdict};
 use super::page_files::page_file;
 use super::responses::{Answer, json_response};
-use super::{Gallery, GalleryState, changes, downloads, in_album, news, picture_routes, queries, uploads};
+use super::{
+    Gallery, GalleryState, changes, downloads, films, in_album, news, picture_routes, queries, uploads,
+};
 use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
@@ -34,10 +36,13 @@ pub fn router(gallery: &Arc<Gallery>) -> Router {
         .route(&path("api/upload"), post(uploads::upload))
         .route(&path("api/download"), post(downloads::prepare))
         .route(&path("download/{number}"), get(downloads::fetch))
+        .route(&path("original/{hash}"), get(downloads::send_original))
+        .route(&path("film/{hash}"), get(films::send_film))
         .route(&path("small/{hash}"), get(picture_routes::send_small_picture))
         .route(&path("large/{hash}"), get(picture_routes::send_large_picture))
         .route(&path("filtered/{hash}"), get(picture_routes::send_filtered_picture))
         .route(&path("made/{hash}/{first}"), get(picture_routes::send_stage_rows))
+        .nest(&path_prefix, uploads::routes())
         .fallback(send_page_file)
         .with_state(gallery.clone());
     // A router of its own, so that the address can be changed before a route is chosen.

@@ -167,6 +167,8 @@ commands! {
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     borrow: asks Borrow;
+    stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);
+    add_uploads: changes AddUploads answers AddedUploads(AddedUploads);
     complete: asks Names answers Names(NameList);
     seen: asks Seen answers Away(MissedChanges);
     unsent: asks Unsent answers NotSent(UnsentImages);

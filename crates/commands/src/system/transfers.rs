@@ -10,9 +10,9 @@ use crate::keep::holders::holders_hint;
 use crate::prelude::*;
 use crate::sync::has_other_members;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a command waits for an image of which nothing arrives. A chunk takes 7 s at 300 kbit/s.
-const STALL_WAIT: Duration = Duration::from_secs(60);
+pub(crate) const STALL_WAIT: Duration = Duration::from_secs(60);
 /// How long it waits in a large album for a member who has the image to be found.
 const SEARCH_WAIT: Duration = Duration::from_secs(10);
 
@@ -152,13 +152,8 @@ pub(crate) async fn download(
         let now = node.now();
         blobs.iter().for_each(|blob| node.engine.use_blob(now, *blob));
         let engine = &node.engine;
-        let is_expected = |blob: &&BlobHash| {
-            let names_it = |id: AlbumId| engine.album(&id).is_some_and(|album| album.names_blob(blob));
-            let is_searched = engine.large_albums().any(names_it) && engine.linked().next().is_some();
-            let is_dialled = keep::is_starting(node) && keep::is_holder_near(node, blob);
-            engine.may_come(blob) || is_dialled || (is_searched && began.elapsed() < SEARCH_WAIT)
-        };
-        let expected = blobs.iter().filter(|blob| !engine.is_here(blob)).filter(is_expected);
+        let expected =
+            blobs.iter().filter(|blob| !engine.is_here(blob)).filter(|blob| is_expected(node, blob, began));
         expected.map(|blob| engine.missing_bytes(blob)).reduce(u64::saturating_add)
     };
     let mut total = 0;
@@ -178,6 +173,15 @@ pub(crate) async fn download(
         sleep(POLL_INTERVAL).await;
     }
     Ok(has_room)
+}
+
+/// Whether a file that was asked for at `began` may still come.
+pub(crate) fn is_expected(node: &Node, blob: &BlobHash, began: Instant) -> bool {
+    let engine = &node.engine;
+    let names_it = |id: AlbumId| engine.album(&id).is_some_and(|album| album.names_blob(blob));
+    let is_searched = engine.large_albums().any(names_it) && engine.linked().next().is_some();
+    let is_dialled = keep::is_starting(node) && keep::is_holder_near(node, blob);
+    engine.may_come(blob) || is_dialled || (is_searched && began.elapsed() < SEARCH_WAIT)
 }
 
 /// Lets files that were downloaded for one use be freed at once.

@@ -19,7 +19,7 @@ use std::time::{Duration, SystemTime};
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
-use crate::files::{hex, private_dir, unhex};
+use crate::files::{self, hex, private_dir, unhex};
 
 /// How long an unchanged copy is kept after it was last handed out.
 const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -58,8 +58,13 @@ impl Blobs {
         }
     }
 
-    /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs, and
-    /// damaged files that were set aside. A copy that somebody has changed is their work, and stays.
+    /// Where a copy of a film for playing may be kept. Its folder holds only such copies, and is emptied at each start.
+    pub fn playing_copy_path(&self, hash: &Hash) -> PathBuf {
+        self.paths.tmp().join("playing").join(hex(hash))
+    }
+
+    /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs and
+    /// for playing, and damaged files that were set aside. A copy that somebody has changed is their work, and stays.
     pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
@@ -70,6 +75,9 @@ impl Blobs {
             if hashes.iter().any(|hash| folder_name.starts_with(&copy_key(hash, &name))) {
                 fs::remove_dir_all(folder.path())?;
             }
+        }
+        for hash in hashes {
+            files::remove_if_there(&self.playing_copy_path(hash))?;
         }
         for file in entries(&self.paths.bad_folder()) {
             if file.file_name().to_str().and_then(unhex).is_some_and(|hash| hashes.contains(&hash)) {

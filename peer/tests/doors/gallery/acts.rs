@@ -13,7 +13,7 @@ const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 
 pub(super) const JSON: &str = "Content-Type: application/json";
-const BYTES: &str = "Content-Type: application/octet-stream";
+pub(super) const BYTES: &str = "Content-Type: application/octet-stream";
 
 impl Browser<'_> {
     /// What the page is told about its user, the word among it.
@@ -293,7 +293,6 @@ fn originals_are_downloaded_as_export_writes_them() {
         let ready = browser.post("api/download", JSON, wish.to_string().as_bytes()).json();
         let answer = browser.get(ready["path"].as_str().unwrap_or_else(|| panic!("{ready}")));
         assert_eq!((answer.status, answer.head("content-type")), (200, "application/octet-stream"));
-        assert_eq!(browser.get(ready["path"].as_str().unwrap()).status, 404, "once");
         let name = answer.head("content-disposition").strip_prefix("attachment; filename*=UTF-8''");
         (ready, name.unwrap().to_owned(), answer.body)
     };

@@ -9,9 +9,13 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 mod acts;
+mod downloads;
+mod films;
 mod moving;
 mod phone;
+mod pictures;
 mod stacks;
+mod uploads;
 
 /// As in `crates/web/src/limits.rs`.
 const CONNECTIONS_MAX: usize = 64;
@@ -208,13 +212,14 @@ fn sealed(answer: &Answer) {
     let policy = answer.head("content-security-policy");
     assert!(policy.starts_with("default-src 'none'; script-src 'self';"), "{policy}");
     assert!(!policy.contains("unsafe") && policy.contains("frame-ancestors 'none'"), "{policy}");
+    let is_kept_picture = answer.head("etag").starts_with("W/");
     for (name, value) in [
         ("x-content-type-options", "nosniff"),
         ("x-frame-options", "DENY"),
         ("referrer-policy", "no-referrer"),
         ("cross-origin-resource-policy", "same-origin"),
         ("cross-origin-opener-policy", "same-origin"),
-        ("cache-control", "no-store"),
+        ("cache-control", if is_kept_picture { "private, no-cache" } else { "no-store" }),
     ] {
         assert_eq!(answer.head(name), value, "{name}");
     }

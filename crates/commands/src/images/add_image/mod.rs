@@ -113,6 +113,17 @@ impl AddImage {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<(AddedImages, Option<CommandId>)> {
+        Box::pin(self.add_noting_hashes(found_by, node, progress_sender, &mut BTreeMap::new())).await
+    }
+
+    /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album.
+    pub(crate) async fn add_noting_hashes(
+        self,
+        found_by: FoundBy,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+        hashes: &mut BTreeMap<String, String>,
+    ) -> Result<(AddedImages, Option<CommandId>)> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let id = require_right_to_add(node, self.album).await?;
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
@@ -151,6 +162,7 @@ impl AddImage {
                 Err(failure) => report.failed.push(failure),
             }
         }
+        hashes.extend(told_files.iter().map(|file| (file.path.display().to_string(), file.hash.hex())));
         report.removed = removed::describe(node, id, removed_files).await?;
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };

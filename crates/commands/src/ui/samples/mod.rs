@@ -7,6 +7,7 @@ mod albums;
 mod backup;
 mod codes;
 mod devices;
+mod files;
 mod history;
 mod inside;
 mod keep;
@@ -611,6 +612,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(notes::replies());
     all.extend(purge::replies());
     all.extend(codes::replies());
+    all.extend(files::replies());
     all
 }
 

@@ -66,9 +66,18 @@ impl Command for Originals {
                 time: image.time,
             });
             let files = files.collect();
-            Ok(Reply::OriginalFiles(OriginalFiles { album: album.name().to_owned(), files, missing }))
+            Ok(OriginalFiles { album: album.name().to_owned(), files, missing })
         };
-        node.with(list_files).await?
+        let (mut originals, blobs) = (node.with(list_files).await??, node.blobs.clone());
+        // A download states its length, and an entry that was typed by hand may have a wrong size.
+        let mend_sizes = move || {
+            for file in &mut originals.files {
+                let stored_size = BlobHash::from_hex(&file.hash).and_then(|hash| blobs.size(&hash.0));
+                file.size = stored_size.unwrap_or(file.size);
+            }
+            Ok(Reply::OriginalFiles(originals))
+        };
+        blocking(mend_sizes).await
     }
 }
 

@@ -27,7 +27,7 @@ pub use blocking_pool::blocking;
 pub(crate) use parts::{ChunkOrder, OpenParts, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_part};
-pub use serving::{discard_if_damaged, serve_chunk_list, serve_chunks};
+pub use serving::{discard_if_damaged, read_chunk, serve_chunk_list, serve_chunks};
 
 /// How often a fetch that waits for a frame looks for a better source.
 const SOURCE_CHECK_INTERVAL: Duration = Duration::from_secs(5);

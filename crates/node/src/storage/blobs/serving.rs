@@ -4,6 +4,8 @@
 //! chunks that it lacks ([`serve_chunks`]). Each chunk is one frame: its index in 4 bytes, little-endian, then its bytes. If
 //! reading fails, the caller runs [`discard_if_damaged`].
 
+use std::path::PathBuf;
+
 use crdt::id::BlobHash;
 use engine::Event;
 use engine::wire::{RefusalCode, encode_answer};
@@ -113,6 +115,24 @@ pub async fn serve_chunks(
         is_last_sent |= index + 1 == chunk_count;
     }
     Ok(reply.finish().await.is_ok() && is_last_sent)
+}
+
+/// A verified chunk of a blob that is here or still arriving, and the file in which it lies. `None` if the chunk is not here.
+pub async fn read_chunk(
+    handle: &Handle,
+    blob: BlobHash,
+    index: u32,
+) -> Result<Option<(Vec<u8>, PathBuf)>, BlobError> {
+    let blobs = handle.blobs.clone();
+    let Some(path) = blobs.path(&blob.0) else {
+        let Some(part) = handle.parts.find(&blobs, blob).await else { return Ok(None) };
+        return Ok(blocking(move || Some((part.read_chunk(index)?, part.path()))).await);
+    };
+    match blocking(move || blobs.read_chunk(&blob.0, index)).await {
+        Ok(bytes) => Ok(Some((bytes, path))),
+        Err(error @ BlobError::NoSuchChunk { .. }) => Err(error),
+        Err(error) => discard_if_damaged(handle, blob).await.then_some(None).ok_or(error),
+    }
 }
 
 /// Tells a peer that a blob is not here, because its file is lost, and returns the error that says so to the caller.

@@ -16,7 +16,7 @@ mod resume;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::Hash;
@@ -89,6 +89,11 @@ impl Part {
     /// The blob's size in bytes.
     pub fn size(&self) -> u64 {
         self.inner.size
+    }
+
+    /// Its file, in which each chunk that is here lies at its place. It is renamed when the download is finished.
+    pub fn path(&self) -> PathBuf {
+        self.inner.paths.part(&self.inner.hash)
     }
 
     /// Whether [`Part::set_list`] must be called before the first chunk can be taken. True for a blob of several

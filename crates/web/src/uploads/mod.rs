@@ -1,8 +1,13 @@
-//! `POST api/upload` of the gallery's web server: receives a file from the browser.
+//! Receives files from the browser. The page sends them in pieces, so that an upload can go on where it broke off: see
+//! `in_pieces.rs`. This file has `POST api/upload`, which takes a whole file in one request.
 //!
-//! Adding files to the album takes two steps. First the page uploads each file and gets a number for it; the file is written to a
-//! temporary folder while it arrives, and is never held in memory. Then the page asks to add these numbers (`changes.rs`), which
+//! Adding such files to the album takes two steps. First the sender uploads each file and gets a number for it; the file is written to a
+//! temporary folder while it arrives, and is never held in memory. Then it asks to add these numbers (`changes.rs`), which
 //! takes the files out with [`Uploads::take`]. The number and the size of the waiting files are limited, and old ones are deleted.
+
+mod fingerprint;
+mod in_pieces;
+mod inbox;
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -27,8 +32,13 @@ use super::limits::{
 use super::responses::{Answer, QUERY_HINT, json_response, response};
 use commands::api::{Code, Failure, Result};
 use commands::ui::json;
+use inbox::Inbox;
+
+pub use in_pieces::routes;
 
 pub struct Uploads {
+    /// The files that come in pieces.
+    inbox: Inbox,
     /// The folder `tmp` beside the user's albums. It is on the same disk as the images, and the peer empties it when it starts.
     folder: PathBuf,
     /// Size of the largest file that can be added, in bytes.
@@ -92,6 +102,7 @@ pub async fn upload(
 impl Uploads {
     pub fn new(home: &Path, file_bytes_max: u64) -> Self {
         Uploads {
+            inbox: Inbox::open(home),
             folder: home.join("tmp"),
             file_bytes_max,
             pause_max: UPLOAD_PAUSE_MAX,
@@ -106,10 +117,7 @@ impl Uploads {
     /// Fails with `usage` if no image can have this name, `too_large` for a file over the limit, `busy` if too many files wait,
     /// and `unreachable` if the file does not arrive completely.
     async fn receive(&self, name: &str, mut body: Body) -> Result<u64> {
-        let name = crdt::name::image_name(name).map_err(|error| {
-            let why = format!("this cannot be an image's name: {error}");
-            Failure::new(Code::Usage, why, "give the file another name")
-        })?;
+        let name = check_name(name)?;
         let _permit =
             self.arrival_permits.try_acquire().map_err(|_| busy_failure("too many files come at once"))?;
         self.delete_old();
@@ -216,13 +224,20 @@ impl Drop for Reservation<'_> {
     }
 }
 
+fn check_name(name: &str) -> Result<String> {
+    crdt::name::image_name(name).map_err(|error| {
+        let why = format!("this cannot be an image's name: {error}");
+        Failure::new(Code::Usage, why, "give the file another name")
+    })
+}
+
 fn busy_failure(why: &str) -> Failure {
     Failure::new(Code::Busy, why, "try again when some are added")
 }
 
 fn write_failure(error: &std::io::Error) -> Failure {
     match error.kind() {
-        std::io::ErrorKind::StorageFull => {
+        std::io::ErrorKind::StorageFull | std::io::ErrorKind::QuotaExceeded => {
             Failure::new(Code::DiskFull, "disk full: it is not written", "free some space and try again")
         }
         _ => Failure::new(Code::Internal, format!("it cannot be written: {error}"), "send it again"),

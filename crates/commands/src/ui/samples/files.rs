@@ -1,0 +1,23 @@
+//! Sample replies about the files that the gallery's server sends and receives.
+
+use super::{HASH, HOSTILE_TEXT};
+use crate::api::*;
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let file =
+        StoredFile { name: HOSTILE_TEXT.into(), hash: HASH.into(), size: 980, ..StoredFile::default() };
+    let range = CheckedRange { path: "blob".into(), len: 980, checksum: HASH.into() };
+    let added = AddedUploads {
+        added: 1,
+        command: None,
+        hashes: [("a.jpg".into(), HASH.into())].into(),
+        already: Vec::new(),
+        location_unsure: Vec::new(),
+        failed: Vec::new(),
+    };
+    vec![
+        ("stored-files", Reply::StoredFiles(StoredFiles { files: vec![file] })),
+        ("checked-range", Reply::CheckedRange(range)),
+        ("added-uploads", Reply::AddedUploads(added)),
+    ]
+}

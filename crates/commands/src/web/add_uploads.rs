@@ -1,0 +1,67 @@
+//! Adds files that the gallery's server has received from a browser, as one command, and says what became of each.
+
+use node::import::FailedFile;
+
+use crate::add_image::{AddImage, FoundBy};
+use crate::prelude::*;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AddUploads {
+    pub album: Option<String>,
+    pub paths: Vec<PathBuf>,
+    pub strip_gps: bool,
+    /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
+    pub from_folder: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AddedUploads {
+    pub added: u64,
+    /// The id of the command, if anything was written.
+    pub command: Option<String>,
+    /// By path, the hash of each file that the album has now. Without its place a file has another one than it had.
+    pub hashes: BTreeMap<String, String>,
+    /// Paths of the files that the album had already.
+    pub already: Vec<String>,
+    /// Paths of the files that may still tell their place, although that was to be removed.
+    pub location_unsure: Vec<String>,
+    pub failed: Vec<FailedFile>,
+}
+
+impl Command for AddUploads {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let AddUploads { album, paths, strip_gps, from_folder } = self;
+        let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
+        let (add, mut hashes) =
+            (AddImage { album, paths, strip_gps, ..AddImage::default() }, BTreeMap::new());
+        let (report, command) =
+            Box::pin(add.add_noting_hashes(found_by, node, progress_sender, &mut hashes)).await?;
+        let mut failed = report.failed;
+        let mut leave_out = |path, message, hint: &str| {
+            failed.push(FailedFile { path, code: Code::Denied, message, hint: hint.to_owned() });
+        };
+        for file in report.removed {
+            let message = format!("{} removed it from the album", file.removed_by);
+            leave_out(file.path, message, "choose the file by itself to add it anew");
+        }
+        let unsupported =
+            report.left_out.into_iter().map(|it| (format!("not supported: {}", it.kind), it.paths));
+        for (reason, paths) in unsupported.chain(report.passed_over) {
+            paths.into_iter().for_each(|path| leave_out(path, reason.clone(), ""));
+        }
+        Ok(Reply::AddedUploads(AddedUploads {
+            added: report.added.len() as u64,
+            command: command.map(|command| command.hex()),
+            hashes,
+            already: report.already.into_iter().map(|image| image.path).collect(),
+            location_unsure: report.location_unsure.into_iter().map(|file| file.path).collect(),
+            failed,
+        }))
+    }
+}
+
+impl Show for AddedUploads {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("added {}\n", human::count(self.added, "image", "images")).into()
+    }
+}

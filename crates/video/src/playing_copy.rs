@@ -1,0 +1,110 @@
+//! Makes a copy of a film that every browser plays: H.264 and AAC in an MP4 file with its index in front. It has none of the
+//! film's metadata, so it does not tell where it was taken. Pictures that are such H.264 already are taken over as they are.
+
+use std::io::{BufRead as _, BufReader};
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
+use messages::{Code, Failure};
+
+use crate::reader::run_ffprobe;
+use crate::writer::{FOR_PLAYERS, frame_rate_option};
+use crate::{FfmpegProcess, Result, Track, file_argument};
+
+/// Longest side of pictures that are encoded anew, in pixels.
+const SIDE_MAX: u32 = 1920;
+/// Most pixels of a frame that ffmpeg decodes: 8192 × 4320, which is 8K.
+const FRAME_PIXELS_MAX: &str = "35389440";
+/// Most bytes that ffmpeg may ask the system for at once.
+const ALLOCATION_BYTES_MAX: &str = "536870912";
+/// Processor time that ffmpeg may take, in seconds. This also ends one whose parent was killed.
+const CPU_SECONDS_MAX: &str = "28800";
+/// How long ffmpeg may work without getting further in the film.
+const STALL_WAIT: Duration = Duration::from_secs(120);
+/// Longest time between two reports.
+const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+const HINT: &str = "download the film, and open it in a player";
+
+/// Gets the milliseconds of the film that are done, and its length, which is 0 if it states none. `Break` ends the work.
+type Report<'a> = &'a mut dyn FnMut(u64, u64) -> ControlFlow<()>;
+
+/// Writes the copy of `film` to `copy`, which is overwritten. `format` is ffmpeg's name for the film's format. Fails with
+/// `too_large` if the copy would have `bytes_max` bytes or more.
+pub fn make_playing_copy(
+    film: &Path,
+    format: &str,
+    copy: &Path,
+    bytes_max: u64,
+    report: Report<'_>,
+) -> Result<()> {
+    // The message of ffprobe names the file in the home, which a page must not learn.
+    let track = run_ffprobe(film, format).ok().filter(|track| track.size().is_some());
+    let track =
+        track.ok_or_else(|| Failure::new(Code::Damaged, "ffmpeg finds no pictures in this film", HINT))?;
+    let mut run = |pictures: &[&str]| {
+        let mut ffmpeg = Command::new("ffmpeg");
+        ffmpeg
+            .args(["-nostdin", "-y", "-v", "error", "-progress", "pipe:1"])
+            .args(["-max_alloc", ALLOCATION_BYTES_MAX, "-timelimit", CPU_SECONDS_MAX])
+            .args(["-max_pixels", FRAME_PIXELS_MAX, "-protocol_whitelist", "file", "-fflags", "+genpts"])
+            .args(["-f", format, "-i"])
+            .arg(file_argument(film))
+            .args(["-map", "0:v:0", "-map", "0:a:0?", "-map_metadata", "-1", "-map_chapters", "-1"])
+            .args(pictures)
+            .args(["-c:a", "aac", "-ac", "2", "-movflags", "+faststart", "-fs", &bytes_max.to_string()])
+            .args(["-f", "mp4"])
+            .arg(file_argument(copy));
+        follow(&mut ffmpeg, &track, report)?;
+        // At its limit ffmpeg ends the file early, and reports success.
+        match copy.metadata().is_ok_and(|about| about.len() < bytes_max) {
+            true => Ok(()),
+            false => Err(Failure::new(Code::TooLarge, "there is no room for a copy of this film", HINT)),
+        }
+    };
+    let is_fit = (track.value("codec_name"), track.value("pix_fmt")) == (Some("h264"), Some("yuv420p"))
+        && !track.is_interlaced()
+        && film.metadata().is_ok_and(|about| about.len() < bytes_max);
+    // Units of type 6 (SEI) are left out: camcorders keep the place in them.
+    match is_fit.then(|| run(&["-c:v", "copy", "-bsf:v", "filter_units=remove_types=6"])) {
+        Some(result) if !result.as_ref().is_err_and(|failure| failure.code == Code::Damaged) => result,
+        _ => {
+            let filters = format!("{},{FOR_PLAYERS}", track.filters("null", Some(SIDE_MAX)));
+            let encoder = ["-c:v", "libx264", "-preset", "veryfast", "-crf", "22"];
+            run(&[&[frame_rate_option(), "vfr", "-vf", &filters][..], &encoder].concat())
+        }
+    }
+}
+
+/// Runs ffmpeg to its end, and reports how far it is. Fails with `damaged` if ffmpeg fails.
+fn follow(command: &mut Command, track: &Track, report: Report<'_>) -> Result<()> {
+    let mut ffmpeg = FfmpegProcess::start(command.stdin(Stdio::null()).stdout(Stdio::piped()))?;
+    let (time_sender, times) = mpsc::sync_channel(1);
+    if let Some(output) = ffmpeg.child.stdout.take() {
+        std::thread::spawn(move || {
+            let lines = BufReader::new(output).lines().map_while(std::result::Result::ok);
+            let micros = lines.filter_map(|line| line.strip_prefix("out_time_us=")?.parse::<u64>().ok());
+            micros.for_each(|micros| _ = time_sender.send(micros / 1000));
+        });
+    }
+    let (mut done_ms, mut advanced_at) = (0, Instant::now());
+    loop {
+        match times.recv_timeout(REPORT_INTERVAL) {
+            Ok(ms) if ms > done_ms => (done_ms, advanced_at) = (ms, Instant::now()),
+            Err(RecvTimeoutError::Disconnected) => break,
+            _ => {}
+        }
+        if report(done_ms, (track.seconds() * 1000.0) as u64).is_break() {
+            return Err(Failure::new(Code::Busy, "the copy of this film was stopped", "open it again"));
+        }
+        if advanced_at.elapsed() > STALL_WAIT {
+            return Err(Failure::new(Code::TooLarge, "ffmpeg took too long for this film", HINT));
+        }
+    }
+    match ffmpeg.wait() {
+        Ok(Ok(())) => Ok(()),
+        _ => Err(Failure::new(Code::Damaged, "ffmpeg cannot make a copy of this film for playing", HINT)),
+    }
+}

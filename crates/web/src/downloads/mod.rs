@@ -1,0 +1,279 @@
+//! Lets the gallery's page download original files: one file as it is, several as a ZIP archive that is written while the browser
+//! reads it. The browser saves them and never displays them. A download states its length, and can go on where it broke off.
+//!
+//! One image has the address `original/HASH`. Several take two requests. The page posts the chosen images to [`prepare`], which asks
+//! the node (the running peer) for their files, and remembers them under a number. Then the browser gets `download/NUMBER` from
+//! [`fetch`], like any file.
+
+mod archive;
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::header;
+use axum::http::request::Parts;
+use serde::{Deserialize, Serialize};
+
+use super::changes::read_json;
+use super::in_album::InAlbum;
+use super::limits::DOWNLOADS_MAX;
+use super::ranges::{self, Content, Output};
+use super::responses::{Answer, or_failure, response, set_header};
+use super::stored_files::{RangeReader, find_in_album};
+use super::{Gallery, GalleryState};
+use commands::api::{Borrow, Code, Failure, OriginalFile, OriginalFiles, Originals, PageImage, Result};
+use commands::ui::json;
+
+/// Every browser saves this type, and none displays it.
+const BYTES: &str = "application/octet-stream";
+/// No file is longer, so an entry that states more is false. It must not overflow the length of an archive.
+const FILE_BYTES_MAX: u64 = 1 << 40;
+
+/// The downloads that pages have prepared, by the number in their address; the one that was used last at the end.
+#[derive(Default)]
+pub struct Downloads(Mutex<VecDeque<(u64, Arc<Download>)>>);
+
+struct Download {
+    album_id: String,
+    originals: OriginalFiles,
+    /// The CRC-32 of each file, once it was read for an archive.
+    crcs: Vec<OnceLock<u32>>,
+}
+
+/// The page's request for a download.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct DownloadRequest {
+    images: Vec<PageImage>,
+    #[serde(default)]
+    stacks: bool,
+}
+
+/// The answer to [`DownloadRequest`].
+#[derive(Serialize)]
+struct PreparedDownload {
+    /// Address of the download.
+    path: String,
+    files: usize,
+    bytes: u64,
+    /// Names of the images whose bytes are not here.
+    missing: Vec<String>,
+}
+
+/// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
+pub async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
+    let answer = async {
+        let download = Download::of(&gallery, album, read_json(body).await?).await?;
+        let OriginalFiles { files, missing, .. } = &download.originals;
+        let prepared = PreparedDownload {
+            path: format!("download/{}", gallery.downloads.add(download.clone())),
+            files: files.len(),
+            bytes: files.iter().map(|file| file.size).sum(),
+            missing: missing.clone(),
+        };
+        Ok(response("application/json", Body::from(json::to_line(&prepared))))
+    };
+    or_failure(answer.await)
+}
+
+/// Sends a prepared download.
+pub async fn fetch(
+    State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
+    Path(number): Path<u64>,
+    request: Parts,
+) -> Answer {
+    or_failure(match gallery.downloads.get(number).filter(|download| download.album_id == album) {
+        Some(download) => send(gallery, download, &request).await,
+        None => {
+            Err(Failure::new(Code::NotFound, "this download is not kept any more", "choose the images again"))
+        }
+    })
+}
+
+pub async fn send_original(
+    State(gallery): GalleryState,
+    InAlbum(album): InAlbum,
+    Path(hash): Path<String>,
+    request: Parts,
+) -> Answer {
+    let answer = async {
+        let name = find_in_album(&gallery.node, &album, &hash).await?.name;
+        let wish = DownloadRequest { images: vec![PageImage { hash, name }], stacks: false };
+        send(gallery.clone(), Download::of(&gallery, album, wish).await?, &request).await
+    };
+    or_failure(answer.await)
+}
+
+async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -> Result<Answer> {
+    let OriginalFiles { album, files, .. } = &download.originals;
+    let shared = download.clone();
+    // A single file goes as it is, if its name is safe. Otherwise it goes into an archive too.
+    if let [file] = &files[..]
+        && has_fitting_ending(
+            download.reader(&gallery, file, 0..file.size.min(codec::HEAD_BYTES)),
+            &file.name,
+        )
+        .await?
+    {
+        let content = Content { content_type: BYTES, len: file.size, tag: &file.hash };
+        let write = |range, output: Output| async move {
+            output.send_all(shared.reader(&gallery, &shared.originals.files[0], range)).await
+        };
+        return Ok(attachment(&file.name, ranges::answer(request, content, write).await?));
+    }
+    let tag = blake3::hash(json::to_line(&download.originals).as_bytes()).to_hex();
+    let content = Content { content_type: BYTES, len: download.archive_len(), tag: &tag };
+    let write = |range, output| async move { shared.write_archive(&gallery, range, &output).await };
+    Ok(attachment(&format!("{album}.zip"), ranges::answer(request, content, write).await?))
+}
+
+impl Download {
+    async fn of(gallery: &Gallery, album_id: String, wish: DownloadRequest) -> Result<Arc<Download>> {
+        let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
+        let mut originals: OriginalFiles = gallery.node.ask(request.into()).await?.try_into()?;
+        let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
+        originals.missing.extend(false_ones.map(|file| file.name));
+        if originals.files.is_empty() {
+            let name = originals.missing.first().map_or("the image", String::as_str);
+            let why = format!("the bytes of {name} are not here yet");
+            return Err(Failure::new(Code::NotFound, why, "they come from members who have them"));
+        }
+        Ok(Arc::new(Download { album_id, crcs: vec![OnceLock::new(); originals.files.len()], originals }))
+    }
+
+    fn reader<'a>(
+        &'a self,
+        gallery: &'a Gallery,
+        file: &'a OriginalFile,
+        range: Range<u64>,
+    ) -> RangeReader<'a> {
+        RangeReader::new(&gallery.node, &self.album_id, &file.hash, range)
+    }
+
+    /// Where each file's header begins in the archive, and last where the directory begins.
+    fn offsets(&self) -> Vec<u64> {
+        let mut offsets = vec![0];
+        for (index, file) in self.originals.files.iter().enumerate() {
+            offsets.push(offsets[index] + archive::file_header(file, 0).len() as u64 + file.size);
+        }
+        offsets
+    }
+
+    /// All that follows the last file. It is right once all CRCs are known, and has its length before.
+    fn directory(&self, offsets: &[u64]) -> Vec<u8> {
+        let files = &self.originals.files;
+        let entry = |(index, file)| {
+            let crc: &OnceLock<u32> = &self.crcs[index];
+            archive::directory_entry(file, crc.get().copied().unwrap_or(0), offsets[index])
+        };
+        let mut bytes: Vec<u8> = files.iter().enumerate().flat_map(entry).collect();
+        bytes.extend(archive::ending(files.len() as u64, offsets[files.len()], bytes.len() as u64));
+        bytes
+    }
+
+    fn archive_len(&self) -> u64 {
+        let offsets = self.offsets();
+        offsets[self.originals.files.len()] + self.directory(&offsets).len() as u64
+    }
+
+    async fn write_archive(&self, gallery: &Gallery, range: Range<u64>, output: &Output) -> Result<()> {
+        // What is wanted of `len` bytes that begin at `start`, counted from there.
+        let wanted = |start: u64, len: u64| {
+            range.start.saturating_sub(start).min(len)..range.end.saturating_sub(start).min(len)
+        };
+        let cut = |start: u64, bytes: Vec<u8>| {
+            let part = wanted(start, bytes.len() as u64);
+            bytes[part.start as usize..part.end as usize].to_vec()
+        };
+        let (files, offsets) = (&self.originals.files, self.offsets());
+        let needs_directory = range.end > offsets[files.len()];
+        let mut last_read = None;
+        for (index, file) in files.iter().enumerate() {
+            let (start, data_start) = (offsets[index], offsets[index + 1] - file.size);
+            let (has_header, data) =
+                (!wanted(start, data_start - start).is_empty(), wanted(data_start, file.size));
+            if self.crcs[index].get().is_none() && (has_header || needs_directory) || !data.is_empty() {
+                // A file that was fetched only for this download may be freed when the next one is needed.
+                let done = last_read.replace(file.hash.clone());
+                gallery
+                    .node
+                    .ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }.into())
+                    .await?;
+            }
+            if has_header || needs_directory {
+                let header = archive::file_header(file, self.crc(gallery, index).await?);
+                if has_header {
+                    output.send(cut(start, header)).await;
+                }
+            }
+            output.send_all(self.reader(gallery, file, data)).await?;
+        }
+        if needs_directory {
+            output.send(cut(offsets[files.len()], self.directory(&offsets))).await;
+        }
+        Ok(())
+    }
+
+    /// Java's ZipInputStream, and others that read from the front, need the CRC before the file. So each file is read twice.
+    async fn crc(&self, gallery: &Gallery, index: usize) -> Result<u32> {
+        if let Some(crc) = self.crcs[index].get() {
+            return Ok(*crc);
+        }
+        let file = &self.originals.files[index];
+        let (mut reader, mut hasher) = (self.reader(gallery, file, 0..file.size), crc32fast::Hasher::new());
+        while let Some(bytes) = reader.next().await? {
+            hasher.update(&bytes);
+        }
+        Ok(*self.crcs[index].get_or_init(|| hasher.finalize()))
+    }
+}
+
+/// Whether the ending of a file's name fits its content. Systems choose the program for a file by its ending, and any member
+/// may have called a picture `holiday.html`.
+async fn has_fitting_ending(mut file: RangeReader<'_>, name: &str) -> Result<bool> {
+    let head = file.next().await?.unwrap_or_default();
+    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
+    let fits =
+        |ending: String| codec::file_name_endings(&head).is_some_and(|all| all.contains(&ending.as_str()));
+    Ok(ending.is_some_and(fits))
+}
+
+/// Has every browser save a response as a file instead of displaying it.
+fn attachment(name: &str, mut answer: Answer) -> Answer {
+    // RFC 8187: every byte is percent-encoded, except those of letters, digits and a few signs.
+    let encode = |byte: u8| match byte {
+        b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' | b'_' => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let encoded_name: String = name.bytes().map(encode).collect();
+    set_header(
+        &mut answer,
+        header::CONTENT_DISPOSITION,
+        &format!("attachment; filename*=UTF-8''{encoded_name}"),
+    );
+    answer
+}
+
+impl Downloads {
+    /// Adds a download. Its number is random, so that an address from before a restart does not mean another download.
+    fn add(&self, download: Arc<Download>) -> u64 {
+        let (mut downloads, number) = (self.0.lock().unwrap_or_else(PoisonError::into_inner), rand::random());
+        downloads.push_back((number, download));
+        if downloads.len() > DOWNLOADS_MAX {
+            downloads.pop_front();
+        }
+        number
+    }
+
+    fn get(&self, number: u64) -> Option<Arc<Download>> {
+        let mut downloads = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = downloads.iter().position(|(other, _)| *other == number)?;
+        let (_, download) = downloads.remove(index)?;
+        downloads.push_back((number, download.clone()));
+        Some(download)
+    }
+}

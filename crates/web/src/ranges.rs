@@ -1,0 +1,123 @@
+//! Sends something of a known length, or the part that a request's `Range` names (RFC 9110, section 14). So a film can be wound
+//! and a download can go on where it broke off.
+//!
+//! A task writes the bytes into a short channel, and so waits for a browser that reads slowly. It is dropped when the browser goes.
+
+use std::ops::Range;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use axum::body::{Body, Bytes};
+use axum::http::header::{self, HeaderValue};
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use tokio::sync::mpsc;
+
+use super::responses::{Answer, response, set_header};
+use super::stored_files::RangeReader;
+use commands::api::Result;
+
+/// What can be sent.
+pub struct Content<'a> {
+    pub content_type: &'static str,
+    pub len: u64,
+    /// Stands for just these bytes, without quotes.
+    pub tag: &'a str,
+}
+
+/// Takes the bytes of a response.
+pub struct Output(mpsc::Sender<Result<Bytes>>);
+
+impl Output {
+    pub async fn send(&self, bytes: impl Into<Bytes>) {
+        let _ = self.0.send(Ok(bytes.into())).await;
+    }
+
+    pub async fn send_all(&self, mut reader: RangeReader<'_>) -> Result<()> {
+        while let Some(bytes) = reader.next().await? {
+            self.send(bytes).await;
+        }
+        Ok(())
+    }
+}
+
+/// Answers a GET or HEAD. `write` sends the range that it is given. If it fails before its first bytes, that failure is returned.
+/// Later the response breaks off, and the browser sees that it is too short.
+pub async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
+    request: &Parts,
+    Content { content_type, len, tag }: Content<'_>,
+    write: impl FnOnce(Range<u64>, Output) -> Work,
+) -> Result<Answer> {
+    let tag = format!("\"{tag}\"");
+    let is_same = request.headers.get(header::IF_RANGE).is_none_or(|theirs| theirs == tag.as_str());
+    let wanted = request.headers.get(header::RANGE).filter(|_| is_same && request.method == Method::GET);
+    let wanted = wanted.and_then(|text| parse_range(text.to_str().ok()?, len));
+    let range = wanted.clone().unwrap_or(0..len);
+    let mut answer = response(content_type, Body::empty());
+    if request.method == Method::GET && !range.is_empty() {
+        let (sender, mut pieces) = mpsc::channel(1);
+        let work = Box::pin(write(range.clone(), Output(sender.clone())));
+        tokio::spawn(async move {
+            let result = tokio::select! {
+                biased;
+                () = sender.closed() => Ok(()),
+                result = work => result,
+            };
+            if let Err(failure) = result {
+                let _ = sender.send(Err(failure)).await;
+            }
+        });
+        let first = pieces.recv().await.transpose()?;
+        *answer.body_mut() = Body::from_stream(Pieces { first, pieces });
+    }
+    if wanted.is_some() {
+        let (status, part) = match range.is_empty() {
+            true => (StatusCode::RANGE_NOT_SATISFIABLE, "*".to_owned()),
+            false => (StatusCode::PARTIAL_CONTENT, format!("{}-{}", range.start, range.end - 1)),
+        };
+        *answer.status_mut() = status;
+        set_header(&mut answer, header::CONTENT_RANGE, &format!("bytes {part}/{len}"));
+    }
+    answer.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
+    set_header(&mut answer, header::ACCEPT_RANGES, "bytes");
+    set_header(&mut answer, header::ETAG, &tag);
+    Ok(answer)
+}
+
+/// The bytes that a `Range` names of so many; empty if it lies behind them. `None` if the header is to be ignored: it is
+/// malformed, or names several ranges.
+fn parse_range(text: &str, len: u64) -> Option<Range<u64>> {
+    let (unit, range) = text.split_once('=')?;
+    let (first, last) = range.trim().split_once('-').filter(|_| unit.eq_ignore_ascii_case("bytes"))?;
+    let number = |text: &str| {
+        let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        is_number.then(|| text.parse().unwrap_or(u64::MAX))
+    };
+    match (first, last) {
+        ("", count) => Some(len.saturating_sub(number(count)?)..len),
+        (first, "") => Some(number(first)?.min(len)..len),
+        (first, last) => {
+            let (first, last) = (number(first)?, number(last)?);
+            (first <= last).then(|| first.min(len)..last.saturating_add(1).min(len))
+        }
+    }
+}
+
+struct Pieces {
+    first: Option<Bytes>,
+    pieces: mpsc::Receiver<Result<Bytes>>,
+}
+
+impl futures_core::Stream for Pieces {
+    type Item = std::io::Result<Bytes>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        if let Some(first) = self.first.take() {
+            return Poll::Ready(Some(Ok(first)));
+        }
+        self.pieces.poll_recv(context).map_err(|failure| {
+            tracing::warn!("gallery: a file was not sent to its end: {}", failure.message);
+            std::io::Error::other(failure.message)
+        })
+    }
+}

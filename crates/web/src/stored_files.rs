@@ -1,0 +1,78 @@
+//! Reads the original files of an album's images. The node verifies each range before it is read here, and fetches what is
+//! missing from other members.
+
+use std::fs::File;
+use std::ops::Range;
+
+use axum::body::Bytes;
+
+use super::node_connection::NodeConnection;
+use commands::api::{CheckedRange, Code, Failure, FindFiles, ReadRange, Result, StoredFile, StoredFiles};
+use commands::host::run_blocking;
+
+/// How often a range is asked for. A download's file is renamed when it is complete, perhaps just before it is read.
+const READ_TRIES: usize = 3;
+
+/// What the album says of an image's file. The image may be in the trash.
+pub async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+    let request =
+        FindFiles { album: Some(album.to_owned()), hashes: vec![hash.to_owned()], like: Vec::new() };
+    let StoredFiles { mut files } = node.ask(request.into()).await?.try_into()?;
+    files.pop().ok_or_else(not_in_album)
+}
+
+/// As [`find`], but not in the trash.
+pub async fn find_in_album(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+    Some(find(node, album, hash).await?).filter(|file| !file.is_removed).ok_or_else(not_in_album)
+}
+
+fn not_in_album() -> Failure {
+    Failure::new(Code::NotFound, "the album does not have this image any more", "somebody has removed it")
+}
+
+/// The type of film that the album states for a file; `None` for anything else.
+pub fn film_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
+    codec::UndecodedMedia::from_mime(file.media.as_deref()?).filter(|kind| kind.is_film())
+}
+
+/// Reads a range of a file, piece by piece.
+pub struct RangeReader<'a> {
+    node: &'a NodeConnection,
+    album: &'a str,
+    hash: &'a str,
+    /// What is left to read.
+    range: Range<u64>,
+}
+
+impl<'a> RangeReader<'a> {
+    pub fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
+        RangeReader { node, album, hash, range }
+    }
+
+    /// The next verified bytes, or `None` at the end of the range. Fails with `not_found` if nobody who has them is online.
+    pub async fn next(&mut self) -> Result<Option<Bytes>> {
+        if self.range.is_empty() {
+            return Ok(None);
+        }
+        let (offset, len) = (self.range.start, self.range.end - self.range.start);
+        for _ in 0..READ_TRIES {
+            let request =
+                ReadRange { album: Some(self.album.to_owned()), hash: self.hash.to_owned(), offset, len };
+            let checked: CheckedRange = self.node.ask(request.into()).await?.try_into()?;
+            let read = move || {
+                let mut bytes = vec![0; checked.len as usize];
+                platform::disk::read_exact_at(&File::open(checked.path).ok()?, &mut bytes, offset).ok()?;
+                (blake3::hash(&bytes).to_hex().as_str() == checked.checksum).then_some(bytes)
+            };
+            if let Some(bytes) = run_blocking(read).await? {
+                self.range.start += bytes.len() as u64;
+                return Ok(Some(bytes.into()));
+            }
+        }
+        Err(damaged_failure())
+    }
+}
+
+pub fn damaged_failure() -> Failure {
+    Failure::new(Code::Damaged, "the stored file cannot be read rightly", "run calotype fsck")
+}
