@@ -62,6 +62,12 @@ export function showError(error) {
 const undoable = [];
 
 /**
+ * Lets Ctrl-Z take back a change that did not go through `change`.
+ * @param {{api: Api, commands: string[]}} entry
+ */
+export const noteUndoable = (entry) => undoable.push(entry);
+
+/**
  * Takes a change back: by default the last one made on this page. Resolves to whether that worked.
  * @param {{api: Api, commands: string[]}} [entry]
  */

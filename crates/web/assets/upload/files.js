@@ -1,0 +1,78 @@
+// Which files are photos and films, which belong together, and what is in a folder that was dropped.
+
+const PHOTO_ENDINGS = "jpg jpeg png gif webp bmp tif tiff heic heif hif avif jxl dng cr2 cr3 crw nef nrw arw raf orf rw2 pef srw mrw x3f psd jp2";
+const FILM_ENDINGS = "mp4 m4v mov 3gp avi mkv webm mts m2ts mpg mpeg vob mod tod wmv flv dv mxf ogv";
+const ENDINGS = `${PHOTO_ENDINGS} ${FILM_ENDINGS}`.split(" ");
+
+/** For the `accept` of a file input. The endings add what a system does not know as a photo, such as RAW files. */
+export const ACCEPTED = ["image/*", "video/*", ...ENDINGS.map((ending) => `.${ending}`)].join();
+
+const endingOf = (/** @type {{name: string}} */ { name }) => name.slice(name.lastIndexOf(".") + 1).toLowerCase();
+
+/** @param {File} file */
+export const isFilm = (file) => FILM_ENDINGS.split(" ").includes(endingOf(file));
+
+/**
+ * @typedef {object} Chosen
+ * @property {File} file
+ * @property {string} [folder] Set if the file was found in a dropped folder.
+ */
+
+/**
+ * Puts together the files of one shot, such as the photo and the film of a Live Photo. Cameras give them one name with two endings.
+ * @template {Chosen} Item
+ * @param {Item[]} items
+ * @returns {Item[][]}
+ */
+export function byShot(items) {
+  /** @type {Map<string, Item[]>} */
+  const shots = new Map();
+  for (const item of items) {
+    const key = `${item.folder}/${item.file.name.replace(/\.[^.]*$/, "")}`;
+    shots.set(key, [...(shots.get(key) ?? []), item]);
+  }
+  return [...shots.values()];
+}
+
+/**
+ * The photos and films in a folder and below it. `unread` gets the names of those that the browser does not give.
+ * @type {(folder: FileSystemDirectoryEntry, unread: string[]) => Promise<Chosen[]>}
+ */
+async function search(folder, unread) {
+  /** @type {<Result>(entry: FileSystemEntry, read: (resolve: (result: Result) => void, reject: () => void) => void) => Promise<Result | null>} */
+  const attempt = (entry, read) => new Promise(read).catch(() => (unread.push(entry.name), null));
+  /** @type {Chosen[][]} */
+  const found = [];
+  const reader = folder.createReader();
+  for (;;) {
+    // Each call gives only some of the entries, and the last one none.
+    /** @type {FileSystemEntry[] | null} */
+    const entries = await attempt(folder, (resolve, reject) => reader.readEntries(resolve, reject));
+    if (!entries?.length) return found.flat();
+    for (const entry of entries.filter(({ name }) => !name.startsWith("."))) {
+      if (entry.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
+      if (!entry.isFile || !ENDINGS.includes(endingOf(entry))) continue;
+      /** @type {File | null} */
+      const file = await attempt(entry, (resolve, reject) => /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject));
+      if (file) found.push([{ file, folder: folder.fullPath }]);
+    }
+  }
+}
+
+/**
+ * The files of a drop.
+ * @param {DataTransfer} transfer
+ */
+export async function droppedFiles(transfer) {
+  // The browser empties `items` at the first wait, so all are read before.
+  const items = [...transfer.items].filter(({ kind }) => kind === "file").map((item) => ({ entry: item.webkitGetAsEntry(), file: item.getAsFile() }));
+  /** @type {Chosen[][]} */
+  const found = [];
+  /** @type {string[]} */
+  const unread = [];
+  for (const { entry, file } of items) {
+    if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
+    else if (file) found.push([{ file }]);
+  }
+  return { chosen: found.flat(), unread };
+}

@@ -1,0 +1,126 @@
+// Adds photos and films that are chosen, dropped or pasted. An upload goes on while the user looks at other views.
+
+import { h, icon, isTyping, useStyle } from "../core/dom.js";
+import { showError, toast } from "../core/feedback.js";
+import { recall, remember } from "../core/memory.js";
+import { ACCEPTED, droppedFiles } from "./files.js";
+import { showBrokenOff, showProgress, showSummary } from "./panel.js";
+import { Sending } from "./sending.js";
+
+/** @typedef {{api: import("../core/api.js").Api, me: import("../core/types.js").Me}} Target */
+
+await useStyle(import.meta.url, "upload.css");
+
+/** @type {Sending | null} */
+let running = null;
+/** Resolves when that has ended. */
+let ended = Promise.resolve();
+
+/** Where the browser notes how many files of an upload are missing. */
+const noteKey = (/** @type {Target["api"]} */ api) => `upload.${api.id ?? "guest"}`;
+
+/**
+ * Sends files, after those that are being sent already.
+ * @param {import("./sending.js").Wish[]} wishes
+ * @param {string[]} [unread] Names of files that the browser does not give.
+ */
+async function send(wishes, unread = []) {
+  if (running?.isStopped) await ended;
+  if (!wishes.length && !unread.length) return;
+  const sending = running ?? new Sending();
+  sending.add(wishes);
+  for (const name of unread) sending.noteUnreadable(name);
+  if (wishes.length) keepNote(sending, noteKey(wishes[0].api));
+  if (running) return;
+  running = sending;
+  const over = new AbortController();
+  showProgress(sending);
+  stayOpen(over.signal);
+  ended = sending.run().catch(showError).then(() => {
+    running = null;
+    over.abort();
+    showSummary(sending, send);
+  });
+}
+
+/** @type {(sending: Sending, key: string) => void} */
+function keepNote(sending, key) {
+  let noted = -1;
+  sending.addEventListener("change", () => {
+    const left = sending.state === "done" ? 0 : sending.left;
+    if (left !== noted) remember(key, String((noted = left)));
+  });
+}
+
+/**
+ * Keeps a phone's screen on, as a page in a locked phone sends nothing, and has the browser ask before the page is left.
+ * @param {AbortSignal} signal
+ */
+function stayOpen(signal) {
+  const keepAwake = async () => {
+    const lock = await navigator.wakeLock?.request("screen").catch(() => null);
+    if (signal.aborted) lock?.release();
+    else signal.addEventListener("abort", () => lock?.release());
+  };
+  keepAwake();
+  document.addEventListener("visibilitychange", () => document.hidden || keepAwake(), { signal });
+  addEventListener("beforeunload", (event) => event.preventDefault(), { signal });
+}
+
+/**
+ * Opens the device's own chooser.
+ * @param {Target} target
+ */
+export function chooseFiles({ api }) {
+  const input = h("input", { type: "file", class: "upload-input", multiple: true, accept: ACCEPTED, hidden: true });
+  input.addEventListener("change", () => send(Array.from(input.files ?? [], (file) => ({ file, api }))));
+  // Safari forgets the choice of an input that is not in the page.
+  document.querySelector(".upload-input")?.remove();
+  document.body.append(input);
+  input.click();
+}
+
+/**
+ * Says so if an upload to this album broke off when the page was closed.
+ * @param {Target & {signal?: AbortSignal}} target
+ */
+export function offerToResume({ api, me, signal }) {
+  const left = Number(recall(noteKey(api)));
+  if (running || !(left > 0)) return;
+  const hide = showBrokenOff(left, { onChoose: () => chooseFiles({ api, me }), onClose: () => remember(noteKey(api), "0") });
+  signal?.addEventListener("abort", hide);
+}
+
+/**
+ * Takes files and folders that are dropped on an element, and files that are pasted, until `signal` aborts.
+ * @param {HTMLElement} element
+ * @param {Target & {signal: AbortSignal}} target
+ */
+export function acceptDrops(element, { api, me, signal }) {
+  if (signal.aborted) return;
+  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, "Drop photos, films or folders to add them"));
+  // A tile that is dragged within the page counts as a file too.
+  let isOwnDrag = false;
+  const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files");
+  const onOver = (/** @type {DragEvent} */ event) => {
+    if (!hasFiles(event)) return;
+    event.preventDefault();
+    if (!hint.isConnected) element.append(hint);
+  };
+  const onDrop = async (/** @type {DragEvent} */ event) => {
+    if (!event.dataTransfer || !hasFiles(event)) return;
+    event.preventDefault();
+    hint.remove();
+    const { chosen, unread } = await droppedFiles(event.dataTransfer);
+    if (!chosen.length && !unread.length) toast("There is no photo or film in it");
+    await send(chosen.map((it) => ({ ...it, api })), unread);
+  };
+  // On the whole window: beside the element the browser would leave the page and open the file.
+  addEventListener("dragover", onOver, { signal });
+  addEventListener("drop", onDrop, { signal });
+  addEventListener("dragleave", (event) => event.relatedTarget || hint.remove(), { signal });
+  addEventListener("dragstart", () => (isOwnDrag = true), { signal });
+  addEventListener("dragend", () => (isOwnDrag = false), { signal });
+  addEventListener("paste", (event) => isTyping(event) || send(Array.from(event.clipboardData?.files ?? [], (file) => ({ file, api }))), { signal });
+  offerToResume({ api, me, signal });
+}

@@ -1,0 +1,149 @@
+// Adding photos and films from the page: many at once, over a line that breaks, and by dropping them.
+import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+import { MARKUP, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot, test } from "./harness/index.js";
+
+/** @typedef {import("@playwright/test").Page} Page */
+
+const MIB = 2 ** 20;
+
+/** @param {Page} page */
+function uploadsOf(page) {
+  /** @type {{name: string | null, offset: number}[]} */
+  const pieces = [];
+  page.on("request", (request) => {
+    const { pathname, searchParams } = new URL(request.url());
+    if (pathname.endsWith("uploads/send")) pieces.push({ name: searchParams.get("name"), offset: Number(searchParams.get("offset")) });
+  });
+  const panel = page.getByRole("region", { name: "Upload" });
+  /** @type {(paths: string[], by?: import("@playwright/test").Locator) => Promise<void>} */
+  const choose = async (paths, by = page.getByRole("button", { name: "Add", exact: true })) => {
+    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), by.click()]);
+    await chooser.setFiles(paths);
+  };
+  return { pieces, panel, choose, says: (/** @type {string} */ text) => expect(panel.getByRole("heading")).toHaveText(text, { timeout: 90_000 }) };
+}
+
+/**
+ * A film that an empty box makes so many MiB longer.
+ * @param {number} mebibytes
+ */
+async function longFilm(mebibytes) {
+  const [path, box] = [await makeFilm({ name: "long.mp4", seconds: 1 }), Buffer.alloc(mebibytes * MIB, "filling")];
+  box.writeUInt32BE(box.length);
+  box.write("free", 4);
+  appendFileSync(path, box);
+  return path;
+}
+
+test("of 500 files only the new ones are sent, and a Live Photo stays a pair @phone", async ({ page, open, alice, newAlbum }) => {
+  const [live, ...photos] = await makePhotos([{ name: "live.jpg", taken: null }, ...Array(497).fill({})]);
+  const [film, text] = [await makeFilm({ name: "live.mov", seconds: 1 }), join(newFolder(), `${MARKUP}.jpg`)];
+  writeFileSync(text, "no picture");
+  const album = await newAlbum({ photos: 0, files: photos.slice(0, 100) });
+  const { pieces, panel, choose, says } = uploadsOf(page);
+  await open(alice, `#/album/${album.id}`);
+  await choose([live, ...photos, text, film]);
+  await says("Added 399 files");
+  expect(pieces).toHaveLength(400);
+  await expect(panel).toContainText("100 files were in the album already");
+  await expect(panel.getByRole("list", { name: "Not added" })).toContainText(`${MARKUP}.jpg`);
+  await checkAccessible(page);
+  await shot(page, "upload-summary");
+  const { images } = await album.run(alice, "get-images", "--stacks");
+  expect(images).toHaveLength(498);
+  expect(images.map(({ name }) => name)).not.toContain("live.mov");
+});
+
+test("an upload goes on after a cut, a crash of the node and a reload @phone", async ({ page, context, open, alice, newAlbum, consoleErrors }) => {
+  consoleErrors.allow(/net::ERR_/, /status of 503/, /Failed to fetch/);
+  const [album, film] = [await newAlbum({ photos: 1 }), await longFilm(33)];
+  const { pieces, panel, choose, says } = uploadsOf(page);
+  // The first piece from each of these places on waits until the test has done its harm.
+  const holds = [4, 10, 14].map((mebibytes) => ({ from: mebibytes * MIB, reached: Promise.withResolvers(), released: Promise.withResolvers() }));
+  const ahead = [...holds];
+  await page.route(/uploads\/send/, async (route) => {
+    const hold = pieces.at(-1).offset >= ahead[0]?.from && ahead.shift();
+    if (!hold) return route.continue();
+    hold.reached.resolve();
+    await hold.released.promise;
+    await route.abort("connectionreset").catch(() => {});
+  });
+  page.on("dialog", (dialog) => dialog.accept());
+  await open(alice, `#/album/${album.id}`);
+  await choose([film]);
+
+  await holds[0].reached.promise;
+  await checkAccessible(page);
+  await shot(page, "upload-progress");
+  await context.setOffline(true);
+  holds[0].released.resolve();
+  await says("Waiting for the connection…");
+  await shot(page, "upload-waiting");
+  await context.setOffline(false);
+
+  await holds[1].reached.promise;
+  await alice.stop("SIGKILL");
+  holds[1].released.resolve();
+  await says("Waiting for the connection…");
+  await alice.start();
+
+  await holds[2].reached.promise;
+  await page.reload();
+  holds[2].released.resolve();
+  await says("An upload broke off");
+  await shot(page, "upload-broke-off");
+  await choose([film], panel.getByRole("button", { name: "Choose them again" }));
+  await says("Added 1 file");
+  const offsets = pieces.map(({ offset }) => offset);
+  expect(offsets, "nothing is sent from an earlier place").toEqual(offsets.toSorted((a, b) => a - b));
+  const saved = join(newFolder(), "saved.mp4");
+  await album.run(alice, "save", "long.mp4", saved);
+  expect(readFileSync(saved).equals(readFileSync(film))).toBe(true);
+
+  // Of a long film only samples are compared, and the page says so.
+  const other = readFileSync(film);
+  other[Math.floor(statSync(film).size / 65) * 30 - 1] ^= 1;
+  writeFileSync(film, other);
+  await choose([film]);
+  await says("Nothing new to add");
+  await panel.getByText("1 file was in the album already").click();
+  await panel.getByRole("button", { name: "Compare them whole" }).click();
+  await says("Added 1 file");
+});
+
+test("a dropped folder is added, also without the browser's SHA-256; Undo and Stop @desktop", async ({ page, open, alice, newAlbum }) => {
+  const [album, photos] = [await newAlbum({ photos: 1 }), await makePhotos(3)];
+  const folder = dirname(photos[0]);
+  writeFileSync(join(folder, "notes.txt"), "no picture");
+  copyFileSync(photos[0], join(folder, ".hidden.jpg"));
+  const { pieces, panel, choose, says } = uploadsOf(page);
+  const names = async () => Object.keys(await album.hashes());
+  await page.addInitScript(() => delete Crypto.prototype.subtle);
+  await open(alice, `#/album/${album.id}`);
+  const session = await page.context().newCDPSession(page);
+  const drag = (type) => session.send("Input.dispatchDragEvent", { type, x: 640, y: 400, data: { items: [], files: [folder], dragOperationsMask: 1 } });
+  await expect(async () => {
+    await drag("dragEnter");
+    await drag("dragOver");
+    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
+  }).toPass();
+  await shot(page, "upload-drop");
+  await drag("drop");
+  await says("Added 3 files");
+  expect([pieces.length, (await names()).length]).toEqual([3, 4]);
+  await shot(page, "upload-done");
+  await panel.getByRole("button", { name: "Undo" }).click();
+  await expect.poll(names).toHaveLength(1);
+
+  // The first file arrives, and the second never does.
+  const more = await makePhotos([{ name: "quick.jpg" }, { name: "slow.jpg" }]);
+  await page.route(/uploads\/send\?name=slow/, () => {});
+  await choose(more);
+  await expect(panel).toContainText("1 of 2");
+  await panel.getByRole("button", { name: "Stop" }).click();
+  await says("Added 1 file");
+  await expect(panel).toContainText("1 file was not sent");
+  expect(await names()).toContain("quick.jpg");
+});
