@@ -7,7 +7,8 @@ import { originText } from "./holders.js";
 import { pictureUrl } from "./image.js";
 import { playerControls, togglePlay } from "./player.js";
 
-/** Long side of a large picture, and of the one for zooming, in pixels. */
+/** Long side of a preview, of a large picture, and of the one for zooming, in pixels. */
+const PREVIEW_SIDE = 512;
 const LARGE_SIDE = 2048;
 const ZOOM_SIDE = 4096;
 /** Milliseconds after which a picture that is not here is asked for again. No news tells of a preview's arrival. */
@@ -57,7 +58,9 @@ export class Slide {
   /** Loads and decodes the large picture. That of a film or a clip waits until it is in sight. */
   async preload() {
     if (this.tile.kind === "film" || this.tile.kind === "clip") return;
-    await (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
+    const wasLocal = this.tile.local;
+    const hasLarge = await (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
+    if (this.#visit.signal.aborted && !(hasLarge && wasLocal)) this.isWaiting = true;
   }
 
   /**
@@ -195,7 +198,10 @@ export class Slide {
   async #showPicture(signal) {
     const hasLarge = this.tile.kind === "clip" ? this.#loadClip(signal) : (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
     if (!this.tile.local) await this.#sayNotHere(await this.#hasSmall, signal);
-    if ((await hasLarge) || signal.aborted) return;
+    const isLoaded = await hasLarge;
+    // Asking for the large picture fetches the original, and a guest's page gets no news of that.
+    if (isLoaded && !signal.aborted && Math.max(this.#picture.naturalWidth, this.#picture.naturalHeight) > PREVIEW_SIDE) this.#say([]);
+    if (isLoaded || signal.aborted) return;
     // The node may have been away; its return makes the viewer enter the slide again.
     this.isWaiting = true;
     if (this.tile.local && !(await this.#hasSmall) && !signal.aborted) {

@@ -111,9 +111,8 @@ class Viewer {
     keepCurrent(() => this.#loadDetails(), (notice) => !notice.album || isAbout(notice, options), signal);
     onReconnect(() => (this.#strip.current ? this.#retry() : this.#locate()), signal);
     onNews(({ kind, hash, by }) => {
-      if (hash !== this.#hash) return;
-      if (kind === "image-removed") this.#remover = by;
-      if (kind === "bytes-ready") this.#locate();
+      if (kind === "image-removed" && hash === this.#hash) this.#remover = by;
+      if (kind === "peer-joined" || kind === "peer-left") this.#retry();
     }, signal);
 
     // A phone's back button closes a dialog without a key.
