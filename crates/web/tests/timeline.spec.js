@@ -28,7 +28,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
   await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, stack of 2/);
   await expect(tile(page, "live.jpg")).toHaveAccessibleName(/Live Photo/);
   await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/5 stars/);
-  await expect(tile(page, "waves.mp4")).toHaveText("0:04");
+  await expect(tile(page, "waves.mp4").locator(".tile-kind span")).toHaveAttribute("data-text", "0:04");
   await expect(page.locator(".timeline-canvas")).not.toContainText(".jpg");
 
   await page.waitForFunction(isScreenFull);
@@ -106,7 +106,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await checkAccessible(page);
   await shot(page, "timeline-choice");
   await press(page, "End the choice");
-  await press(page, "Choose all of Sat, 13 July 2024");
+  await press(page, "Choose all of Sat, 13 Jul");
   await expect(page.getByRole("checkbox", { checked: true })).toHaveCount(2);
 
   await fromMenu("Give stars", "4 stars");
@@ -208,7 +208,7 @@ test("a finger that rests on a photo chooses it @phone", async ({ page, open, al
   await expect(chosen(page)).toContainText("1 chosen");
   await session.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
   await tile(page, "f.jpg").tap();
-  await page.getByRole("button", { name: "Choose all of Sat, 13 July 2024" }).tap();
+  await page.getByRole("button", { name: "Choose all of Sat, 13 Jul" }).tap();
   await expect(chosen(page)).toContainText("4 chosen");
   await checkAccessible(page);
   await shot(page, "timeline-choice");

@@ -58,7 +58,8 @@ export class TileElement {
       for (const place of new Set(marks.map((mark) => mark.place))) {
         const here = marks.filter((mark) => mark.place === place);
         const title = here.map((mark) => mark.says).join(", ");
-        const parts = here.flatMap((mark) => [mark.icon ? icon(mark.icon) : null, mark.text ?? null]);
+        // The style sheet draws the texts: they are a part of the picture, and the tile's name says them in full.
+        const parts = here.flatMap((mark) => [mark.icon ? icon(mark.icon) : null, mark.text ? h("span", { "data-text": mark.text }) : null]);
         this.element.append(h("span", { class: `tile-marks tile-${place}`, title, "aria-hidden": "true" }, parts));
       }
     }
@@ -99,7 +100,7 @@ export function headingElement({ tile, begins, offset }, room, canChoose) {
   const [weekday, number, name, year] = day(tile.taken).split(" ");
   const parts = [room >= 130 && weekday, number, name.slice(0, 3), isDayWithYear && year];
   const text = tile.taken ? parts.filter(Boolean).join(" ") : day(null);
-  const label = tile.taken ? `Choose all of ${day(tile.taken)}` : "Choose all without a date";
+  const label = tile.taken ? `Choose all of ${text}` : "Choose all that have no date";
   const chooses = { type: "button", tabindex: "-1", "aria-label": label, title: label, "data-offset": offset };
   return h(
     "div",
