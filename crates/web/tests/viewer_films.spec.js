@@ -80,7 +80,7 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   const refused = await makeFilm({ name: "refused.mp4", seconds: 2, flags: ["-c:v", "mpeg4", "-an"] });
   const album = await newAlbum({ photos: 0, files: [clip, blind, refused] });
   const hashes = await album.hashes();
-  const { slide, frame } = viewerOf(page);
+  const { slide, frame, control } = viewerOf(page);
   const goTo = (name) => page.evaluate((hash) => (location.hash = hash), photoAt(album, hashes[name]));
 
   await open(alice, photoAt(album, hashes["clip.gif"]));
@@ -91,6 +91,13 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   await goTo("blind.mp4");
   await expect(slide.locator("video")).toHaveAttribute("src", /copy=true/);
   await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);
+
+  await control("More").click();
+  await page.getByRole("menuitem", { name: "Turn right" }).click();
+  await expect.poll(() => slide.locator("video.shown").boundingBox().then((box) => Math.round((10 * box.height) / box.width))).toBe(15);
+  await control("More").click();
+  await page.getByRole("menuitem", { name: "On the stage" }).click();
+  await page.getByRole("dialog", { name: "Add a clip" }).getByRole("button", { name: "Cancel" }).click();
 
   // The node's answers while it converts, and when it has no ffmpeg.
   consoleErrors.allow(/status of 404 .*copy=true/);
@@ -103,4 +110,5 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   await shot(page, "viewer-unplayable");
   const [download] = await Promise.all([page.waitForEvent("download"), slide.getByRole("link", { name: "Download it" }).click()]);
   expect(readFileSync(await download.path()).equals(readFileSync(refused))).toBe(true);
+  expect(await album.hashes(), "the stage has added nothing").toEqual(hashes);
 });

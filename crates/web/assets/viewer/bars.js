@@ -99,7 +99,7 @@ export function makeBars(actions) {
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);
     compare.hidden = !details?.source;
     compare.ariaPressed = String(compares);
-    mark.hidden = !image?.recipe;
+    mark.hidden = !image?.recipe || showsDetails;
     fill(mark, image?.recipe && verifiedMark(image));
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
     stack.hidden = beneath < 1 || showsDetails;
@@ -131,7 +131,9 @@ export function fading(viewer, bars, isPlaying) {
     clearTimeout(timer);
     timer = setTimeout(() => {
       const isInUse = matchMedia("(hover: hover)").matches ? bars.querySelector(":is(button, input):hover") : bars.querySelector(":active");
-      if (isInUse || document.querySelector("dialog.menu") || (matchMedia(UPRIGHT_TOUCH).matches && !isPlaying())) wake();
+      // Where there are only words, the controls hide nothing.
+      const isNeeded = document.querySelector("dialog.menu, .viewer-surface > .viewer-words:not(:empty)");
+      if (isInUse || isNeeded || (matchMedia(UPRIGHT_TOUCH).matches && !isPlaying())) wake();
       else fade();
     }, FADE_MS);
   }

@@ -235,6 +235,7 @@ class Viewer {
   #sayInstead(iconName, title, text) {
     this.#present(null);
     fill(this.#words, icon(iconName), h("h3", null, title), h("p", null, text));
+    this.#fading.wake();
   }
 
   /**
