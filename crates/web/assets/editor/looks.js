@@ -15,7 +15,7 @@ import { BEHIND, filterOf, stepName } from "./names.js";
  * @property {string} step Only the filter's name if it takes another photo, which is chosen first.
  */
 
-export const GROUPS = ["Filters", "Styles", "Adjust", "Behind"];
+export const GROUPS = ["Filters", "Styles", "Adjust", "Background"];
 /** Filters that add up. Of each other kind, a new choice replaces the one before. */
 const ADJUSTMENTS = "autolevels brightness contrast gamma levels clahe equalize vignette sharpen median blur box flip rotate crop resize".split(" ");
 const TAKE_A_PHOTO = ["transfer", "style", "background"];
@@ -29,7 +29,7 @@ const EXAMPLE_SIDE = 1000;
 function groupOf(step) {
   const filter = filterOf(step);
   if (ADJUSTMENTS.includes(filter)) return "Adjust";
-  return { style: "Styles", backdrop: "Behind", background: "Behind" }[filter] ?? "Filters";
+  return { style: "Styles", backdrop: "Background", background: "Background" }[filter] ?? "Filters";
 }
 
 /**
@@ -37,7 +37,7 @@ function groupOf(step) {
  * @param {string} step
  */
 function kindOf(step) {
-  return { Adjust: filterOf(step), Behind: "behind" }[/** @type {string} */ (groupOf(step))] ?? "look";
+  return { Adjust: filterOf(step), Background: "behind" }[/** @type {string} */ (groupOf(step))] ?? "look";
 }
 
 /**
@@ -102,6 +102,8 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openC
     else if (present >= 0 && draft.selected >= 0) draft.select(present);
     else if (filter.name === "resize") put(`resize:${Math.ceil(draft.side / 2)}`);
     else put(catalog.scale(step, Math.max(1, draft.side / EXAMPLE_SIDE)));
+    // The sliders may have taken its place.
+    element.scrollIntoView({ block: "nearest", inline: "nearest" });
   };
 
   const element = h(

@@ -5,7 +5,7 @@ import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { onReconnect } from "../core/news.js";
 import { compareSlider } from "../viewer/compare.js";
-import { clamp } from "./geometry.js";
+import { clamp, resultSize } from "./geometry.js";
 import { recipeName } from "./names.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "./pictures.js";
 
@@ -127,6 +127,8 @@ export class Preview {
       this.#before = { recipe, url };
     }
     const before = (recipe && this.#before.url) || api.picture("large", draft.photo);
+    const { width, height } = resultSize(draft.photo, draft.geometry);
+    this.element.style.setProperty("--ratio", String(width / height));
     if (this.#isComparing) this.element.replaceChildren(compareSlider(before, this.#picture.src));
     else if (!this.#picture.isConnected) this.element.replaceChildren(this.#picture);
   }
