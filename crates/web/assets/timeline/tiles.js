@@ -13,6 +13,8 @@ import { ApiError } from "../core/api.js";
 
 const PAGE = 100; // tiles
 const PAGES_MAX = 30;
+const TILES_MAX = 500; // in one answer of `api/tiles`
+const IMAGES_MAX = 200; // in one answer of `api/images`
 /** The query of `api/images` for each order. */
 const ORDERS = { oldest: { sort: "taken" }, added: { reverse: "true" }, name: { sort: "name" }, rating: { sort: "rating" } };
 
@@ -87,15 +89,16 @@ export class TileList {
 
   /** The tiles from `first` to before `end`; fewer, if the album has shrunk meanwhile. @param {number} first @param {number} end */
   async range(first, end) {
-    const firstPage = Math.floor(first / PAGE);
-    /** @type {Tile[]} */
-    const tiles = [];
-    // Two at a time: a block of the timeline takes one round, and a long range leaves connections for the pictures.
-    for (let number = firstPage; number * PAGE < end; number += 2) {
-      const numbers = [number, number + 1].filter((number) => number * PAGE < end);
-      tiles.push(...(await Promise.all(numbers.map((number) => this.#page(number)))).flat());
+    const most = this.#order ? IMAGES_MAX : TILES_MAX;
+    if (end - first > most) {
+      // A long range would push the pages in sight out of the memory.
+      const tiles = [];
+      for (let offset = first; offset < end; offset += most) tiles.push(...(await this.#load(offset, Math.min(most, end - offset))));
+      return tiles;
     }
-    return tiles.slice(first - firstPage * PAGE, end - firstPage * PAGE);
+    const pages = [];
+    for (let number = Math.floor(first / PAGE); number * PAGE < end; number++) pages.push(this.#page(number));
+    return (await Promise.all(pages)).flat().slice(first % PAGE, (first % PAGE) + end - first);
   }
 
   /** The offset of a photo, or of the top of its stack. @param {string} hash @returns {Promise<number | null>} */
@@ -131,7 +134,7 @@ export class TileList {
     const pages = this.#pages;
     let page = pages.get(number);
     if (!page) {
-      page = this.#load(number * PAGE);
+      page = this.#load(number * PAGE, PAGE);
       page.catch(() => pages.delete(number));
     }
     pages.delete(number);
@@ -140,10 +143,10 @@ export class TileList {
     return page;
   }
 
-  /** @param {number} offset @returns {Promise<Tile[]>} */
-  async #load(offset) {
-    if (this.#order) return (await this.#listImages(this.#order, offset, PAGE)).images.map(tileOfImage);
-    return (await this.#api.get("api/tiles", { ...this.#query(), offset, limit: PAGE })).tiles;
+  /** @param {number} offset @param {number} limit @returns {Promise<Tile[]>} */
+  async #load(offset, limit) {
+    if (this.#order) return (await this.#listImages(this.#order, offset, limit)).images.map(tileOfImage);
+    return (await this.#api.get("api/tiles", { ...this.#query(), offset, limit })).tiles;
   }
 
   async #countOrdered() {
