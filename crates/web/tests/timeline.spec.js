@@ -217,8 +217,7 @@ test("a finger that rests on a photo chooses it @phone", async ({ page, open, al
   await expect(chosen(page)).toBeHidden();
 });
 
-test("what others add comes without moving the screen, and is new until it was seen @desktop", async (fixtures) => {
-  const { page, open, alice, bob, newAlbum } = fixtures;
+test("what others add moves nothing on the screen, and is new until seen @desktop", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: 0, members: { bob: "contributor" } });
   const address = await open(alice, `#/album/${album.id}`);
   await expect(page.getByRole("heading", { name: "No photos yet" })).toBeVisible();
