@@ -76,8 +76,7 @@ use system::{
 };
 pub use system::{central, completions, demo, fsck, man, up};
 pub use web::gallery;
-use web::gallery_acts;
-use web::{add_uploads, stored_files};
+use web::{add_uploads, browse, gallery_acts, page_command, stored_files};
 
 pub use cli::{
     Cli, GlobalFlags, NodeFlags, ProcessFlags, PromptCommand, PromptLine, Replication, ShellCommand,

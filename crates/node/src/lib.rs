@@ -19,7 +19,7 @@
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
 //! | deleting images for good | [`purge`] |
 //! | importing and listing images | `images`: [`import`], [`library`], [`view`] |
-//! | files that belong together | [`stacks`] |
+//! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report | `health` |
 //!
@@ -48,6 +48,7 @@ pub mod stage;
 mod startup;
 mod storage;
 pub mod swarm;
+pub mod timeline;
 pub mod together;
 mod verify;
 

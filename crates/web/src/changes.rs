@@ -1,34 +1,21 @@
 //! `POST api/act` of the gallery's web server: the changes that the page can make to the album, such as rating or removing images.
 //! [`Change`] lists them all; any other request is refused before it reaches the node (the running peer).
-//!
-//! [`handle_change`] starts a task that has the node make the change. That task sends its progress, and at last the answer, through
-//! a channel. What comes first decides the form of the response: an answer alone is plain JSON with a fitting HTTP status. Progress
-//! begins a stream of JSON lines, of which the answer is the last.
 
-use std::convert::Infallible;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
-use axum::body::{Body, Bytes, to_bytes};
+use axum::body::{Body, to_bytes};
 use axum::extract::State;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::Gallery;
 use super::in_album::InAlbum;
 use super::limits::{CHANGE_BYTES_MAX, CHANGE_WAIT};
-use super::responses::{Answer, json_response, json_text, response};
-use commands::api::{
-    Code, Failure, GalleryAct, GalleryChange, PageImage, Progress, Reply, Result, Stage, StageAct,
-};
-use commands::ui::json;
-
-/// How many lines of progress are kept for a browser that reads slowly.
-const PROGRESS_QUEUE_MAX: usize = 8;
+use super::progress::{Reporter, answer_with_progress};
+use super::responses::{Answer, json_response};
+use commands::api::{Code, Failure, GalleryAct, GalleryChange, PageImage, Reply, Result, Stage, StageAct};
 
 /// A change that the page asks for, as it sends it.
 #[derive(Deserialize)]
@@ -83,20 +70,11 @@ pub async fn handle_change(
         Ok(change) => change,
         Err(failure) => return json_response(Err(failure)),
     };
-    let (part_sender, mut parts) = mpsc::channel(PROGRESS_QUEUE_MAX);
-    tokio::spawn(async move {
-        let answer = make_change(&gallery, album, change, &part_sender).await;
-        let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
-        drop(permit);
-    });
-    match parts.recv().await {
-        Some(ResponsePart::Progress(first_line)) => {
-            let lines = ResponseLines { first_line: Some(first_line), parts };
-            response("application/x-ndjson", Body::from_stream(lines))
-        }
-        Some(ResponsePart::Answer(answer)) => json_response(*answer),
-        None => json_response(Err(Failure::new(Code::Internal, "it was not done", "please report this"))),
-    }
+    let work = |reporter: Reporter| async move {
+        let _permit = permit;
+        make_change(&gallery, album, change, &reporter).await
+    };
+    answer_with_progress(work, Reply::json).await
 }
 
 /// Reads the JSON body of a request, within the limits on its size and time.
@@ -114,20 +92,7 @@ pub async fn read_json<T: DeserializeOwned>(body: Body) -> Result<T> {
     serde_json::from_slice(&bytes).map_err(|error| invalid_request(error.to_string()))
 }
 
-/// A part of the response.
-enum ResponsePart {
-    Progress(Bytes),
-    Answer(Box<Result<Reply>>),
-}
-
-/// Has the node make the change. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then
-/// stays.
-async fn make_change(
-    gallery: &Gallery,
-    album: String,
-    change: Change,
-    part_sender: &mpsc::Sender<ResponsePart>,
-) -> Result<Reply> {
+async fn make_change(gallery: &Gallery, album: String, change: Change, reporter: &Reporter) -> Result<Reply> {
     let mut uploaded_files = Vec::new();
     let deed = match change {
         Change::Rate { images, stars } => GalleryChange::Rate { images, stars },
@@ -145,46 +110,8 @@ async fn make_change(
             GalleryChange::Add { paths, strip_gps: gallery.strip_gps, from_folder }
         }
     };
-    let stop = CancellationToken::new();
-    let report = |progress: &Progress| {
-        // If the browser reads too slowly, this line is left out. A later one tells more.
-        let _ = part_sender.try_send(ResponsePart::Progress(json::to_line(progress).into()));
-    };
-    let request = GalleryAct { album: Some(album), deed };
-    let work = gallery.node.ask_with_progress(request.into(), &stop, report);
-    tokio::pin!(work);
-    let answer = tokio::select! {
-        answer = &mut work => answer,
-        () = part_sender.closed() => {
-            stop.cancel();
-            work.await
-        }
-    };
+    let answer = reporter.ask(&gallery.node, GalleryAct { album: Some(album), deed }.into()).await;
     // The node has read the uploaded files, so they can be deleted.
     drop(uploaded_files);
     answer
-}
-
-/// The lines of a response with progress.
-struct ResponseLines {
-    /// The first line, which was received already.
-    first_line: Option<Bytes>,
-    /// The parts after it.
-    parts: mpsc::Receiver<ResponsePart>,
-}
-
-impl futures_core::Stream for ResponseLines {
-    type Item = Result<Bytes, Infallible>;
-
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        if let Some(line) = self.first_line.take() {
-            return Poll::Ready(Some(Ok(line)));
-        }
-        self.parts.poll_recv(context).map(|part| {
-            Some(Ok(match part? {
-                ResponsePart::Progress(line) => line,
-                ResponsePart::Answer(answer) => json_text(&answer).into(),
-            }))
-        })
-    }
 }

@@ -30,6 +30,7 @@ use uploads::Uploads;
 
 mod changes;
 mod clips;
+mod command;
 mod downloads;
 mod films;
 mod guard;
@@ -42,12 +43,14 @@ mod phone;
 mod picture_cache;
 mod picture_routes;
 mod pictures;
+mod progress;
 mod queries;
 mod ranges;
 mod responses;
 mod routes;
 mod serve;
 mod stored_files;
+mod timeline;
 mod uploads;
 
 /// What the handlers of all requests share.

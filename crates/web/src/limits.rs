@@ -18,6 +18,8 @@ pub const NEWS_STREAMS_MAX: usize = 16;
 pub const NEWS_QUEUE_MAX: usize = 64;
 /// Most images in one answer. It is an error to ask for more.
 pub const PAGE_IMAGES_MAX: usize = 200;
+/// Most tiles in one answer. It is an error to ask for more.
+pub const PAGE_TILES_MAX: usize = 500;
 /// Number of large pictures decoded at once. It limits the memory for decoded pixels.
 pub const DECODES_MAX: usize = 2;
 /// Number of tiles made at once.

@@ -1,6 +1,6 @@
-//! `GET api/events` of the gallery's web server: tells the page what happens in the album, as a stream of server-sent events.
+//! `GET api/events` of the gallery's web server: tells the page what happens in all albums, as a stream of server-sent events.
 //!
-//! Each open stream has a task that watches the node (the running peer), and passes on the news that concerns the page. If the
+//! Each open stream has a task that watches the node (the running peer), and passes on its news. If the
 //! node ends, the task says `offline`, finds or starts another node, and says `online` again.
 
 use std::convert::Infallible;
@@ -16,7 +16,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use super::limits::NEWS_QUEUE_MAX;
 use super::responses::{Answer, json_response};
 use super::{Gallery, GalleryState};
-use commands::api::{Code, Failure, News, Notice, Result};
+use commands::api::{Code, Failure, Result};
 use commands::control::NewsStream;
 use commands::ui::json;
 
@@ -27,7 +27,7 @@ const NODE_RETRY: Duration = Duration::from_secs(1);
 /// there is a node.
 pub async fn stream_news(State(gallery): GalleryState) -> Answer {
     let Ok(permit) = gallery.news_permits.clone().try_acquire_owned() else {
-        let why = "this album is open in too many windows";
+        let why = "the gallery is open in too many windows";
         return json_response(Err(Failure::new(Code::Busy, why, "close some of them")));
     };
     let (event_sender, events) = mpsc::channel(NEWS_QUEUE_MAX);
@@ -50,9 +50,6 @@ async fn send_news(gallery: &Gallery, event_sender: &mpsc::Sender<Event>) {
                 return;
             }
             while let Ok(Some(notice)) = news.next().await {
-                if !changes_page(&notice) {
-                    continue;
-                }
                 let line = json::notice(&notice);
                 if event_sender.send(Event::default().data(line.trim_end())).await.is_err() {
                     return;
@@ -71,37 +68,6 @@ async fn send_news(gallery: &Gallery, event_sender: &mpsc::Sender<Event>) {
 async fn start_watching(gallery: &Gallery) -> Result<NewsStream> {
     let mut news = gallery.node.control().watch().await?;
     news.wait_until_accepted().await.map(|()| news)
-}
-
-/// Whether the news changes what the page shows.
-fn changes_page(notice: &Notice) -> bool {
-    matches!(
-        notice.news,
-        News::ImageAdded { .. }
-            | News::ImageRemoved { .. }
-            | News::BytesReady { .. }
-            | News::Rated { .. }
-            | News::Noted { .. }
-            | News::MemberAdded { .. }
-            | News::MemberRemoved { .. }
-            | News::RoleChanged { .. }
-            | News::AlbumDeleted { .. }
-            | News::AlbumRestored { .. }
-            | News::PeerJoined { .. }
-            | News::PeerLeft { .. }
-            | News::VersionFalse { .. }
-            | News::StageOpened { .. }
-            | News::StageAsked { .. }
-            | News::StageTurn { .. }
-            | News::StageProposed { .. }
-            | News::StageVoted { .. }
-            | News::StageDecided { .. }
-            | News::StageMade { .. }
-            | News::StageKept { .. }
-            | News::StageClosed { .. }
-            | News::StageCoordinator { .. }
-            | News::StageDropped { .. }
-    )
 }
 
 /// A stream of events, which holds its permit while it is open. The permits limit the number of open streams.

@@ -14,8 +14,8 @@ use super::limits::PAGE_IMAGES_MAX;
 use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
 use commands::api::{
-    Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort, Stage, StageAct,
-    StageState, Standing, Trash,
+    AlbumCards, Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort, Stage,
+    StageAct, StageState, Standing, Trash,
 };
 use commands::ui::json;
 
@@ -79,6 +79,30 @@ pub async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum)
 
 pub async fn show_status(State(gallery): GalleryState) -> Answer {
     json_response(gallery.node.ask(Request::Status).await)
+}
+
+/// Who is logged in, their albums, and what the page needs before it has opened one.
+pub async fn show_home(State(gallery): GalleryState, start_album: Result<InAlbum, Answer>) -> Answer {
+    #[derive(Serialize)]
+    struct HomeAnswer<'a> {
+        #[serde(flatten)]
+        cards: AlbumCards,
+        start_album: Option<String>,
+        /// These two are as in `api/me`.
+        word: &'a str,
+        largest: u64,
+    }
+    match gallery.node.ask(Request::HomeAlbums).await.and_then(AlbumCards::try_from) {
+        Ok(cards) => {
+            // The user may have quit it since.
+            let start_album = start_album.ok().map(|InAlbum(id)| id);
+            let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
+            let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
+            let answer = HomeAnswer { cards, start_album, word, largest };
+            response("application/json", Body::from(json::to_line(&answer)))
+        }
+        Err(failure) => json_response(Err(failure)),
+    }
 }
 
 /// What the user may do in the album (their standing), and what else the page needs to make changes.

@@ -16,6 +16,7 @@ use super::responses::{Answer, json_response};
 use super::{
     Gallery, GalleryState, changes, downloads, films, in_album, news, picture_routes, queries, uploads,
 };
+use super::{command, timeline};
 use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
@@ -24,6 +25,11 @@ pub fn router(gallery: &Arc<Gallery>) -> Router {
     let path = |name: &str| format!("{path_prefix}{name}");
     let routes = Router::new()
         .route(&path("api/images"), get(queries::list_images))
+        .route(&path("api/home"), get(queries::show_home))
+        .route(&path("api/months"), get(timeline::count_months))
+        .route(&path("api/tiles"), get(timeline::list_tiles))
+        .route(&path("api/position/{hash}"), get(timeline::find_position))
+        .route(&path("api/command"), post(command::handle_command))
         .route(&path("api/image/{hash}"), get(queries::show_image))
         .route(&path("api/members"), get(queries::list_members))
         .route(&path("api/status"), get(queries::show_status))

@@ -94,6 +94,22 @@ pub enum StorageChange {
     Copies(u8),
 }
 
+impl StorageChange {
+    /// Holds a change that was not typed to the same limits.
+    pub(crate) fn checked(self) -> Result<Self> {
+        let (why, hint) = match self {
+            Self::Limit(Some(bytes)) if (bytes as f64) < LIMIT_MIN => {
+                ("the limit is too little", "the least is 20 MB")
+            }
+            Self::Copies(copies) if !(1..=COPIES_MAX).contains(&copies) => {
+                ("this is no number of copies", "1 to 9")
+            }
+            _ => return Ok(self),
+        };
+        Err(Failure::new(Code::Usage, why, hint))
+    }
+}
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kept {

@@ -33,6 +33,9 @@ pub struct CommentList {
     /// The comment that the command removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed: Option<CommentEntry>,
+    /// Id of the command, hex, if it wrote something.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
 }
 
 impl Command for Comments {
@@ -49,14 +52,14 @@ impl Command for Comments {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (list, durable) = node.with(move |node| self.list_and_remove(node)).await??;
-        wait_until_stored(durable).await?;
-        Ok(Reply::Comments(list))
+        let (list, edit) = node.with(move |node| self.list_and_remove(node)).await??;
+        let id = stored_command(edit).await?.map(|command| command.hex());
+        Ok(Reply::Comments(CommentList { id, ..list }))
     }
 }
 
 impl Comments {
-    fn list_and_remove(self, node: &mut Node) -> Result<(CommentList, Option<Durable>)> {
+    fn list_and_remove(self, node: &mut Node) -> Result<(CommentList, Option<Edit>)> {
         let album = node.album(self.album.as_deref())?;
         let view = image_named(album, &self.name)?;
         let (id, file) = (album.id(), view.image.hash);
@@ -67,6 +70,7 @@ impl Comments {
             hash: file.hex(),
             comments,
             removed: None,
+            id: None,
         };
         let Some(number) = self.remove else { return Ok((list, None)) };
         let index = number.wrapping_sub(1);
@@ -84,7 +88,7 @@ impl Comments {
             if Some(comment.user) == node.user() { Role::Viewer } else { Role::Curator },
         )?;
         list.removed = Some(list.comments.remove(index));
-        Ok((list, edit(node, id, Vec::new(), vec![comment.id])?))
+        Ok((list, write_edit(node, id, Vec::new(), vec![comment.id])?))
     }
 }
 

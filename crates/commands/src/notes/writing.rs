@@ -15,6 +15,9 @@ use crate::select::SelectFlags;
 pub struct NotedImages {
     pub album: String,
     pub field: Field,
+    /// Id of the command, hex, if it wrote something.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
     /// What was written.
     pub changed: Vec<NamedNote>,
     /// Names of the chosen images that were so already.
@@ -76,16 +79,16 @@ pub(crate) async fn write_notes(
             album,
             if field == Field::Comment { Role::Viewer } else { Role::Contributor },
         )?;
-        let (changed, unchanged, undated) = Default::default();
-        let reply = NotedImages { album: album.name().to_owned(), field, changed, unchanged, undated };
+        let (id, changed, unchanged, undated) = Default::default();
+        let reply = NotedImages { album: album.name().to_owned(), field, id, changed, unchanged, undated };
         let mut plan = Plan { reply, notes: Vec::new(), slots: BTreeSet::new(), at: clock_ms() };
         make_plan(node, album, &mut plan)?;
         let (id, facts) = (album.id(), plan.notes.into_iter().map(Fact::Note).collect());
-        Ok::<_, Failure>((plan.reply, edit(node, id, facts, Vec::new())?))
+        Ok::<_, Failure>((plan.reply, write_edit(node, id, facts, Vec::new())?))
     };
-    let (reply, durable) = node.with(write).await??;
-    wait_until_stored(durable).await?;
-    Ok(Reply::Noted(reply))
+    let (reply, edit) = node.with(write).await??;
+    let id = stored_command(edit).await?.map(|command| command.hex());
+    Ok(Reply::Noted(NotedImages { id, ..reply }))
 }
 
 /// Tells the images from the text in `NAME TEXT…`. A shell makes many names of `*.jpg`, so if all words but the last are names of

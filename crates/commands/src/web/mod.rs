@@ -1,6 +1,8 @@
 //! The command `gallery`, and the requests of its page.
 
 pub(crate) mod add_uploads;
+pub(crate) mod browse;
 pub mod gallery;
 pub(crate) mod gallery_acts;
+pub(crate) mod page_command;
 pub(crate) mod stored_files;

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use crdt::fact::Fact;
-use crdt::id::{AlbumId, UserId};
+use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, Change, FactId};
 use messages::News;
 
@@ -109,24 +109,39 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
                 recipe: image.version.as_ref().map(|version| version.recipe.clone()),
             })
         }
-        Fact::Rating { image, stars, .. } => {
-            let view = album.images_of_blob(&image).into_iter().next()?;
-            Some(News::Rated {
-                author: node.name_of(&view.added_by),
-                name: view.name,
-                hash: image.hex(),
-                by,
-                stars: Some(stars),
-                mean: album.rating(&image).and_then(|rating| rating.mean()),
-            })
-        }
+        Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
         Fact::Chat { text, .. } => Some(News::Chat { user: by, text }),
         _ => None,
     }
 }
 
-/// The news that `by` removed an image; `None` for other facts.
+fn news_of_rating(
+    node: &Node,
+    album: &Album,
+    image: BlobHash,
+    by: String,
+    stars: Option<u8>,
+) -> Option<News> {
+    let view = album.images_of_blob(&image).into_iter().next()?;
+    Some(News::Rated {
+        author: node.name_of(&view.added_by),
+        name: view.name,
+        hash: image.hex(),
+        by,
+        stars,
+        mean: album.rating(&image).and_then(|rating| rating.mean()),
+    })
+}
+
+/// The news that `by` removed an image, or that a rating is gone without a new one; `None` for other facts.
 fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> Option<News> {
+    if let Fact::Rating { image, .. } = album.fact(id)?.fact {
+        let rater = album.user_of_actor(&id.actor)?;
+        let (name, is_replaced) =
+            (node.name_of(&rater), album.ratings(&image).any(|(user, _)| user == rater));
+        // A rating that is put on hold was not taken back.
+        return news_of_rating(node, album, image, name.clone(), None).filter(|_| !is_replaced && name == by);
+    }
     let image = album.entry_now(id)?;
     let author = node.name_of(&album.added_by(id)?);
     Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })

@@ -39,6 +39,7 @@ use crate::small_blobs::SmallBlobs;
 use crate::stacks::LastStacks;
 use crate::stage::Stages;
 use crate::swarm::Swarm;
+use crate::timeline::Timelines;
 use crate::together::{HelperService, KnownHelpers, StageResults};
 use crate::traffic_counters::{BlobTraffic, CounterBaseline};
 use crate::verify_version::Findings;
@@ -114,6 +115,7 @@ pub struct Node {
     /// For each album the *stage*, where members choose a filter together by vote.
     pub stages: Stages,
     pub(crate) last_stacks: LastStacks,
+    pub(crate) timelines: Timelines,
     /// The results of stages, which members who share work make together.
     pub stage_results: StageResults,
     /// The devices that make parts of images for this one.
@@ -224,6 +226,7 @@ impl Node {
             checkpoints: Checkpoints::default(),
             stages: Stages::default(),
             last_stacks: LastStacks::default(),
+            timelines: Timelines::default(),
             stage_results: StageResults::default(),
             known_helpers: KnownHelpers::default(),
             helper_service: Arc::default(),

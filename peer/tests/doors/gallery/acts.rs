@@ -33,7 +33,7 @@ impl Browser<'_> {
 
     /// As the page itself sends it.
     pub(super) fn post(&self, path: &str, kind: &str, body: &[u8]) -> Answer {
-        let word = format!("Calotype-Word: {}", self.me()["word"].as_str().unwrap());
+        let word = format!("Calotype-Word: {}", self.get("api/home").json()["word"].as_str().unwrap());
         let origin = format!("Origin: http://{}", self.gallery.host);
         self.send(path, &[&self.cookie, &word, &origin, "Sec-Fetch-Site: same-origin", kind], body)
     }

@@ -12,9 +12,11 @@ mod acts;
 mod downloads;
 mod films;
 mod moving;
+mod page_commands;
 mod phone;
 mod pictures;
 mod stacks;
+mod timeline;
 mod uploads;
 
 /// As in `crates/web/src/limits.rs`.
@@ -196,12 +198,11 @@ fn until(lines: &mut impl BufRead, begins: &str) -> String {
     line.trim_end().to_owned()
 }
 
-/// The next news of a kind; what was said is not among those before.
+/// The next news of a kind.
 fn heard(lines: &mut impl BufRead, kind: &str) -> Value {
     loop {
         let line = until(lines, "data: {\"schema\"");
         let told: Value = serde_json::from_str(&line["data: ".len()..]).unwrap();
-        assert_ne!(told["kind"], "chat");
         if told["kind"] == kind {
             return told;
         }
@@ -420,9 +421,8 @@ fn the_page_is_told_what_the_commands_print() {
         assert_eq!(browser.get(&format!("api/images?{query}")).status, status, "{query}");
     }
 
-    // News of this kind at once, in the words of `watch --json`; chat is none of the page's business.
+    // News of this kind at once, in the words of `watch --json`.
     let mut news = browser.news().unwrap();
-    bob.ok(&["say", "hello"]);
     bob.ok(&["add-image", "4.bmp"]);
     let told = heard(&mut news, "image-added");
     assert_eq!((&told["name"], &told["author"]), (&"4.bmp".into(), &"bob".into()));

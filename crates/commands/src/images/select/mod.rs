@@ -103,6 +103,12 @@ pub enum FilterChoice {
 }
 
 impl SelectFlags {
+    /// The flags that select just these entries.
+    pub(crate) fn of_entries(views: Vec<crdt::ImageView>) -> Self {
+        let ids = views.into_iter().map(|view| (view.image.hash, view.id)).collect();
+        Self { ids: Some(ids), ..Self::default() }
+    }
+
     /// The flags for the next page, after a page with `shown_count` of `total` images; `None` after the last one.
     pub fn next_page(&self, shown_count: usize, total: u64) -> Option<Self> {
         let offset = self.offset.saturating_add(shown_count);

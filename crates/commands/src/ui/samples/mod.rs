@@ -5,6 +5,7 @@ use crate::api::*;
 
 mod albums;
 mod backup;
+mod browse;
 mod codes;
 mod devices;
 mod files;
@@ -548,6 +549,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 commands: vec![HASH.into()],
                 already: Vec::new(),
                 failed: vec![FailedImage { name: evil(), message: evil(), hint: evil() }],
+                images: Vec::new(),
             }),
         ),
         (
@@ -601,6 +603,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("names", Reply::Names(NameList { names: vec!["sunset.jpg".into(), evil()] })),
     ];
     all.extend(albums::replies());
+    all.extend(browse::replies());
     all.extend(devices::replies());
     all.extend(people::replies());
     all.extend(backup::replies());

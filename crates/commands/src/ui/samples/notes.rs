@@ -16,6 +16,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         Reply::Noted(NotedImages {
             album: evil(),
             field,
+            id: None,
             changed,
             unchanged: vec![evil()],
             undated: Vec::new(),
@@ -54,7 +55,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let tags = vec![TagCount { tag: evil(), images: 1 }, TagCount { tag: "beach".into(), images: 1_204 }];
     let years =
         vec![YearCount { year: 2024, images: 1_207, months: [3, 0, 0, 0, 0, 0, 1_200, 4, 0, 0, 0, 0] }];
-    let list = CommentList { album: "trip".into(), name: evil(), hash: HASH.into(), comments, removed: None };
+    let list = CommentList {
+        album: "trip".into(),
+        name: evil(),
+        hash: HASH.into(),
+        comments,
+        removed: None,
+        id: None,
+    };
     vec![
         ("caption", noted(Field::Caption, "", HOSTILE_TEXT)),
         ("tag", noted(Field::Tag, HOSTILE_TEXT, "yes")),

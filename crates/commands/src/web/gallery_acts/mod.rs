@@ -89,6 +89,9 @@ pub struct ChangeReport {
     /// Names of images that were as wanted already.
     pub already: Vec<String>,
     pub failed: Vec<FailedImage>,
+    /// What was made or added, and then what was there already.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<PageImage>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -195,11 +198,7 @@ impl ChangeReport {
         }
         let missing_image = |name| FailedImage { name, message: message.into(), hint: hint.into() };
         self.failed.extend(missing.into_iter().map(missing_image));
-        let ids = views.into_iter().map(|view| (view.image.hash, view.id)).collect();
-        Ok(ImageChoice {
-            names: Vec::new(),
-            select: SelectFlags { ids: Some(ids), ..SelectFlags::default() },
-        })
+        Ok(ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) })
     }
 
     /// Takes over what a command has reported.
@@ -214,6 +213,8 @@ impl ChangeReport {
             }
             Reply::Restored(reply) => reply.restored.len(),
             Reply::FilteredMany(reply) => {
+                let new = reply.made.iter().map(|it| (&it.hash, &it.name));
+                self.images = page_images(new.chain(reply.already.iter().map(|it| (&it.hash, &it.name))));
                 self.already = reply.already.into_iter().map(|image| image.name).collect();
                 let failed = reply.failed.into_iter();
                 self.failed.extend(failed.map(|version| FailedImage {
@@ -224,6 +225,8 @@ impl ChangeReport {
                 reply.made.len()
             }
             Reply::Added(reply) => {
+                let new = reply.added.iter().map(|it| (&it.hash, &it.name));
+                self.images = page_images(new.chain(reply.already.iter().map(|it| (&it.hash, &it.name))));
                 self.already = reply.already.into_iter().map(|image| image.name).collect();
                 let failed = reply.failed.into_iter();
                 self.failed.extend(failed.map(|file| FailedImage {
@@ -253,7 +256,11 @@ impl ChangeReport {
         commands: Vec<String>,
     ) -> Result<Reply> {
         for command in commands {
-            let undo = Undo { album: Some(id.hex()), command: Some(command) };
+            let undo = move |node: &mut Node| Undo {
+                album: Some(album_with_command(node, id, &command).hex()),
+                command: Some(command),
+            };
+            let undo = node.with(undo).await?;
             let undone = match undo.run(node, progress_sender).await {
                 Ok(Reply::Undone(undone)) => undone,
                 Ok(_) => return Err(crate::control::unexpected_reply()),
@@ -274,6 +281,16 @@ impl ChangeReport {
     }
 }
 
+fn page_images<'a>(images: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<PageImage> {
+    images.map(|(hash, name)| PageImage { hash: hash.clone(), name: name.clone() }).collect()
+}
+
+/// The album that has a command: usually the page's, but a copy is a command of the album that it went to.
+fn album_with_command(node: &Node, usual: AlbumId, command: &str) -> AlbumId {
+    let has_it = |album: &&Album| !album.ops_named(command).is_empty();
+    node.engine.album(&usual).into_iter().chain(node.engine.albums()).find(has_it).map_or(usual, Album::id)
+}
+
 /// How many images a command added, removed, restored or rated by this effect.
 fn changed_images(effect: &Effect) -> u64 {
     match effect {
@@ -285,7 +302,7 @@ fn changed_images(effect: &Effect) -> u64 {
 
 /// Returns the entries with these bytes, and the names of images that have no entry. If several entries have the same
 /// bytes, the name decides.
-fn entries_with_hashes(
+pub(super) fn entries_with_hashes(
     images: Vec<PageImage>,
     entries_of_hash: impl Fn(&BlobHash) -> Vec<ImageView>,
 ) -> (Vec<ImageView>, Vec<String>) {

@@ -1,0 +1,38 @@
+//! Sample replies by which the gallery shows albums.
+
+use super::{HASH, HOSTILE_TEXT};
+use crate::api::*;
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let evil = || HOSTILE_TEXT.to_owned();
+    let machines = vec![MemberMachine { label: Some("laptop".into()), online: true, here: true }];
+    let card = AlbumCard {
+        id: HASH.into(),
+        name: evil(),
+        owner: "alice".into(),
+        description: None,
+        cover: Some(AlbumCover { hash: HASH.into(), turn: 90 }),
+        count: 3,
+        first: Some("2019-03-02".into()),
+        last: Some("2024-07-14".into()),
+        role: "owner".into(),
+        members: vec![CardMember { name: "alice".into(), role: "owner".into(), online: true, machines }],
+        deleted: false,
+    };
+    let alice = || Some("alice".to_owned());
+    let cards = AlbumCards { user: alice(), account: alice(), albums: vec![card], invited: Vec::new() };
+    let months = vec![MonthCount { month: "2024-07".into(), count: 3 }];
+    let counts = MonthCounts { total: 3, months, mark: "12".into(), new_count: 1, on_this_day: 0 };
+    let tile = Tile {
+        hash: HASH.into(),
+        name: evil(),
+        kind: TileKind::Film,
+        duration_ms: Some(4_000),
+        ..Tile::default()
+    };
+    vec![
+        ("album-cards", Reply::AlbumCards(cards)),
+        ("months", Reply::Months(counts)),
+        ("tiles", Reply::Tiles(TilePage { total: 3, offset: 2, tiles: vec![tile] })),
+    ]
+}

@@ -1,0 +1,172 @@
+//! A page of an album's timeline. A *tile* is what the gallery shows of one stack, or of a single file.
+
+use std::time::Instant;
+
+use node::stacks::{Part, Reach};
+use node::timeline::{self, Timeline};
+
+use super::{TimelineView, new_since};
+use crate::prelude::*;
+
+/// How long a page may read the lengths of its films. Those that are left are read for a later page.
+const FILM_READING_TIME: Duration = Duration::from_millis(100);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Tiles {
+    pub album: Option<String>,
+    pub view: TimelineView,
+    pub from: TilesFrom,
+    pub limit: usize,
+}
+
+/// Where a page begins.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TilesFrom {
+    Offset(usize),
+    /// At the tile of the file with this hash, or of its stack.
+    File(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TilePage {
+    pub total: u64,
+    /// How many tiles come before these.
+    pub offset: u64,
+    pub tiles: Vec<Tile>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Tile {
+    pub hash: String,
+    pub name: String,
+    pub author: String,
+    /// In pixels, as it is shown: after the turn.
+    pub width: Option<u32>,
+    pub height: Option<u32>,
+    pub turn: u16,
+    pub taken: Option<String>,
+    pub kind: TileKind,
+    /// Known for an MP4 or MOV whose file is here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duration_ms: Option<u64>,
+    /// Of a Live Photo: the hash of its film.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub live: Option<String>,
+    /// How many files lie beneath it, and how many of these are versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub beneath: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub versions: Option<u32>,
+    /// The mean of its ratings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stars: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub comments: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caption: Option<String>,
+    pub local: bool,
+    pub copies: u32,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_new: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TileKind {
+    Photo,
+    Film,
+    /// A GIF. An album does not state whether a WebP moves, so that is a photo.
+    Clip,
+    /// An entry that was added without a file.
+    #[default]
+    Other,
+}
+
+impl Command for Tiles {
+    const ONLY_LOOKS: bool = true;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let read = move |node: &mut Node| Ok::<_, Failure>((self.read(node)?, timeline::film_lengths(node)));
+        let (mut page, lengths) = node.with(read).await??;
+        let blobs = node.blobs.clone();
+        let add_lengths = move || {
+            let deadline = Instant::now() + FILM_READING_TIME;
+            for tile in page.tiles.iter_mut().filter(|tile| tile.kind == TileKind::Film) {
+                let film = BlobHash::from_hex(&tile.hash);
+                tile.duration_ms = film.and_then(|film| lengths.get(&blobs, film, deadline));
+            }
+            Reply::Tiles(page)
+        };
+        Ok(blocking(add_lengths).await)
+    }
+}
+
+impl Tiles {
+    fn read(&self, node: &Node) -> Result<TilePage> {
+        let album = node.album(self.album.as_deref())?;
+        let timeline = timeline::current(node, album);
+        let tops = self.view.select(album, &timeline)?;
+        let offset = match &self.from {
+            TilesFrom::Offset(offset) => *offset,
+            TilesFrom::File(hash) => {
+                let file = BlobHash::from_hex(hash).map(|file| timeline.top_of(file));
+                file.and_then(|file| tops.iter().position(|top| top.file == file)).ok_or_else(|| {
+                    Failure::new(Code::NotFound, "this image is not here any more", "it may be in the trash")
+                })?
+            }
+        };
+        let shown = tops.iter().skip(offset).take(self.limit);
+        let (shown, views): (Vec<_>, Vec<_>) =
+            shown.filter_map(|top| Some((*top, album.images_of_blob(&top.file).into_iter().next()?))).unzip();
+        let is_new = new_since(self.view.seen.as_deref());
+        let tiles = shown.iter().zip(node.image_entries(album, views));
+        let tiles =
+            tiles.map(|(top, entry)| Tile { is_new: is_new(top), ..tile(album, &timeline, top.file, entry) });
+        Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles: tiles.collect() })
+    }
+}
+
+fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -> Tile {
+    let stacks = timeline.stacks();
+    let beneath = stacks.place(&file).map(|place| place.beneath).unwrap_or_default();
+    let is_film = |other: &BlobHash| stacks.place(other).is_some_and(|place| place.part == Part::Film);
+    let live = (beneath.films > 0).then(|| stacks.others([file], Reach::Pair).into_iter().find(is_film));
+    let (width, height) = match entry.turn {
+        90 | 270 => (entry.height, entry.width),
+        _ => (entry.width, entry.height),
+    };
+    let if_any = |count: u32| (count > 0).then_some(count);
+    Tile {
+        hash: entry.hash,
+        name: entry.name,
+        author: entry.author,
+        width,
+        height,
+        turn: entry.turn,
+        taken: entry.taken,
+        kind: match entry.media.as_deref() {
+            Some("image/gif") => TileKind::Clip,
+            Some(media) if media.starts_with("image/") => TileKind::Photo,
+            Some(media) if media.starts_with("video/") => TileKind::Film,
+            _ => TileKind::Other,
+        },
+        live: live.flatten().map(|film| film.hex()),
+        beneath: if_any(beneath.raws + beneath.films + beneath.versions),
+        versions: if_any(beneath.versions),
+        stars: entry.rating.mean,
+        comments: if_any(album.comments(&file).len() as u32),
+        caption: entry.caption.flatten(),
+        local: entry.local,
+        copies: entry.copies,
+        ..Tile::default()
+    }
+}
+
+impl Show for TilePage {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let line = |tile: &Tile| format!("{}\n", shorten(&tile.name, IMAGE_NAME_COLUMNS));
+        self.tiles.iter().map(line).collect::<String>().into()
+    }
+}

@@ -1,0 +1,198 @@
+//! The commands that the gallery's page may give. [`request_for`] is the closed list: an arm makes a command's own request of the
+//! fields that the page has sent. What an arm does not read is refused, so no path, pattern or server comes from a page.
+//!
+//! `input` reads fields and images, and `answer` adds to a reply what only a page needs.
+
+mod answer;
+mod input;
+
+use std::pin::Pin as Pinned;
+
+use node::Requests as _;
+
+pub use self::answer::page_answer;
+use self::input::Input;
+pub use self::input::PageFields;
+use crate::api::*;
+use crate::prelude::*;
+
+/// How long a join looks for its code, and waits for an answer, in milliseconds.
+const JOIN_TIMEOUT_MS: u64 = 60_000;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PageCommand {
+    /// The album in the page's address. Unlike elsewhere, `None` never means the current one.
+    pub album: Option<String>,
+    /// The name of a request, as on the socket.
+    pub command: String,
+    pub fields: PageFields,
+    pub images: Option<Vec<PageImage>>,
+}
+
+/// The request for a command of the page.
+fn request_for(command: &str, page: &mut Input<'_>) -> Result<Request> {
+    let (names, stacks) = Default::default();
+    Ok(match command {
+        // Images.
+        "info" => Info { album: page.album()?, name: page.one_image()? }.into(),
+        "verify" => Verify { album: page.album()?, name: page.one_image()? }.into(),
+        "tags" => Tags { album: page.album()? }.into(),
+        "tag" => Tag { album: page.album()?, word: page.get("word")?, names, select: page.select()?, stacks }
+            .into(),
+        "untag" => {
+            Untag { album: page.album()?, word: page.get("word")?, names, select: page.select()?, stacks }
+                .into()
+        }
+        "caption" => Caption {
+            album: page.album()?,
+            words: page.words()?,
+            clear: page.get("clear")?,
+            select: page.select()?,
+            stacks,
+        }
+        .into(),
+        "comment" => Comment { album: page.album()?, words: page.words()?, select: page.select()? }.into(),
+        "comments" => {
+            Comments { album: page.album()?, name: page.one_image()?, remove: page.get("remove")? }.into()
+        }
+        "set-date" => {
+            let (to, shift, clear): (Option<_>, Option<_>, _) =
+                (page.get("to")?, page.get("shift")?, page.get("clear")?);
+            if [to.is_some(), shift.is_some(), clear].iter().filter(|is_given| **is_given).count() != 1 {
+                return Err(Failure::new(Code::Usage, "a date or a shift is needed", "give one of them"));
+            }
+            SetDate { album: page.album()?, names, to, shift, clear, select: page.select()?, stacks }.into()
+        }
+        "rename-image" => {
+            RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? }
+                .into()
+        }
+        "turn" => {
+            Turn { album: page.album()?, which: page.stacks()?, quarters: page.get("quarters")? }.into()
+        }
+        "copy-image" => CopyImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
+        "move-image" => MoveImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
+
+        // Chat and history.
+        "say" => Say { album: page.album()?, text: page.get("text")? }.into(),
+        "chat" => Chat { album: page.album()?, limit: page.limit(200)?, since: page.get("since")? }.into(),
+        "log" => Log {
+            album: page.album()?,
+            limit: page.limit(50)?,
+            offset: page.get("offset")?,
+            by: page.get("by")?,
+            image: None,
+        }
+        .into(),
+        "held" => Held {
+            album: page.album()?,
+            act: page.get_or("act", HeldAct::List)?,
+            which: page.get("which")?,
+            all: page.get("all")?,
+        }
+        .into(),
+
+        // The account.
+        "register" => page.new_account()?.into(),
+        "login" => Login { user: page.get("user")?, password: page.get("password")? }.into(),
+        "devices" => Request::Devices,
+        "begin" => Begin {
+            code: page.code()?,
+            host: None,
+            account: page.within("account")?.new_account()?,
+            timeout_ms: JOIN_TIMEOUT_MS,
+        }
+        .into(),
+        "join" => Join { code: page.code()?, host: None, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into(),
+
+        // Albums and members.
+        "create-album" => CreateAlbum { name: check::album_name(&page.get::<String>("name")?)? }.into(),
+        "enter-album" => EnterAlbum::new(page.album()?.unwrap_or_default()).into(),
+        "rename-album" => RenameAlbum { album: page.album()?, name: page.get("name")? }.into(),
+        "describe-album" => DescribeAlbum { album: page.album()?, text: page.get("text")? }.into(),
+        "set-cover" => SetCover { album: page.album()?, name: page.if_chosen(Input::one_image)? }.into(),
+        "delete-album" => DeleteAlbum { album: page.album()? }.into(),
+        "quit-album" => {
+            QuitAlbum { album: page.album()?, consent: page.get_or("consent", QuitConsent::Ask)? }.into()
+        }
+        "invite" => Invite {
+            album: page.album()?,
+            role: page.get_or("role", Role::Contributor.to_string())?,
+            uses: page.uses()?,
+        }
+        .into(),
+        "invites" => Request::Invites,
+        "cancel-invite" => CancelInvite { number: page.get("number")? }.into(),
+        "set-role" => {
+            SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? }.into()
+        }
+        "remove-user" => RemoveUser { album: page.album()?, user: page.get("user")? }.into(),
+
+        // What this machine keeps.
+        "storage" => {
+            let set = page.get::<Option<StorageChange>>("set")?.map(StorageChange::checked).transpose()?;
+            Storage {
+                album: if matches!(set, Some(StorageChange::Keep(_))) { page.album()? } else { None },
+                set,
+            }
+            .into()
+        }
+        "holders" => {
+            let mut flags = page.within("select")?;
+            let (copies, limit, offset) = (flags.get("copies")?, flags.limit(200)?, flags.get("offset")?);
+            flags.finish()?;
+            let chosen = page.if_chosen(Input::select)?.unwrap_or_default();
+            Holders { album: page.album()?, names, select: SelectFlags { copies, limit, offset, ..chosen } }
+                .into()
+        }
+        "pin" => {
+            Pin { album: page.album()?, which: page.files()?, pinned: page.get_or("pinned", true)? }.into()
+        }
+        "free-space" => FreeSpace {
+            album: page.album()?,
+            names,
+            select: page.if_chosen(Input::select)?.unwrap_or_default(),
+        }
+        .into(),
+        "purge" => Purge {
+            album: page.album()?,
+            which: page.if_chosen(Input::stacks_or_trash)?,
+            consent: page.get_or("consent", Consent::Ask)?,
+        }
+        .into(),
+        "purges" => Purges { album: page.album()?, limit: page.limit(20)? }.into(),
+        "call-back" => CallBack { album: page.album()?, digits: page.get("digits")? }.into(),
+        _ => {
+            return Err(input::refusal(format!("a page cannot give the command {:?}", shorten(command, 40))));
+        }
+    })
+}
+
+impl Command for PageCommand {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, command, fields, images } = self;
+        let make_request = move |node: &mut Node| {
+            let mut page = Input::new(node, album, fields, images);
+            let request = request_for(&command, &mut page)?;
+            page.finish().map(|()| request)
+        };
+        let request = node.with(make_request).await??;
+        // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.
+        let ends_at_once = matches!(request, Request::Join(_));
+        tokio::select! {
+            reply = carry_out(request, node.clone(), progress_sender.clone()) => reply,
+            () = progress_sender.closed(), if ends_at_once => {
+                Err(Failure::new(Code::Unreachable, "stopped before the album was entered", ""))
+            }
+        }
+    }
+}
+
+/// Boxed, as the future of all requests contains that of this one.
+fn carry_out(
+    request: Request,
+    node: Handle,
+    progress_sender: ProgressSender,
+) -> Pinned<Box<dyn Future<Output = Result<Reply>> + Send>> {
+    Box::pin(request.carry_out(node, progress_sender))
+}

@@ -1,0 +1,66 @@
+//! An album's *timeline*: its stacks and single files by the day taken, the newest first. Sorting takes a pass over the album, so
+//! [`current`] keeps the result until entries, their names or their dates change.
+
+mod film_lengths;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use crdt::id::{AlbumId, BlobHash, UserId};
+use crdt::{Album, DatedFile};
+
+pub use self::film_lengths::FilmLengths;
+use crate::run::Node;
+use crate::stacks::{self, Stacks};
+
+pub struct Timeline {
+    tops: Vec<DatedFile>,
+    stacks: Arc<Stacks>,
+    /// What it was made of: [`Album::entries_mark`], and whose entries count as own.
+    source: (u64, Option<UserId>),
+}
+
+impl Timeline {
+    /// The files that lie beneath no other. Those without a date come last.
+    pub fn tops(&self) -> &[DatedFile] {
+        &self.tops
+    }
+
+    pub fn stacks(&self) -> &Stacks {
+        &self.stacks
+    }
+
+    /// The file that stands for this one in the timeline.
+    pub fn top_of(&self, file: BlobHash) -> BlobHash {
+        self.stacks.top_above(&file).unwrap_or(file)
+    }
+}
+
+/// The timelines that were asked for. Each takes 44 bytes a file.
+#[derive(Default)]
+pub(crate) struct Timelines {
+    by_album: Mutex<BTreeMap<AlbumId, Arc<Timeline>>>,
+    film_lengths: Arc<FilmLengths>,
+}
+
+/// The timeline of an album as it is now.
+pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
+    let source = (album.entries_mark(), node.user());
+    let mut by_album = node.timelines.by_album.lock().unwrap_or_else(PoisonError::into_inner);
+    by_album.retain(|id, timeline| match *id == album.id() {
+        true => timeline.source == source,
+        false => node.engine.album(id).is_some(),
+    });
+    let make = || {
+        let (mut tops, stacks) = (album.files_by_date(node.user()), stacks::current(node, album));
+        if stacks.entries_beneath() > 0 {
+            tops.retain(|top| !stacks.is_beneath(&top.file));
+        }
+        Arc::new(Timeline { tops, stacks, source })
+    };
+    by_album.entry(album.id()).or_insert_with(make).clone()
+}
+
+pub fn film_lengths(node: &Node) -> Arc<FilmLengths> {
+    node.timelines.film_lengths.clone()
+}

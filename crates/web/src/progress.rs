@@ -1,0 +1,101 @@
+//! Answers a request whose work may take long.
+//!
+//! A task does the work, and sends its progress, and at last the answer, through a channel. What comes first decides the form of the
+//! response: an answer alone is plain JSON with a fitting HTTP status. Progress begins a stream of JSON lines, of which the answer
+//! is the last.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use axum::body::{Body, Bytes};
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use super::node_connection::NodeConnection;
+use super::responses::{Answer, json_response, json_text, response};
+use commands::api::{Code, Failure, Progress, Reply, Request, Result};
+use commands::ui::json;
+
+/// How many lines of progress are kept for a browser that reads slowly.
+const PROGRESS_QUEUE_MAX: usize = 8;
+
+/// A part of the response.
+enum ResponsePart {
+    Progress(Bytes),
+    /// A reply as JSON, or a failure.
+    Answer(Box<Result<String>>),
+}
+
+/// Passes the node's progress on to the browser.
+pub struct Reporter(mpsc::Sender<ResponsePart>);
+
+impl Reporter {
+    /// Asks the node. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then stays.
+    pub async fn ask(&self, node: &NodeConnection, request: Request) -> Result<Reply> {
+        let stop = CancellationToken::new();
+        let report = |progress: &Progress| {
+            // If the browser reads too slowly, this line is left out. A later one tells more.
+            let _ = self.0.try_send(ResponsePart::Progress(json::to_line(progress).into()));
+        };
+        let work = node.ask_with_progress(request, &stop, report);
+        tokio::pin!(work);
+        tokio::select! {
+            answer = &mut work => answer,
+            () = self.0.closed() => {
+                stop.cancel();
+                work.await
+            }
+        }
+    }
+}
+
+/// Starts `work`, and responds with its progress and its answer. `write` makes a line of JSON of the reply.
+pub async fn answer_with_progress<F>(work: impl FnOnce(Reporter) -> F, write: fn(&Reply) -> String) -> Answer
+where
+    F: Future<Output = Result<Reply>> + Send + 'static,
+{
+    let (part_sender, mut parts) = mpsc::channel(PROGRESS_QUEUE_MAX);
+    let work = Box::pin(work(Reporter(part_sender.clone())));
+    tokio::spawn(async move {
+        let answer = work.await.map(|reply| write(&reply));
+        let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
+    });
+    match parts.recv().await {
+        Some(ResponsePart::Progress(first_line)) => {
+            let lines = ResponseLines { first_line: Some(first_line), parts };
+            response("application/x-ndjson", Body::from_stream(lines))
+        }
+        Some(ResponsePart::Answer(answer)) => match *answer {
+            Ok(line) => response("application/json", Body::from(line)),
+            Err(failure) => json_response(Err(failure)),
+        },
+        None => json_response(Err(Failure::new(Code::Internal, "it was not done", "please report this"))),
+    }
+}
+
+/// The lines of a response with progress.
+struct ResponseLines {
+    /// The first line, which was received already.
+    first_line: Option<Bytes>,
+    /// The parts after it.
+    parts: mpsc::Receiver<ResponsePart>,
+}
+
+impl futures_core::Stream for ResponseLines {
+    type Item = Result<Bytes, Infallible>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        if let Some(line) = self.first_line.take() {
+            return Poll::Ready(Some(Ok(line)));
+        }
+        self.parts.poll_recv(context).map(|part| {
+            Some(Ok(match part? {
+                ResponsePart::Progress(line) => line,
+                ResponsePart::Answer(answer) => {
+                    answer.unwrap_or_else(|failure| json_text(&Err(failure))).into()
+                }
+            }))
+        })
+    }
+}
