@@ -41,6 +41,7 @@ mod purge;
 mod registry;
 pub mod rights;
 pub mod settings;
+pub mod sharing;
 mod system;
 pub mod ui;
 mod web;
@@ -70,6 +71,7 @@ use keep::{borrow, free_space, holders, pin, storage, unpin};
 use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};
 use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
 use purge::{empty_trash, expiry, purge_images, purges};
+use sharing::{admit_guest, browsers, guest_link, guest_links, guest_proxy};
 use system::{
     block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,
     watch,

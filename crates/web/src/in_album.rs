@@ -1,5 +1,5 @@
-//! Which album a request is about: the one in its address, as in `albums/ID/api/tiles`, or else the one that the gallery was
-//! started with.
+//! Which album a request is about: the one in its address, as in `albums/ID/api/tiles`, or else the one that the link of the
+//! browser or guest has named.
 
 use std::sync::Arc;
 
@@ -18,8 +18,8 @@ pub struct InAlbum(pub String);
 impl FromRequestParts<Arc<Gallery>> for InAlbum {
     type Rejection = Answer;
 
-    async fn from_request_parts(parts: &mut Parts, gallery: &Arc<Gallery>) -> Result<Self, Answer> {
-        let album = parts.extensions.get().cloned().or_else(|| gallery.start_album.clone().map(InAlbum));
+    async fn from_request_parts(parts: &mut Parts, _gallery: &Arc<Gallery>) -> Result<Self, Answer> {
+        let album = parts.extensions.get().cloned();
         let no_album = || Failure::new(Code::NotFound, "no album is chosen", "open one under Albums");
         album.ok_or_else(|| json_response(Err(no_album())))
     }

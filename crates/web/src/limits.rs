@@ -2,10 +2,23 @@
 
 use std::time::Duration;
 
-/// How long the gallery waits for a phone to open the link.
+/// How long a link that pairs a browser waits to be opened.
 pub const SCAN_WAIT: Duration = Duration::from_secs(10 * 60);
-/// Number of connections open at once. Each has one request at a time. Further connections are closed without an answer.
+/// Number of connections open at once on a port. Each has one request at a time. Further ones are closed without an answer.
 pub const CONNECTIONS_MAX: usize = 64;
+/// How many of them one machine of the local network may have. A browser opens six.
+pub const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
+/// How long a guest may take nothing of an answer before the connection is closed.
+pub const GUEST_STALL_MAX: Duration = Duration::from_secs(60);
+/// The least that a piece of a guest's file counts against the link, in bytes. It limits the number of files.
+pub const GUEST_PIECE_BYTES_MIN: u64 = 256 << 10;
+/// How many wrong links a machine may try at once. Then it gets one more try after each [`GUESS_PAUSE`], and else 429.
+pub const WRONG_LINKS_MAX: u32 = 20;
+/// How many requests without a right cookie are refused at once. Further ones wait for [`GUESS_PAUSE`].
+pub const WRONG_COOKIES_MAX: u32 = 100;
+pub const GUESS_PAUSE: Duration = Duration::from_secs(3);
+/// Number of machines whose wrong tries are counted. For one more, the one with the fewest is forgotten.
+pub const GUESSERS_MAX: usize = 4096;
 /// Longest first line and headers of a request together, in bytes. Longer ones are answered with 431.
 pub const HEAD_BYTES_MAX: usize = 16 * 1024;
 /// Number of headers of a request. Requests with more are answered with 431.

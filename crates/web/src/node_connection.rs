@@ -8,7 +8,7 @@ use std::sync::PoisonError;
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use commands::api::{Code, Progress, Reply, Request, Result};
+use commands::api::{Code, Failure, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
 use commands::host::Host;
 use commands::settings::Settings;
@@ -18,7 +18,7 @@ pub struct NodeConnection {
     settings: Settings,
     /// Sends requests to the present node. It is a copy of that in `host`, so that requests need not wait for that lock.
     control: std::sync::RwLock<Control>,
-    /// Knows whether the node runs in this process, and if so owns it. `None` after [`NodeConnection::close`].
+    /// Knows whether the node runs in this process, and if so owns it. `None` if it only follows, or is closed.
     host: RwLock<Option<Host>>,
     /// Held while a request looks for a new node. Other requests wait for the result instead of looking too.
     replacement: Mutex<()>,
@@ -37,6 +37,21 @@ impl NodeConnection {
             replacement: Mutex::new(()),
             node_changed: Notify::new(),
         })
+    }
+
+    /// Uses whichever node the home has, and never starts one.
+    pub fn follow(settings: Settings) -> Self {
+        NodeConnection {
+            control: std::sync::RwLock::new(Control::for_home(&settings.home.value)),
+            settings,
+            host: RwLock::new(None),
+            replacement: Mutex::new(()),
+            node_changed: Notify::new(),
+        }
+    }
+
+    pub fn settings(&self) -> &Settings {
+        &self.settings
     }
 
     pub fn control(&self) -> Control {
@@ -73,13 +88,15 @@ impl NodeConnection {
         answer
     }
 
-    /// Looks for a new node if the old one does not answer. Returns whether there is a new one.
+    /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.
     pub async fn replace_lost_node(&self) -> Result<bool> {
         let _lock = self.replacement.lock().await;
-        // A node in this process is not replaced: if it ends, the gallery ends too.
-        let cannot_be_replaced = self.host.read().await.as_ref().is_none_or(Host::is_own);
-        if cannot_be_replaced || self.control().is_reachable().await {
+        if self.control().is_reachable().await {
             return Ok(false);
+        }
+        // A node in this process is not replaced: if it ends, the gallery ends too.
+        if self.host.read().await.as_ref().is_none_or(Host::is_own) {
+            return Err(Failure::new(Code::Unreachable, "no calotype runs here now", "start it again"));
         }
         let new_host = Host::open(&self.settings).await?;
         *self.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();

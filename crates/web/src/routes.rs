@@ -1,20 +1,18 @@
-//! The table of all addresses that the web server of `calotype gallery` answers.
+//! The table of all addresses that the gallery answers for its user. Guests have their own: `guests/routes.rs`.
 //!
-//! All addresses begin with a secret prefix. Each request first passes the [`guard`], which lets only the browser in that has
-//! opened the gallery's link.
+//! All addresses begin with a secret prefix. Each request first passes [`pairing::admit`], which lets only paired browsers in.
 
 use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Request as HttpRequest, State};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::from_fn_with_state;
 use axum::routing::{get, post};
 
-use super::guard::{self, Verdict};
 use super::page_files::page_file;
 use super::responses::{Answer, json_response};
 use super::{
-    Gallery, GalleryState, changes, downloads, films, in_album, news, picture_routes, queries, uploads,
+    Gallery, GalleryState, changes, downloads, films, news, pairing, picture_routes, queries, uploads,
 };
 use super::{command, timeline};
 use commands::api::{Code, Failure};
@@ -49,23 +47,11 @@ pub fn router(gallery: &Arc<Gallery>) -> Router {
         .route(&path("filtered/{hash}"), get(picture_routes::send_filtered_picture))
         .route(&path("made/{hash}/{first}"), get(picture_routes::send_stage_rows))
         .nest(&path_prefix, uploads::routes())
+        .nest(&path_prefix, pairing::routes())
         .fallback(send_page_file)
         .with_state(gallery.clone());
     // A router of its own, so that the address can be changed before a route is chosen.
-    Router::new().fallback_service(routes).layer(from_fn_with_state(gallery.clone(), with_guard))
-}
-
-/// Lets the guard check each request first, and adds its headers to each response.
-async fn with_guard(State(gallery): GalleryState, mut request: HttpRequest, next: Next) -> Answer {
-    let mut answer = match gallery.guard.check(&request) {
-        Verdict::Allow => {
-            in_album::take_from_address(&mut request, &gallery.guard.path_prefix());
-            next.run(request).await
-        }
-        Verdict::Answer(answer) => answer,
-    };
-    guard::add_headers(&mut answer);
-    answer
+    Router::new().fallback_service(routes).layer(from_fn_with_state(gallery.clone(), pairing::admit))
 }
 
 async fn send_page_file(State(gallery): GalleryState, request: HttpRequest) -> Answer {

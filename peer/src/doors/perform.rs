@@ -172,6 +172,7 @@ async fn run_door_task(
             let ui = Ui { json: json || ui.json, ..*ui };
             repeat::run(every, &line, &request, control, &ui).await?;
         }
+        DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
         DoorTask::Local(local) => ui.print_local_answer(&local)?,
         DoorTask::NeedsPassword { .. } => {
             return Err(

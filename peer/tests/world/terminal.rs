@@ -180,12 +180,12 @@ impl Person {
         let mut command = Command::new("setsid");
         command.arg("--ctty").arg(inner.get_program()).args(inner.get_args());
         command.env_clear().current_dir(inner.get_current_dir().unwrap());
+        command.env("PATH", std::env::var_os("PATH").unwrap());
         command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
         // A test may set `TERM` itself.
         if inner.get_envs().all(|(name, _)| name != "TERM") {
             command.env("TERM", "xterm");
         }
-        command.env("PATH", std::env::var_os("PATH").unwrap());
         let child = command
             .stdin(tty.try_clone().unwrap())
             .stdout(tty.try_clone().unwrap())

@@ -15,7 +15,7 @@ use crate::{command_line, names};
 pub struct BareCommand {
     /// The command's name in kebab-case.
     name: &'static str,
-    /// The line as a command: `/addImage a.jpg`, or `calotype gallery` for a command that only the shell has.
+    /// The line as a command: `/addImage a.jpg`, or `calotype up` for a command that only the shell has.
     command_line: String,
     /// The line that sends these words as chat; `None` if they may contain a secret.
     chat_line: Option<String>,
@@ -167,8 +167,8 @@ mod tests {
         check("save the date", "/save the date");
         check("Open the door", "/open the door");
         check("say hello", "/say hello");
-        check("gallery --port 8080", "calotype gallery --port 8080");
-        check("gallery --help", "calotype gallery --help");
+        check("gallery --port 8080", "/gallery --port 8080");
+        check("fsck --help", "calotype fsck --help");
         check("up", "calotype up");
     }
 
@@ -232,7 +232,7 @@ mod tests {
             "list of things",
             "undo that please",
             "exit",
-            "gallery",
+            "fsck",
             "login alice hunter2",
             "Register --password-file pw alice",
         ];

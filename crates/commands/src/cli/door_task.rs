@@ -57,6 +57,8 @@ pub enum DoorTask {
         out: Option<PathBuf>,
         width: Option<u16>,
     },
+    /// Make a link that pairs a browser with the gallery, and show it.
+    Gallery(crate::gallery::LinkWish),
     /// Show an answer that needs no node.
     Local(LocalAnswer),
 }

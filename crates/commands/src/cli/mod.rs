@@ -188,6 +188,7 @@ pub enum PromptCommand {
     #[command(flatten)]
     Common(CommonCommand),
     Central(central::CentralAtPrompt),
+    Gallery(gallery::Gallery),
     /// List the commands, or explain some
     #[command(after_help = "Example:\n  /help\n  /help images\n  /help addImage")]
     Help {

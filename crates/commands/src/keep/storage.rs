@@ -63,7 +63,7 @@ impl Arguments {
 }
 
 /// Reads `20gb`, `1,5 t` or `none`, in small letters.
-fn parse_limit(text: &str) -> Result<Option<u64>, &'static str> {
+pub(crate) fn parse_limit(text: &str) -> Result<Option<u64>, &'static str> {
     let text: String = text.split_whitespace().collect();
     if ["none", "off", "unlimited"].contains(&&*text) {
         return Ok(None);

@@ -148,6 +148,9 @@ commands! {
     invite: typed Invite(Arguments) asks CancelInvite asks Invite asks InviteBack answers Invite(InviteCode);
     invites: plain Invites says Invites answers Invites(InviteList);
     join: typed Join(Arguments) asks Begin asks Join answers Joined(JoinedAlbum) answers Begun(NewAccount);
+    guest_link: typed GuestLink(Arguments) asks MakeGuestLink answers GuestLink(GuestLinkEntry);
+    guest_links: in_album GuestLinks asks GuestLinks answers GuestLinks(GuestLinkList);
+    guest_proxy: plain GuestProxy asks GuestProxy answers GuestProxy(ProxyState);
     members: in_album Members asks Members answers Members(MemberList);
     say: typed Say(Arguments) changes Say;
     chat: in_pages Chat asks Chat answers Said(ChatLine) answers Chat(ChatLines);
@@ -162,12 +165,14 @@ commands! {
     block: plain Block asks Block;
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
+    browsers: plain Browsers asks Browsers answers Browsers(BrowserList);
 
     // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     browse: asks Months asks Tiles says HomeAlbums answers AlbumCards(AlbumCards) answers Months(MonthCounts) answers Tiles(TilePage);
     page_command: asks PageCommand;
+    admit_guest: asks AdmitGuest;
     borrow: asks Borrow;
     stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);
     add_uploads: changes AddUploads answers AddedUploads(AddedUploads);

@@ -1,6 +1,8 @@
-//! `gallery`: shows an album in a browser. `peer/src/doors/gallery` serves the page. This file has the command's arguments,
+//! `gallery`: shows an album in a browser. The crate `web` serves the page. This file has the command's arguments,
 //! its reply with the link, and two requests by which the page reads one image: [`Details`] and [`PictureOf`]. The requests
 //! that change something are in `gallery_acts/mod.rs`. A version is an image that a recipe of filters made of another one.
+
+use std::net::IpAddr;
 
 use crdt::ImageView;
 use crdt::note::Field;
@@ -12,6 +14,8 @@ use crate::get_images::image_table;
 use crate::image_choice::view_of_removed;
 use crate::prelude::*;
 use crate::select::placed_entries;
+use crate::settings::Settings;
+use crate::sharing::PAIRING_LIFE;
 use crate::show::{FileChoice, ShownImage, picture_file};
 use crate::when;
 
@@ -19,40 +23,84 @@ pub use crate::images::writing::archive_time;
 
 /// Largest number of versions that an image's details list, and of other files of its stack.
 const VERSIONS_MAX: usize = 100;
-/// The longest time that a phone's page may last: a week.
+/// The longest time for which `--for` lets a phone in: a week.
 const PHONE_PAGE_LIFETIME_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Show an album in your browser, and work with it there
+/// Open your albums in a browser, or pair a phone
 ///
-/// Prints a link that works once, in one browser on this machine. The page shows what happens in the album as it
-/// happens, until you press Ctrl-C. You can rate, add, remove, filter and download there what your role allows. With
-/// --json the link is the url of one object.
+/// Prints a link that pairs one browser, and opens it. That browser then finds the page at the same address whenever a
+/// calotype runs here: the prompt, calotype up, or calotype gallery, which runs until you press Ctrl-C. /browsers lists
+/// the pairings and ends them. With --json the link is the url of one object.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype gallery
   calotype gallery --album trip --port 8080
-  calotype gallery --phone")]
+  /gallery --phone")]
 pub struct Gallery {
-    /// Port to listen on; 0 takes any free one
+    /// Port to listen on from now on (default: the last one, or a free one)
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub port: u16,
-    /// For a phone in the same network: show a QR code, and serve the page over TLS to the one phone that scans it
+    /// For a phone in the same network: show a QR code, and serve the page there over TLS
     #[arg(long)]
     pub phone: bool,
-    /// How long the phone's page lasts
-    #[arg(long = "for", value_name = "TIME", default_value = "8h", requires = "phone", value_parser = parse_lifetime)]
+    /// How long the phone stays paired
+    #[arg(long = "for", value_name = "TIME", default_value = "ever", requires = "phone", value_parser = parse_lifetime)]
     pub lasts: Duration,
 }
 
 fn parse_lifetime(text: &str) -> Result<Duration, String> {
+    if text == "ever" {
+        return Ok(PAIRING_LIFE);
+    }
     let lifetime = when::parse_duration(text)?;
     let fits = lifetime <= PHONE_PAGE_LIFETIME_MAX;
-    fits.then_some(lifetime)
-        .ok_or_else(|| "it can last a week at most: write a time such as 8h or 7d".to_owned())
+    fits.then_some(lifetime).ok_or_else(|| {
+        "it can be a week at most: write a time such as 8h or 7d, or leave --for out".to_owned()
+    })
+}
+
+/// What kind of link is to be made.
+#[derive(Debug, Clone, PartialEq)]
+pub struct LinkWish {
+    pub home: PathBuf,
+    /// The address that the settings allow in the local network.
+    pub lan: Option<IpAddr>,
+    /// The album that the page opens with; `None`: the current one.
+    pub album: Option<String>,
+    /// 0: the usual one.
+    pub port: u16,
+    pub phone: bool,
+    /// `None`: the pairing lasts until somebody ends it.
+    pub lasts: Option<Duration>,
+}
+
+impl LinkWish {
+    pub fn for_phone(settings: &Settings) -> Self {
+        Gallery { port: 0, phone: true, lasts: PAIRING_LIFE }.wish(settings, None)
+    }
+}
+
+impl Gallery {
+    pub fn wish(&self, settings: &Settings, album: Option<String>) -> LinkWish {
+        LinkWish {
+            home: settings.home.value.clone(),
+            lan: settings.start_choices().lan_address,
+            album,
+            port: self.port,
+            phone: self.phone,
+            lasts: Some(self.lasts).filter(|lasts| self.phone && *lasts < PAIRING_LIFE),
+        }
+    }
+
+    /// The task of `/gallery`, at the prompt or in a script.
+    pub fn into_task(self, context: &Context<'_>) -> DoorTask {
+        DoorTask::Gallery(self.wish(context.settings, context.album()))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct GalleryPage {
+    /// Empty if the page opens with no album.
     pub album: String,
     /// Address of the page. Its token works for one browser.
     pub url: String,
@@ -65,7 +113,7 @@ pub struct GalleryPage {
 pub struct PhonePage {
     /// SHA-256 of the certificate, as browsers show it.
     pub fingerprint: String,
-    /// When it ends, RFC 3339 UTC.
+    /// When the pairing ends, RFC 3339 UTC. Without `--for`, each visit puts that off.
     pub until: String,
 }
 
@@ -118,10 +166,12 @@ pub struct UserRating {
 impl Show for GalleryPage {
     /// The address is alone on its line, so that it can be passed on to another program.
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let (url, album) = (clean(&self.url), clean(&self.album));
+        let url = clean(&self.url);
+        let of_album =
+            if self.album.is_empty() { String::new() } else { format!(" of {}", clean(&self.album)) };
         let Some(phone) = &self.phone else {
             let notes = format!(
-                "gallery of {album}: open the link in a browser on this machine; it works once, Ctrl-C ends it\n"
+                "gallery{of_album}: the link pairs one browser on this machine; bookmark the page there\n"
             );
             return Page { out: format!("{url}\n"), notes, next: None };
         };
@@ -131,7 +181,7 @@ impl Show for GalleryPage {
         Page {
             out: format!("{}{url}\n", code.unwrap_or_default()),
             notes: format!(
-                "{wide}gallery of {album} for one phone in this network, until {until} or Ctrl-C\n\
+                "{wide}gallery{of_album}: the link pairs one phone in this network, until {until}\n\
                  The phone will warn that it does not know the certificate. It is the right one if its SHA-256 fingerprint is\n{}\n",
                 clean(&phone.fingerprint)
             ),

@@ -46,7 +46,10 @@ export async function show(root, context) {
 
   const invite = () => import("../members/invite.js").then(({ openInvite }) => openInvite({ api, me })).catch(showError);
   const share = () => import("../sharing/guests.js").then(({ openGuestLinks }) => openGuestLinks({ api, me })).catch(showError);
-  const sharing = isAtLeast(me, "curator") ? [{ label: "Invite", icon: "invite", onClick: invite }, { label: "Share", icon: "link", onClick: share }] : [];
+  const sharing = [
+    ...(isAtLeast(me, "curator") ? [{ label: "Invite", icon: "invite", onClick: invite }] : []),
+    ...(isAtLeast(me, "contributor") ? [{ label: "Share", icon: "link", onClick: share }] : []),
+  ];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
   const openMenu = async () => {
     const { albumActions } = await import("../albums/actions.js");

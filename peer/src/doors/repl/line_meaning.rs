@@ -75,6 +75,9 @@ impl Prompt<'_> {
             PromptCommand::Central(command) => {
                 Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags))?, ui))
             }
+            PromptCommand::Gallery(command) => {
+                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags)), ui))
+            }
             PromptCommand::Common(command) => {
                 // At the prompt, long lists come in pages that fit the screen.
                 let context =

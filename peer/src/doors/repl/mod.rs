@@ -2,9 +2,10 @@
 //! the next one.
 //!
 //! The commands go to the node, the running peer of this home (the folder with the user's account and albums). If no other process
-//! runs one, this process does. Three things go on at the same time:
+//! runs one, this process does. Four things go on at the same time:
 //! - [`Reader`] runs readline on a thread of its own.
 //! - [`NewsDisplay`] prints what other members do, above the line that is being typed.
+//! - [`web::Server`] serves the gallery, if the user has asked for it.
 //! - The loop in this file waits for a line. Meanwhile it keeps the text of the prompt up to date, and replaces a node that has
 //!   ended. `run_line.rs` carries out the line.
 
@@ -59,6 +60,7 @@ pub fn run(invocation: &Invocation) -> u8 {
             host = Host::open(&invocation.settings) => host?,
             _ = tokio::signal::ctrl_c() => return Ok(CANCELLED),
         };
+        tokio::spawn(web::Server::beside_node(&invocation.settings).run());
         Prompt::open(invocation, host, ui).await?.run().await
     });
     saved_modes.restore();

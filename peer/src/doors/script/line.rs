@@ -57,6 +57,9 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         PromptCommand::Central(command) => {
             Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui))
         }
+        PromptCommand::Gallery(command) => {
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui))
+        }
         PromptCommand::Common(command) => {
             let task = command.into_task(&invocation.context(&flags))?;
             Ok(LineMeaning::Task(with_password(task)?, ui))

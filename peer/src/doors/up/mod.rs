@@ -1,8 +1,8 @@
 //! `calotype up`: runs the node (the peer itself) without a prompt until it is told to end, for example as a service of the system.
 //!
 //! It starts the node, which locks the home (the folder with the user's account and albums). It logs in if `--user` asks for that,
-//! enters the album of `--album`, and says that it is ready: in the ready file, to systemd, and on the screen. From then on it only
-//! watches the folder that the settings may name, until SIGTERM or Ctrl-C comes or the node ends.
+//! enters the album of `--album`, and says that it is ready: in the ready file, to systemd, and on the screen. From then on it serves
+//! the gallery if that was asked for, and watches the folder that the settings may name, until SIGTERM or Ctrl-C comes or the node ends.
 
 mod login;
 
@@ -73,6 +73,7 @@ async fn run_node(invocation: &Invocation, flags: &Up, running: &RunningNode, ui
     if let Some(album) = &invocation.flags.album {
         control.ask_at_once(EnterAlbum::new(album).into()).await?;
     }
+    tokio::spawn(web::Server::beside_node(&invocation.settings).run());
     // What the prompt would show has the names of the user and the album.
     let facts: PromptFacts = control.get(Request::Prompt).await?;
     let ready = Ready {

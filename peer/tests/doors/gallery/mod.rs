@@ -9,10 +9,13 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 mod acts;
+mod curl;
 mod downloads;
 mod films;
+mod guests;
 mod moving;
 mod page_commands;
+mod pairing;
 mod phone;
 mod pictures;
 mod stacks;
@@ -233,8 +236,6 @@ fn a_link_is_good_for_one_browser_and_no_other_page() {
     let world = World::new();
     let alice = world.home("alice");
     alice.ok(&["register", "alice", "--password-file", "pw"]);
-    let no_album = alice.run(&["gallery"], "");
-    assert_eq!((no_album.code, no_album.out.as_str()), (2, ""), "{no_album:?}");
     alice.ok(&["create-album", "trip"]);
     let mut gallery = Gallery::start(&alice, &[]);
     assert!(gallery.url.starts_with("http://127.0.0.1:"), "{}", gallery.url);

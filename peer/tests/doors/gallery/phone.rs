@@ -105,7 +105,7 @@ fn a_phone_is_let_in_once_over_tls() {
     let (pair, rest) = cookie.split_once("; Path=").unwrap();
     let place = rest.split("; ").next().unwrap();
     let (page, _) = get(host, &format!("GET {place} HTTP/1.1\r\nCookie: {pair}"));
-    assert!(page.starts_with("HTTP/1.1 200 ") && page.contains("id=\"grid\""), "{page}");
+    assert!(page.starts_with("HTTP/1.1 200 ") && page.contains("main.js"), "{page}");
 
     kill_process(Pid::from_child(&child), Signal::TERM).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(0));

@@ -17,7 +17,7 @@ const GROUP_FILES_MAX: usize = 64;
 const FILE_BYTES_MAX: u64 = 64 << 30;
 
 /// A file as the page names it.
-fn offer(name: &str, bytes: &[u8], sampled: bool) -> Value {
+pub(super) fn offer(name: &str, bytes: &[u8], sampled: bool) -> Value {
     let (size, mut blocks) = (bytes.len(), Vec::from_iter(bytes.chunks(1 << 20)));
     if sampled {
         blocks = vec![&bytes[..1 << 20], &bytes[size - (1 << 20)..]];
@@ -29,7 +29,7 @@ fn offer(name: &str, bytes: &[u8], sampled: bool) -> Value {
     json!({"name": name, "size": size, "fingerprint": fingerprint, "sampled": sampled})
 }
 
-fn piece_path(file: &Value, offset: usize) -> String {
+pub(super) fn piece_path(file: &Value, offset: usize) -> String {
     let [name, fingerprint] = ["name", "fingerprint"].map(|key| file[key].as_str().unwrap());
     let (size, sampled) = (&file["size"], &file["sampled"]);
     format!(

@@ -17,6 +17,7 @@ mod meet;
 mod notes;
 mod people;
 mod purge;
+mod sharing;
 mod stage;
 
 /// Stands for hashes, ids and keys of all kinds.
@@ -614,6 +615,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(keep::replies());
     all.extend(notes::replies());
     all.extend(purge::replies());
+    all.extend(sharing::replies());
     all.extend(codes::replies());
     all.extend(files::replies());
     all

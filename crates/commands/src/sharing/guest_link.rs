@@ -1,0 +1,204 @@
+//! `guest-link`: makes a link by which people without calotype look at one album in their browser.
+
+use std::net::IpAddr;
+
+use super::admit_guest::require_right;
+use super::{
+    Audience, Guest, Holder, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
+    unserved_note,
+};
+use crate::prelude::*;
+use crate::when;
+
+/// Number of guest links that are open at once.
+const GUEST_LINKS_MAX: usize = 100;
+/// The longest time that a link may last: a year.
+const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
+const LABEL_CHARS_MAX: usize = 64;
+/// How many bytes the guests of a link may send, unless its maker says otherwise.
+pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
+
+/// Make a link by which guests see this album in a browser
+///
+/// Guests install nothing and need no account. They see the photos with their names, dates, captions and tags, but no
+/// places, comments or members. The link works while a calotype runs on this machine: in the local network, or from
+/// anywhere after /guestProxy. It needs the role contributor, and ends if you lose that.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype guest-link --label grandma --for 30d
+  /guestLink --add --originals")]
+pub struct Arguments {
+    /// How long the link works, a year at most
+    #[arg(long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration)]
+    pub lasts: Duration,
+    /// Guests may add photos and films, in your name
+    #[arg(long)]
+    pub add: bool,
+    /// How much they may send altogether (default: 10GB)
+    #[arg(long, value_name = "SIZE", requires = "add", value_parser = parse_size)]
+    pub up_to: Option<u64>,
+    /// Guests may download originals, which may tell where they were taken
+    #[arg(long)]
+    pub originals: bool,
+    /// A note for yourself, such as whom the link is for
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+}
+
+fn parse_size(text: &str) -> Result<u64, String> {
+    let size = crate::storage::parse_limit(&text.to_lowercase()).map_err(|why| format!("it {why}"))?;
+    size.ok_or_else(|| "write a size such as 2GB".to_owned())
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let request = MakeGuestLink {
+            album: context.album(),
+            seconds: self.lasts.as_secs(),
+            bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
+            originals: self.originals,
+            label: self.label,
+            no_lan: !context.settings.lan.value,
+        };
+        Ok(DoorTask::Ask(request.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MakeGuestLink {
+    pub album: Option<String>,
+    pub seconds: u64,
+    /// How much guests may send; `None`: they may not add.
+    pub bytes: Option<u64>,
+    pub originals: bool,
+    pub label: Option<String>,
+    /// Whether the settings of who asks keep out of the local network. Those of the node count too.
+    pub no_lan: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct GuestLinkEntry {
+    pub id: String,
+    pub url: String,
+    pub album: String,
+    pub album_id: String,
+    pub label: Option<String>,
+    pub may_add: bool,
+    /// How many more bytes its guests may send.
+    pub bytes_left: Option<u64>,
+    pub may_download: bool,
+    /// From where it works: `lan`, `proxy`, or only on this `machine`.
+    pub reach: String,
+    /// Whether the gallery listens for it now.
+    pub served: bool,
+    pub made: String,
+    pub until: String,
+}
+
+impl GuestLinkEntry {
+    pub(super) fn new(record: &Record, guest: &Guest, album: String, served: bool) -> Self {
+        let reach = match (guest.entrance().is_in_lan(), &record.proxy) {
+            (true, _) => "lan",
+            (false, Some(_)) => "proxy",
+            (false, None) => "machine",
+        };
+        GuestLinkEntry {
+            id: guest.id.clone(),
+            url: format!("{}/guest/{}/", record.public_url(guest.entrance()), guest.token),
+            album,
+            album_id: guest.album.clone(),
+            label: guest.label.clone(),
+            may_add: guest.bytes_left.is_some(),
+            bytes_left: guest.bytes_left,
+            may_download: guest.may_download,
+            reach: reach.to_owned(),
+            served,
+            made: rfc3339(guest.made),
+            until: rfc3339(guest.until),
+        }
+    }
+
+    /// What its guests may do, such as `look and download originals`.
+    pub(super) fn rights_text(&self) -> String {
+        let add = self.bytes_left.map(|bytes| format!("add {}", human::bytes(bytes)));
+        match (add, self.may_download) {
+            (None, false) => "look".to_owned(),
+            (None, true) => "look and download originals".to_owned(),
+            (Some(add), false) => format!("look and {add}"),
+            (Some(add), true) => format!("look, download originals and {add}"),
+        }
+    }
+}
+
+impl Command for MakeGuestLink {
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let MakeGuestLink { album, seconds, bytes, originals, label, no_lan } = self;
+        if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
+            let why = "a guest link lasts a second at least, and a year at most";
+            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
+        }
+        let label = label.map(|label| label.trim().to_owned()).filter(|label| !label.is_empty());
+        if label.as_ref().is_some_and(|label| label.chars().count() > LABEL_CHARS_MAX) {
+            let why = format!("a label has at most {LABEL_CHARS_MAX} characters");
+            return Err(Failure::new(Code::Usage, why, "write a shorter one"));
+        }
+        let look = move |node: &mut Node| {
+            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+            let album = node.album(album.as_deref())?;
+            require_right(node, album)?;
+            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), node.lan_address))
+        };
+        let (album, name, maker, lan) = node.with(look).await??;
+        let (folder, address, mut entry) = change_record(node, move |folder, record| {
+            let now = clock_ms();
+            if record.guests.iter().filter(|guest| guest.is_live(now)).count() >= GUEST_LINKS_MAX {
+                let why = format!("{GUEST_LINKS_MAX} guest links are open, which is the most");
+                return Err(Failure::new(Code::TooLarge, why, "end one with /guestLinks --end ID"));
+            }
+            let address = match &record.proxy {
+                Some(proxy) => (THIS_MACHINE, proxy.port).into(),
+                None => {
+                    let ip: IpAddr = lan_address(lan.filter(|_| !no_lan)).unwrap_or(THIS_MACHINE);
+                    folder.open_port(record, Audience::Guests, (ip, 0), Holder::Other)?.entrance.address
+                }
+            };
+            let guest = Guest {
+                id: Record::new_id(),
+                token: new_secret(),
+                address,
+                album,
+                maker,
+                label,
+                may_download: originals,
+                bytes_left: bytes,
+                made: now,
+                until: now + seconds * 1000,
+            };
+            let entry = GuestLinkEntry::new(record, &guest, name, false);
+            record.guests.push(guest);
+            Ok((folder.clone(), address, entry))
+        })
+        .await?;
+        entry.served = blocking(move || folder.wait_until_served(address)).await;
+        Ok(Reply::GuestLink(entry))
+    }
+}
+
+impl Show for GuestLinkEntry {
+    /// The address is alone on stdout, so that it can be passed on to another program.
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));
+        let mut notes =
+            format!("whoever has this link to {album} may {}, until {until}\n", self.rights_text());
+        notes += match self.reach.as_str() {
+            "lan" => "it works in this network; browsers will warn that they do not know the certificate\n",
+            "machine" => "it works on this machine only, as this home is in no network or keeps out of it\n",
+            _ => "",
+        };
+        if !self.served {
+            notes += &unserved_note("the link");
+        }
+        let next = format!("/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
+        Page { out: format!("{}\n", shorten(&self.url, super::URL_COLUMNS)), notes, next: Some(next) }
+    }
+}

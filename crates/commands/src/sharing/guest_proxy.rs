@@ -1,0 +1,112 @@
+//! `guest-proxy`: names the public address of a reverse proxy that passes guests on to this machine.
+
+use super::{Audience, Holder, Proxy, THIS_MACHINE, URL_COLUMNS, change_record};
+use crate::prelude::*;
+
+const URL_BYTES_MAX: usize = 256;
+
+/// Let guest links lead through a reverse proxy, such as nginx
+///
+/// New guest links then begin with URL. The proxy runs on this machine, and passes requests on to a port of 127.0.0.1 that
+/// serves guests and nothing else. Without arguments, shows what is set. docs/how-to/guests.md has the lines for nginx.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype guest-proxy https://photos.example.org --port 8490
+  /guestProxy --off")]
+pub struct GuestProxy {
+    /// The proxy's public address
+    pub url: Option<String>,
+    /// The port that the proxy connects to (default: the last one, or a free one)
+    #[arg(long, value_name = "PORT", requires = "url")]
+    pub port: Option<u16>,
+    /// Use no proxy any more, and end the links that lead through it
+    #[arg(long, conflicts_with = "url")]
+    pub off: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ProxyState {
+    /// The public address; `None` if there is no proxy.
+    pub url: Option<String>,
+    /// Where the proxy has to pass requests on to.
+    pub upstream: Option<String>,
+}
+
+impl Command for GuestProxy {
+    fn only_looks(&self) -> bool {
+        self.url.is_none() && !self.off
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let url = self.url.as_deref().map(normal_url).transpose()?;
+        let is_new = url.is_some();
+        let (folder, proxy) = change_record(node, move |folder, record| {
+            if let Some(url) = url {
+                let port = self.port.or(record.proxy.as_ref().map(|proxy| proxy.port)).unwrap_or(0);
+                let address = folder
+                    .open_port(record, Audience::Guests, (THIS_MACHINE, port), Holder::Other)?
+                    .entrance
+                    .address;
+                record.proxy = Some(Proxy { url, port: address.port() });
+                for guest in record.guests.iter_mut().filter(|guest| !guest.entrance().is_in_lan()) {
+                    guest.address = address;
+                }
+            } else if self.off && record.proxy.take().is_some() {
+                record.guests.retain(|guest| guest.entrance().is_in_lan());
+            }
+            Ok((folder.clone(), record.proxy.clone()))
+        })
+        .await?;
+        if let Some(port) = proxy.as_ref().filter(|_| is_new).map(|proxy| proxy.port) {
+            blocking(move || folder.wait_until_served((THIS_MACHINE, port).into())).await;
+        }
+        let upstream = proxy.as_ref().map(|proxy| format!("http://{THIS_MACHINE}:{}", proxy.port));
+        Ok(Reply::GuestProxy(ProxyState { url: proxy.map(|proxy| proxy.url), upstream }))
+    }
+}
+
+/// An address as browsers write it in `Origin`, followed by its path without a slash at the end.
+fn normal_url(text: &str) -> Result<String> {
+    let normal = || {
+        let (scheme, rest) = text.split_once("://")?;
+        let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        let (scheme, host) = (scheme.to_lowercase(), host.to_lowercase());
+        let (_, default_port) = [("https", ":443"), ("http", ":80")].into_iter().find(|it| it.0 == scheme)?;
+        let has_only =
+            |text: &str, more: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
+        let (name, port) =
+            host.rsplit_once(':').filter(|_| !host.ends_with(']')).unwrap_or((host.as_str(), "1"));
+        let is_host =
+            !name.is_empty() && has_only(name, ".-:[]") && port.parse::<std::num::NonZeroU16>().is_ok();
+        let host = host.strip_suffix(default_port).unwrap_or(&host);
+        (is_host && has_only(path, "/.-_~") && text.len() <= URL_BYTES_MAX)
+            .then(|| format!("{scheme}://{host}{}", path.trim_end_matches('/')))
+    };
+    normal().ok_or_else(|| {
+        let why = format!("\"{}\" is not the address of a website", shorten(text, REASON_COLUMNS));
+        Failure::new(
+            Code::Usage,
+            why,
+            "write it like https://photos.example.org, in ASCII and without ? or #",
+        )
+    })
+}
+
+impl Show for ProxyState {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (Some(url), Some(upstream)) = (&self.url, &self.upstream) else {
+            return "guest links lead through no proxy\n".to_owned().into();
+        };
+        let (url, upstream) = (shorten(url, URL_COLUMNS), shorten(upstream, URL_COLUMNS));
+        let notes = if url.starts_with("http:") {
+            "without https, others on the way can read the links\n"
+        } else {
+            ""
+        };
+        Page {
+            out: format!("guest links begin with {url}; the proxy passes them on to {upstream}\n"),
+            notes: notes.to_owned(),
+            next: Some("/guestLink".to_owned()),
+        }
+    }
+}

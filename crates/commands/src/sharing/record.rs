@@ -1,0 +1,248 @@
+//! The content of `gallery/record.json`: the gallery's address, its paired browsers and its guest links. Times are
+//! milliseconds since 1970.
+
+use std::net::SocketAddr;
+
+use super::{THIS_MACHINE, new_secret, secret_hash};
+use crate::prelude::*;
+
+/// How long a pairing lasts after the last visit. Browsers keep no cookie for longer (RFC 6265bis, 5.5).
+pub const PAIRING_LIFE: Duration = Duration::from_secs(400 * 24 * 60 * 60);
+/// How long a guest link that is over is remembered, so that its guests are told so. In milliseconds.
+const ENDED_KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
+/// Number of paired browsers. For one more, the one that was away for the longest time is ended.
+const BROWSERS_MAX: usize = 64;
+/// Number of one-time links. For one more, the oldest is forgotten.
+const LINKS_MAX: usize = 32;
+/// Number of remembered guest links that are over.
+const ENDED_MAX: usize = 100;
+/// Digits of the ids by which people name browsers and guest links.
+const ID_DIGITS: usize = 8;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// The secret first part of the page's paths. Empty until somebody asks for the gallery.
+    pub path: String,
+    /// What the page sends with each change.
+    pub word: String,
+    /// The ports that new links get.
+    pub(super) ports: Ports,
+    pub links: Vec<PairingLink>,
+    pub browsers: Vec<Browser>,
+    pub guests: Vec<Guest>,
+    pub proxy: Option<Proxy>,
+}
+
+/// 0 stands for a port that was not chosen yet.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Ports {
+    pub page: u16,
+    pub phones: u16,
+    pub guests_here: u16,
+    pub guests_in_lan: u16,
+}
+
+/// Whom a port serves. Guests have ports of their own, with other routes and their own limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Audience {
+    User,
+    Guests,
+}
+
+/// An address at which the gallery listens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Entrance {
+    pub audience: Audience,
+    pub address: SocketAddr,
+}
+
+/// A link that pairs the first browser which opens it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PairingLink {
+    /// The browser gets the same id.
+    pub id: String,
+    pub token_hash: String,
+    pub address: SocketAddr,
+    /// The album that the page opens with.
+    pub album: Option<String>,
+    pub until: u64,
+    /// When the pairing ends, if it is for a limited time.
+    pub pairing_until: Option<u64>,
+    pub is_used: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Browser {
+    pub id: String,
+    pub cookie_hash: String,
+    /// Such as `Safari on iPhone`.
+    pub name: String,
+    /// Where it was paired. A browser sends its cookie to that IP address only.
+    pub address: SocketAddr,
+    pub album: Option<String>,
+    pub first_seen: u64,
+    pub last_seen: u64,
+    pub until: Option<u64>,
+}
+
+/// A guest link.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Guest {
+    pub id: String,
+    /// Kept as it is, so that its maker can pass the link on again. It opens nothing that is not in the home anyway.
+    pub token: String,
+    pub address: SocketAddr,
+    /// Id of the album.
+    pub album: String,
+    /// Id of the user who made it.
+    pub maker: String,
+    pub label: Option<String>,
+    pub may_download: bool,
+    /// How many more bytes its guests may send; `None` if they may not add.
+    pub bytes_left: Option<u64>,
+    pub made: u64,
+    pub until: u64,
+}
+
+/// A reverse proxy that passes guests on to this machine.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Proxy {
+    /// The public address, without a slash at its end.
+    pub url: String,
+    pub port: u16,
+}
+
+impl Entrance {
+    /// Whether it is in the local network, and so uses TLS.
+    pub fn is_in_lan(&self) -> bool {
+        self.address.ip() != THIS_MACHINE
+    }
+
+    /// Scheme, address and port as browsers write them: without the scheme's default port.
+    pub fn origin(&self) -> String {
+        let (scheme, default_port) = if self.is_in_lan() { ("https", ":443") } else { ("http", ":80") };
+        let with_port = self.address.to_string();
+        format!("{scheme}://{}", with_port.strip_suffix(default_port).unwrap_or(&with_port))
+    }
+}
+
+impl Browser {
+    pub fn entrance(&self) -> Entrance {
+        Entrance { audience: Audience::User, address: self.address }
+    }
+
+    pub fn is_live(&self, now: u64) -> bool {
+        now < self.until.unwrap_or(self.last_seen.saturating_add(PAIRING_LIFE.as_millis() as u64))
+    }
+}
+
+impl Guest {
+    pub fn entrance(&self) -> Entrance {
+        Entrance { audience: Audience::Guests, address: self.address }
+    }
+
+    pub fn is_live(&self, now: u64) -> bool {
+        now < self.until && !self.album.is_empty()
+    }
+
+    /// Its album is forgotten too, so that a clock which is set back does not revive it.
+    pub(super) fn end(&mut self, now: u64) {
+        self.until = self.until.min(now);
+        self.album.clear();
+    }
+}
+
+impl Record {
+    /// Where the gallery has to listen. An address of the local network is among them only while somebody may come in there.
+    pub fn entrances(&self, now: u64) -> BTreeSet<Entrance> {
+        let here = |port| SocketAddr::new(THIS_MACHINE, port);
+        let links =
+            self.links.iter().filter(|link| !link.is_used && now < link.until).map(|link| link.address);
+        let page = (self.ports.page != 0).then(|| here(self.ports.page));
+        let of_user = links.chain(page).map(|address| Entrance { audience: Audience::User, address });
+        let browsers = self.browsers.iter().filter(|it| it.is_live(now)).map(Browser::entrance);
+        let guests = self.guests.iter().filter(|it| it.is_live(now) || !it.entrance().is_in_lan());
+        let proxy =
+            self.proxy.iter().map(|it| Entrance { audience: Audience::Guests, address: here(it.port) });
+        of_user.chain(browsers).chain(guests.map(Guest::entrance)).chain(proxy).collect()
+    }
+
+    /// Whether the browser or guest link with this id may still come in.
+    pub fn admits(&self, id: &str, now: u64) -> bool {
+        self.browsers.iter().any(|browser| browser.id == id && browser.is_live(now))
+            || self.guests.iter().any(|guest| guest.id == id && guest.is_live(now))
+    }
+
+    /// The guest link with this token, even if it is over.
+    pub fn guest_with(&self, token: &str) -> Option<&Guest> {
+        let hash = secret_hash(token);
+        self.guests.iter().find(|guest| secret_hash(&guest.token) == hash)
+    }
+
+    /// The address under which guests reach an entrance, without a slash at its end.
+    pub fn public_url(&self, entrance: Entrance) -> String {
+        let proxy = self.proxy.as_ref().filter(|_| !entrance.is_in_lan());
+        proxy.map_or_else(|| entrance.origin(), |proxy| proxy.url.clone())
+    }
+
+    pub fn new_id() -> String {
+        new_secret()[..ID_DIGITS].to_owned()
+    }
+
+    /// Forgets what is over, and the oldest of what is too much.
+    pub(super) fn tidy(&mut self, now: u64) {
+        self.links.retain(|link| now < link.until);
+        self.links.drain(..self.links.len().saturating_sub(LINKS_MAX));
+        self.browsers.retain(|browser| browser.is_live(now));
+        if self.browsers.len() > BROWSERS_MAX {
+            self.browsers.sort_by_key(|browser| browser.last_seen);
+            self.browsers.drain(..self.browsers.len() - BROWSERS_MAX);
+        }
+        self.guests.retain(|guest| now < guest.until.saturating_add(ENDED_KEPT_MS));
+        let ended = self.guests.iter().filter(|guest| !guest.is_live(now)).count();
+        self.guests
+            .extract_if(.., |guest| !guest.is_live(now))
+            .take(ended.saturating_sub(ENDED_MAX))
+            .for_each(drop);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_address_is_written_as_browsers_write_it() {
+        let origin =
+            |address: &str| Entrance { audience: Audience::User, address: address.parse().unwrap() }.origin();
+        assert_eq!(origin("127.0.0.1:80"), "http://127.0.0.1");
+        assert_eq!(origin("127.0.0.1:8080"), "http://127.0.0.1:8080");
+        assert_eq!(origin("[2001:db8::1]:443"), "https://[2001:db8::1]");
+        assert_eq!(origin("[2001:db8::1]:80"), "https://[2001:db8::1]:80");
+    }
+
+    #[test]
+    fn one_browser_too_many_ends_the_one_that_was_away_longest() {
+        let browser = |last_seen: u64| Browser {
+            id: last_seen.to_string(),
+            cookie_hash: String::new(),
+            name: String::new(),
+            address: SocketAddr::new(THIS_MACHINE, 1),
+            album: None,
+            first_seen: 0,
+            last_seen,
+            until: None,
+        };
+        let mut record =
+            Record { browsers: (1..=BROWSERS_MAX as u64).rev().map(browser).collect(), ..Record::default() };
+        record.tidy(100);
+        assert!(record.admits("1", 100));
+        record.browsers.push(browser(100));
+        record.tidy(100);
+        assert!(!record.admits("1", 100) && record.admits("2", 100) && record.admits("100", 100));
+        let life = PAIRING_LIFE.as_millis() as u64;
+        assert!(record.admits("100", life + 99) && !record.admits("100", life + 100));
+    }
+}

@@ -1,0 +1,97 @@
+// The browsers and phones that may open this gallery: pairs one more, and ends a pairing.
+
+import { home } from "../core/api.js";
+import { closed, confirm, dialog } from "../core/dialogs.js";
+import { button, fillList, h, icon, useStyle } from "../core/dom.js";
+import { change, showError, toast } from "../core/feedback.js";
+import { copyButton } from "../core/forms.js";
+import { keepCurrent } from "../core/news.js";
+import { ago } from "../core/text.js";
+import { dateAndTime, qrCode } from "./qr.js";
+
+/** @typedef {{id: string, name: string, phone: boolean, address: string, served: boolean, first_seen: string, last_seen: string, until: string | null}} Browser */
+
+const LOOK_AGAIN_MS = 1000;
+/** As `SCAN_WAIT` of the server. */
+const LINK_LIFE_MS = 10 * 60_000;
+
+/** @returns {Promise<{browsers: Browser[], this: string}>} */
+const loadBrowsers = () => home.get("api/browsers");
+
+/** Shows a code until a phone has scanned it. If the dialog is closed before, the code is ended. */
+async function pairPhone() {
+  const { id, url, phone } = await home.post("api/browsers/pair", {});
+  const element = dialog({
+    title: "Scan this with the phone",
+    body: [
+      h("div", { class: "qr-box" }, qrCode(url), copyButton("Copy the link", url)),
+      h("p", null, "The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page."),
+      h(
+        "details",
+        { class: "muted" },
+        h("summary", null, "Be sure that nobody is in between"),
+        h("p", null, "The warning's details must have this SHA-256 fingerprint:"),
+        h("p", { class: "secret-text" }, phone.fingerprint),
+      ),
+    ],
+  });
+  const shownAt = Date.now();
+  const findPhone = async () => (await loadBrowsers()).browsers.find((browser) => browser.id === id);
+  const look = async () => (Date.now() - shownAt > LINK_LIFE_MS || (await findPhone().catch(() => null))) && element.close();
+  const timer = setInterval(look, LOOK_AGAIN_MS);
+  await closed(element);
+  clearInterval(timer);
+  const paired = await findPhone();
+  if (paired) toast(`${paired.name} is paired`);
+  else if (Date.now() - shownAt > LINK_LIFE_MS) toast("Nobody scanned the code in time");
+  else await home.post("api/browsers/end", { id });
+}
+
+/** @type {(browser: Browser & {isThis: boolean}, reload: () => unknown) => HTMLElement} */
+function browserRow({ id, name, phone, address, served, first_seen: first, last_seen: last, until, isThis }, reload) {
+  const end = async () => {
+    const text = `${isThis ? "This browser" : "It"} loses the gallery at once, and needs a new link to come back. No photo is deleted.`;
+    if (!(await confirm({ title: `Unpair ${name}?`, text, yes: "Unpair", danger: true }))) return;
+    const isEnded = await change(home, home.post("api/browsers/end", { id }), `${name} is not paired any more`);
+    if (isEnded && isThis) location.reload();
+    else reload();
+  };
+  const facts = [isThis ? "Here now" : `Last seen ${ago(last)}`, `paired ${ago(first)}`, until && `until ${dateAndTime(until)}`];
+  const unpair = button({ label: "Unpair", onClick: end });
+  unpair.setAttribute("aria-label", `Unpair ${name}`);
+  return h(
+    "li",
+    { class: "paired" },
+    icon(phone ? "phone" : "laptop"),
+    h(
+      "div",
+      { class: "grows" },
+      h("p", null, h("strong", null, name), isThis && h("span", { class: "muted" }, " (this one)")),
+      h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
+      !served && h("p", null, h("small", { class: "problem" }, `The gallery is not at ${address} now. If that stays so, pair it again.`)),
+    ),
+    unpair,
+  );
+}
+
+/** @type {(root: HTMLElement, context: {signal: AbortSignal}) => Promise<void>} */
+export async function show(root, { signal }) {
+  const list = h("ul", { class: "card list sharing-list", "aria-label": "Paired browsers" });
+  const reach = h("p", { class: "muted" });
+  const reload = () => load().catch(showError);
+  const pair = button({ label: "Pair a phone", icon: "phone", kind: "primary", onClick: () => pairPhone().catch(showError).then(reload) });
+
+  async function load() {
+    const { browsers, this: own } = await loadBrowsers();
+    fillList(list, browsers.map((browser) => ({ ...browser, isThis: browser.id === own })), (browser) => browserRow(browser, reload));
+    reach.textContent = browsers.some(({ phone }) => phone)
+      ? "This page is open to your local network, for the phones above only. Unpair them all to close it."
+      : "No other machine can reach this page until you pair a phone.";
+  }
+
+  await Promise.all([useStyle(import.meta.url, "sharing.css"), load()]);
+  const title = h("div", null, h("h1", null, "Phones and browsers"), h("p", { class: "muted" }, "These open your albums, and act in your name."));
+  root.classList.add("scrolls");
+  root.append(h("div", { class: "page narrow" }, h("header", { class: "page-head" }, title, pair), list, reach));
+  keepCurrent(load, () => false, signal);
+}

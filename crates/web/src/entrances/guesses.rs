@@ -1,0 +1,61 @@
+//! Slows down who guesses at links or cookies. Each machine has a stock of wrong tries, which fills up again slowly.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use axum::http::{HeaderValue, StatusCode, header};
+
+use crate::guard::text_response;
+use crate::limits::{GUESS_PAUSE, GUESSERS_MAX};
+use crate::responses::Answer;
+
+pub struct Guesses {
+    /// How many wrong tries a machine has at first.
+    stock: u32,
+    /// For each machine, when its stock will be full again.
+    full_at: Mutex<BTreeMap<IpAddr, Instant>>,
+}
+
+impl Guesses {
+    pub fn new(stock: u32) -> Self {
+        Guesses { stock, full_at: Mutex::default() }
+    }
+
+    /// Whether a machine has no try left. Then its secret must not even be looked at, or the answer would tell if it was right.
+    pub fn is_used_up(&self, machine: IpAddr) -> bool {
+        let limit = Instant::now() + GUESS_PAUSE * (self.stock - 1);
+        self.full_at().get(&network_of(machine)).is_some_and(|full_at| *full_at > limit)
+    }
+
+    pub fn note_wrong(&self, machine: IpAddr) {
+        let (mut machines, now) = (self.full_at(), Instant::now());
+        let full_at = machines.entry(network_of(machine)).or_insert(now);
+        *full_at = now.max(*full_at) + GUESS_PAUSE;
+        if machines.len() > GUESSERS_MAX {
+            let mildest = machines.iter().min_by_key(|(_, full_at)| **full_at).map(|(machine, _)| *machine);
+            machines.retain(|machine, _| Some(*machine) != mildest);
+        }
+    }
+
+    fn full_at(&self) -> MutexGuard<'_, BTreeMap<IpAddr, Instant>> {
+        self.full_at.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// With IPv6 one machine has a whole network of addresses.
+fn network_of(machine: IpAddr) -> IpAddr {
+    match machine.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        address => address,
+    }
+}
+
+/// The answer to a machine that has no try left.
+pub fn refuse_guesser() -> Answer {
+    let why = "Too many wrong links came from here. Try again in a moment.\n";
+    let mut answer = text_response(StatusCode::TOO_MANY_REQUESTS, why.to_owned());
+    answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(GUESS_PAUSE.as_secs()));
+    answer
+}

@@ -1,0 +1,192 @@
+//! Keeps the gallery's ports open as the home's record asks for (`commands::sharing`), in any process that runs for long.
+//!
+//! Several such processes may run in one home. Each port is served by the one that opens it first; when that one ends, another
+//! takes over. Until somebody asks for the gallery, the record is empty and nothing listens.
+
+mod certificate;
+mod guesses;
+mod records;
+mod serve;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use axum::Router;
+use tokio::net::TcpListener;
+use tokio_util::task::AbortOnDropHandle;
+
+pub use self::certificate::certificate_of;
+pub use self::guesses::{Guesses, refuse_guesser};
+pub use self::records::Records;
+pub use self::serve::Connection;
+use crate::node_connection::NodeConnection;
+use crate::{Gallery, guests, routes};
+use commands::api::{Code, Failure, GuestLinks, Result};
+use commands::host::run_blocking;
+use commands::settings::Settings;
+use commands::sharing::{Audience, Claim, Entrance, GalleryFolder, Holder, Listening, Record};
+use node::run::clock_ms;
+
+/// How often the record is looked at, besides at each request.
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
+/// How often the node is asked to end the guest links of albums that the user has lost.
+const GUEST_CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The gallery's server in this process.
+pub struct Server {
+    settings: Settings,
+    node: Arc<NodeConnection>,
+    holder: Holder,
+    records: Arc<Records>,
+    /// The secret path for which the routers were made.
+    path: String,
+    /// All entrances of an audience share its routes, with their caches and limits.
+    routers: BTreeMap<Audience, Router>,
+    open: BTreeMap<Entrance, OpenEntrance>,
+    /// What was logged about entrances that cannot be opened.
+    complaints: BTreeMap<Entrance, String>,
+    _announcement: Option<File>,
+}
+
+struct OpenEntrance {
+    _task: AbortOnDropHandle<()>,
+    /// When it needs a new certificate.
+    renew_at: Option<SystemTime>,
+}
+
+impl Server {
+    /// A server for the prompt or `up`. The home must have a node.
+    pub fn beside_node(settings: &Settings) -> Self {
+        Server::new(settings, Arc::new(NodeConnection::follow(settings.clone())), Holder::Other)
+    }
+
+    pub(crate) fn new(settings: &Settings, node: Arc<NodeConnection>, holder: Holder) -> Self {
+        let folder = GalleryFolder::of_home(&settings.home.value);
+        Server {
+            settings: settings.clone(),
+            node,
+            holder,
+            path: String::new(),
+            routers: BTreeMap::new(),
+            open: BTreeMap::new(),
+            complaints: BTreeMap::new(),
+            // Without it, as on a full disk, commands only do not wait for this server.
+            _announcement: folder.announce_server().ok(),
+            records: Arc::new(Records::new(folder)),
+        }
+    }
+
+    pub(crate) fn records(&self) -> Arc<Records> {
+        self.records.clone()
+    }
+
+    /// Serves until it is dropped.
+    pub async fn run(mut self) {
+        let (node, records) = (self.node.clone(), self.records());
+        let follow = async {
+            loop {
+                self.follow_record().await;
+                tokio::time::sleep(FOLLOW_INTERVAL).await;
+            }
+        };
+        let check_guests = async {
+            loop {
+                if records.last_read().guests.iter().any(|guest| guest.is_live(clock_ms())) {
+                    let _ = node.control().ask_at_once(GuestLinks::default().into()).await;
+                }
+                tokio::time::sleep(GUEST_CHECK_INTERVAL).await;
+            }
+        };
+        tokio::join!(Box::pin(follow), Box::pin(check_guests));
+    }
+
+    async fn follow_record(&mut self) {
+        let Ok(record) = self.records.read() else { return };
+        self.follow_path(&record);
+        let mut wanted = record.entrances(clock_ms());
+        if !wanted.is_empty() {
+            let lan = self.settings.start_choices().lan_address;
+            let is_allowed = |ip| lan.is_some_and(|lan| lan.is_unspecified() || lan == ip);
+            wanted.retain(|entrance| !entrance.is_in_lan() || is_allowed(entrance.address.ip()));
+        }
+        let is_current = |open: &OpenEntrance| open.renew_at.is_none_or(|at| SystemTime::now() < at);
+        self.open.retain(|entrance, open| wanted.contains(entrance) && is_current(open));
+        self.complaints.retain(|entrance, _| wanted.contains(entrance));
+        wanted.retain(|entrance| !self.open.contains_key(entrance));
+        for entrance in wanted {
+            if let Err(failure) = self.try_to_open(entrance).await {
+                let complaint = format!("{}; {}", failure.message, failure.hint);
+                if self.complaints.insert(entrance, complaint.clone()).as_ref() != Some(&complaint) {
+                    tracing::warn!("{complaint}");
+                }
+            }
+        }
+    }
+
+    /// The path changes when the first link is made, and if the user deletes the record.
+    fn follow_path(&mut self, record: &Record) {
+        if self.path != record.path {
+            self.path.clone_from(&record.path);
+            self.routers.remove(&Audience::User);
+            self.open.retain(|entrance, _| entrance.audience != Audience::User);
+        }
+    }
+
+    async fn try_to_open(&mut self, entrance: Entrance) -> Result<()> {
+        let (folder, holder) = (self.records.folder.clone(), self.holder);
+        let claim = move || folder.lock().map(|_lock| folder.claim(entrance.address, holder));
+        match run_blocking(claim).await?? {
+            Ok(Claim::Granted(listening)) => self.serve(entrance, listening).await,
+            Ok(Claim::ServedBy(_)) => Ok(()),
+            // The machine is in another network now. Nobody was invited there.
+            Err(error) if error.kind() == ErrorKind::AddrNotAvailable => Ok(()),
+            Err(error) => Err(listen_failure(entrance, &error)),
+        }
+    }
+
+    /// Serves a port that this process has opened.
+    pub(crate) async fn serve(&mut self, entrance: Entrance, listening: Listening) -> Result<()> {
+        let folder = self.records.folder.clone();
+        let certificate =
+            move || entrance.is_in_lan().then(|| certificate_of(&folder, entrance.address.ip()));
+        let certificate = run_blocking(certificate).await?.transpose()?;
+        let record = self.records.read()?;
+        self.follow_path(&record);
+        if entrance.audience == Audience::User && self.path.is_empty() {
+            return Ok(());
+        }
+        let router = self.routers.entry(entrance.audience).or_insert_with(|| {
+            let gallery = Gallery::new(&self.settings, entrance.audience, &self.node, &self.records, &record);
+            match entrance.audience {
+                Audience::User => routes::router(&gallery),
+                Audience::Guests => guests::router(&gallery),
+            }
+        });
+        let Listening { listener, lock } = listening;
+        let listener = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener));
+        let listener = listener.map_err(|error| listen_failure(entrance, &error))?;
+        let renew_at = certificate.as_ref().map(|certificate| certificate.renew_at);
+        let tls = certificate.map(|certificate| certificate.acceptor);
+        let (router, records) = (router.clone(), self.records());
+        let task = tokio::spawn(async move {
+            let _lock = lock;
+            serve::serve(listener, entrance, tls, router, records).await;
+        });
+        self.open.insert(entrance, OpenEntrance { _task: AbortOnDropHandle::new(task), renew_at });
+        self.complaints.remove(&entrance);
+        Ok(())
+    }
+}
+
+fn listen_failure(entrance: Entrance, error: &std::io::Error) -> Failure {
+    let hint = match entrance.audience {
+        Audience::User => {
+            "it is served as soon as the port is free, and calotype gallery opens it on another"
+        }
+        Audience::Guests => "its guests come in again as soon as the port is free",
+    };
+    Failure::new(Code::Busy, format!("the gallery cannot listen on {}: {error}", entrance.address), hint)
+}

@@ -1,0 +1,133 @@
+//! The accept loop of one entrance. It uses hyper directly, because `axum::serve` sets no limits on the number of connections,
+//! the size of headers, or the time that they may take.
+
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use axum::Router;
+use axum::http::Request;
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::{Service as _, service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsAcceptor;
+
+use super::{FOLLOW_INTERVAL, Records};
+use crate::limits::{
+    CONNECTIONS_MAX, CONNECTIONS_OF_MACHINE_MAX, GUEST_STALL_MAX, HEAD_BYTES_MAX, HEAD_WAIT, HEADERS_MAX,
+};
+use commands::sharing::{Audience, Entrance};
+use node::run::clock_ms;
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// An open connection. Each of its requests has it as an extension.
+pub struct Connection {
+    pub entrance: Entrance,
+    pub peer: IpAddr,
+    /// Id of the browser or guest link whose request it carries or has carried last.
+    visitor: Mutex<Option<String>>,
+}
+
+impl Connection {
+    /// Notes whom the connection serves. When that pairing or link ends, the connection is cut, with any stream on it.
+    pub fn set_visitor(&self, id: Option<&str>) {
+        *self.visitor.lock().unwrap_or_else(PoisonError::into_inner) = id.map(str::to_owned);
+    }
+
+    async fn wait_until_visitor_is_ended(&self, records: &Records) {
+        loop {
+            sleep(FOLLOW_INTERVAL).await;
+            let visitor = self.visitor.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            if visitor.is_some_and(|id| !records.last_read().admits(&id, clock_ms())) {
+                return;
+            }
+        }
+    }
+}
+
+/// Serves browsers, by TLS if `tls` is given. Dropping it closes all its connections.
+pub async fn serve(
+    listener: TcpListener,
+    entrance: Entrance,
+    tls: Option<TlsAcceptor>,
+    router: Router,
+    records: Arc<Records>,
+) {
+    let (mut tasks, mut connections) = (JoinSet::new(), Vec::<(IpAddr, Weak<Connection>)>::new());
+    loop {
+        let (stream, peer) = match listener.accept().await {
+            Ok((stream, peer)) => (stream, peer.ip()),
+            Err(error) => {
+                tracing::warn!("gallery: {error}");
+                // There are probably too many open files. Wait until some are closed.
+                sleep(std::time::Duration::from_millis(100)).await;
+                continue;
+            }
+        };
+        while tasks.try_join_next().is_some() {}
+        connections.retain(|(_, connection)| connection.strong_count() > 0);
+        let of_peer = connections.iter().filter(|(other, _)| *other == peer).count();
+        // A connection beyond a limit is closed without an answer.
+        if connections.len() >= CONNECTIONS_MAX
+            || (entrance.is_in_lan() && of_peer >= CONNECTIONS_OF_MACHINE_MAX)
+        {
+            continue;
+        }
+        // Without this, the end of a small answer waits until the browser has acknowledged its beginning.
+        let _ = stream.set_nodelay(true);
+        if entrance.audience == Audience::Guests {
+            let _ = platform::tcp::give_up_after(&stream, GUEST_STALL_MAX);
+        }
+        let connection = Arc::new(Connection { entrance, peer, visitor: Mutex::default() });
+        connections.push((peer, Arc::downgrade(&connection)));
+        let (tls, router, records) = (tls.clone(), router.clone(), records.clone());
+        tasks.spawn(async move {
+            tokio::select! {
+                result = serve_connection(stream, tls, router, &connection) => {
+                    let _ = result.inspect_err(|error| tracing::debug!("gallery: {error}"));
+                }
+                () = connection.wait_until_visitor_is_ended(&records) => {}
+            }
+        });
+    }
+}
+
+async fn serve_connection(
+    stream: TcpStream,
+    tls: Option<TlsAcceptor>,
+    router: Router,
+    connection: &Arc<Connection>,
+) -> Result<(), Error> {
+    match tls {
+        None => answer_requests(stream, router, connection.clone()).await,
+        Some(tls) => {
+            answer_requests(timeout(HEAD_WAIT, tls.accept(stream)).await??, router, connection.clone()).await
+        }
+    }
+}
+
+async fn answer_requests(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    router: Router,
+    connection: Arc<Connection>,
+) -> Result<(), Error> {
+    let routes = TowerToHyperService::new(router);
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        connection.set_visitor(None);
+        request.extensions_mut().insert(connection.clone());
+        routes.call(request)
+    });
+    let requests = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEAD_WAIT)
+        .max_buf_size(HEAD_BYTES_MAX)
+        .max_headers(HEADERS_MAX)
+        .serve_connection(TokioIo::new(stream), service);
+    Ok(requests.await?)
+}

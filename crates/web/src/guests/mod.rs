@@ -1,0 +1,163 @@
+//! Lets guests in. A guest link is `/guest/TOKEN/` on a port that serves nothing else; the token is all that a guest needs.
+//!
+//! [`admit`] looks the token up, asks the node whether the link's maker still has the album, and takes the prefix off the address.
+//! The album is the link's: no address can name another. `routes.rs` is the closed list of what can be asked then.
+
+mod routes;
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::extract::{Request, State};
+use axum::http::header::{self, HeaderValue};
+use axum::http::{Method, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::{Extension, Router};
+
+use crate::Gallery;
+use crate::entrances::{Connection, refuse_guesser};
+use crate::guard::{self, Site, text_response};
+use crate::in_album::InAlbum;
+use crate::limits::GUESSERS_MAX;
+use crate::responses::{Answer, json_response};
+use commands::api::{AdmitGuest, Code, Failure, Result};
+use commands::sharing::{Guest, Record, secret_hash};
+use node::run::clock_ms;
+
+/// The routes that end with the hash of an image.
+const OF_IMAGE: [&str; 5] = ["api/image/", "small/", "large/", "film/", "original/"];
+
+struct Gate {
+    gallery: Arc<Gallery>,
+    /// Machines, each with the id of a link that it has used. Such guests are not held up by a guesser behind the same address.
+    known: Mutex<BTreeSet<(IpAddr, String)>>,
+}
+
+/// A guest's routes, behind their gate.
+pub fn router(gallery: &Arc<Gallery>) -> Router {
+    let gate = Arc::new(Gate { gallery: gallery.clone(), known: Mutex::default() });
+    let routes = routes::routes(gallery).with_state(gallery.clone());
+    Router::new().fallback_service(routes).layer(from_fn_with_state(gate, admit))
+}
+
+async fn admit(
+    State(gate): State<Arc<Gate>>,
+    Extension(connection): Extension<Arc<Connection>>,
+    request: Request,
+    next: Next,
+) -> Answer {
+    // A guest is not told what is wrong with this machine.
+    let mut answer = Box::pin(gate.answer(&connection, request, next)).await.unwrap_or_else(|_| {
+        text_response(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "The album cannot be shown now. Try again later.\n".to_owned(),
+        )
+    });
+    guard::add_headers(&mut answer);
+    answer.headers_mut().insert("x-robots-tag", HeaderValue::from_static("noindex"));
+    answer
+}
+
+impl Gate {
+    async fn answer(&self, connection: &Connection, mut request: Request, next: Next) -> Result<Answer> {
+        let record = self.gallery.guard.records.read()?;
+        let url = record.public_url(connection.entrance);
+        let site = Site::at(&url);
+        if let Some(refusal) = site.refuse_foreign(&request) {
+            return Ok(refusal);
+        }
+        let path = request.uri().path().to_owned();
+        let Some(token_and_route) = path.strip_prefix("/guest/") else { return Ok(no_such_link()) };
+        let (token, route) =
+            token_and_route.split_once('/').map_or((token_and_route, None), |it| (it.0, Some(it.1)));
+        let guest = record.guest_with(token).filter(|guest| guest.address == connection.entrance.address);
+        let machine = machine_of(&request, connection, &record);
+        let is_known = guest.is_some_and(|guest| self.known().contains(&(machine, guest.id.clone())));
+        let guesses = &self.gallery.guard.link_guesses;
+        if !is_known && guesses.is_used_up(machine) {
+            return Ok(refuse_guesser());
+        }
+        let Some(guest) = guest else {
+            guesses.note_wrong(machine);
+            return Ok(no_such_link());
+        };
+        if !guest.is_live(clock_ms()) {
+            return Ok(link_has_ended());
+        }
+        if !is_known {
+            self.remember(machine, guest);
+        }
+        let Some(route) = route else { return Ok(add_slash(token)) };
+        // The page itself is opened from a mail or a chat, and so from another website.
+        let is_page = route.is_empty() && request.method() != Method::POST;
+        if let Some(refusal) = site.refuse_other_pages(&request, &word_of(guest)).filter(|_| !is_page) {
+            return Ok(refusal);
+        }
+        let hash = OF_IMAGE.iter().find_map(|begin| route.strip_prefix(begin)).map(str::to_owned);
+        let is_about_image = hash.is_some();
+        let question = AdmitGuest { album: guest.album.clone(), maker: guest.maker.clone(), hash };
+        match self.gallery.node.ask(question.into()).await {
+            Ok(_) => {}
+            Err(failure) if failure.code == Code::Denied => return Ok(link_has_ended()),
+            Err(failure) if failure.code == Code::NotFound => return Ok(json_response(Err(failure))),
+            Err(failure) => return Err(failure),
+        }
+        let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+        let Ok(uri) = format!("/{route}{query}").parse() else { return Ok(no_such_link()) };
+        *request.uri_mut() = uri;
+        request.extensions_mut().insert(InAlbum(guest.album.clone()));
+        request.extensions_mut().insert(guest.clone());
+        connection.set_visitor(Some(&guest.id));
+        let answer = next.run(request).await;
+        let status = answer.status();
+        if !is_about_image || !(status == StatusCode::NOT_FOUND || status.is_server_error()) {
+            return Ok(answer);
+        }
+        // The real reason may name members who have the file, or paths of this machine.
+        let code = if status == StatusCode::NOT_FOUND { Code::NotFound } else { Code::Busy };
+        Ok(json_response(Err(Failure::new(code, "this cannot be shown now", "try again later"))))
+    }
+
+    fn remember(&self, machine: IpAddr, guest: &Guest) {
+        let mut known = self.known();
+        if known.len() >= GUESSERS_MAX {
+            known.clear();
+        }
+        known.insert((machine, guest.id.clone()));
+    }
+
+    fn known(&self) -> MutexGuard<'_, BTreeSet<(IpAddr, String)>> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Where a request comes from. A proxy says so in the last entry of `X-Forwarded-For`; the entries before are the sender's own.
+fn machine_of(request: &Request, connection: &Connection, record: &Record) -> IpAddr {
+    let is_proxied = record.proxy.is_some() && !connection.entrance.is_in_lan();
+    let line = request.headers().get_all("x-forwarded-for").iter().next_back().filter(|_| is_proxied);
+    let last_entry = line.and_then(|line| line.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());
+    last_entry.unwrap_or(connection.peer)
+}
+
+/// What a guest's page sends with its uploads.
+fn word_of(guest: &Guest) -> String {
+    secret_hash(&format!("word of {}", guest.token))
+}
+
+/// The page names its files relative to its own address, which must end with a slash. Chat programs drop that.
+fn add_slash(token: &str) -> Answer {
+    let mut answer = text_response(StatusCode::TEMPORARY_REDIRECT, String::new());
+    if let Ok(location) = HeaderValue::from_str(&format!("{token}/")) {
+        answer.headers_mut().insert(header::LOCATION, location);
+    }
+    answer
+}
+
+fn no_such_link() -> Answer {
+    text_response(StatusCode::NOT_FOUND, "There is no such link. Is a part of it missing?\n".to_owned())
+}
+
+fn link_has_ended() -> Answer {
+    text_response(StatusCode::GONE, "This link has ended. Ask whoever sent it for a new one.\n".to_owned())
+}

@@ -1,0 +1,97 @@
+//! Makes the one-time link that pairs a browser, shows it, and opens it for a person at this machine.
+
+use std::io::IsTerminal as _;
+use std::process::{Command, Stdio};
+use std::time::{Duration, SystemTime};
+
+use crate::entrances::certificate_of;
+use crate::limits::SCAN_WAIT;
+use commands::api::{GalleryPage, PhonePage, Reply, Result};
+use commands::gallery::LinkWish;
+use commands::sharing::{
+    Audience, GalleryFolder, Holder, OpenedPort, PAIRING_LIFE, PairingLink, Record, THIS_MACHINE,
+    lan_address, new_secret, secret_hash,
+};
+use commands::ui::Ui;
+use node::run::clock_ms;
+use platform::process::VIEWER;
+
+/// How long the link of `calotype gallery` waits for a browser of this machine, if the command runs that long.
+const COMMAND_LINK_LIFE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+pub struct NewLink {
+    /// Also that of the pairing which it makes.
+    pub id: String,
+    pub url: String,
+    pub phone: Option<PhonePage>,
+    pub port: OpenedPort,
+}
+
+/// Makes a link. `album` is the id of the album that the page opens with. Blocks.
+pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Result<NewLink> {
+    let folder = GalleryFolder::of_home(&wish.home);
+    let ip = if wish.phone { lan_address(wish.lan)? } else { THIS_MACHINE };
+    let certificate = wish.phone.then(|| certificate_of(&folder, ip)).transpose()?;
+    let life = if holder == Holder::GalleryCommand && !wish.phone { COMMAND_LINK_LIFE } else { SCAN_WAIT };
+    let after = |time: Duration| clock_ms() + time.as_millis() as u64;
+    let (id, token) = (Record::new_id(), new_secret());
+    let port = folder.change(|record| {
+        if record.path.is_empty() {
+            (record.path, record.word) = (new_secret(), new_secret());
+        }
+        let mut port = folder.open_port(record, Audience::User, (ip, wish.port), holder)?;
+        // Others only choose the port. They close it before the record is written, so that a server finds it free.
+        port.listening = port.listening.filter(|_| holder == Holder::GalleryCommand);
+        record.links.push(PairingLink {
+            id: id.clone(),
+            token_hash: secret_hash(&token),
+            address: port.entrance.address,
+            album,
+            until: after(wish.lasts.map_or(life, |lasts| lasts.min(life))),
+            pairing_until: wish.lasts.map(after),
+            is_used: false,
+        });
+        Ok(port)
+    })?;
+    let phone = certificate.map(|certificate| {
+        let until = humantime::format_rfc3339_seconds(SystemTime::now() + wish.lasts.unwrap_or(PAIRING_LIFE));
+        PhonePage { fingerprint: certificate.fingerprint, until: until.to_string() }
+    });
+    Ok(NewLink { id, url: format!("{}/?token={token}", port.entrance.origin()), phone, port })
+}
+
+/// Prints a link to the album with this name, and starts a browser with it if a person sits at this machine's screen.
+pub fn show_link(link: &NewLink, wish: &LinkWish, album: String, ui: &Ui) -> std::io::Result<()> {
+    ui.print_reply(&Reply::Gallery(GalleryPage { album, url: link.url.clone(), phone: link.phone.clone() }))?;
+    if let Some(port) = link.port.moved_from {
+        ui.print_message(&format!(
+            "another program has port {port}, so the gallery is at a new address; old bookmarks work again when the port is free\n"
+        ));
+    }
+    // Without a screen, xdg-open would start a browser within the terminal, and use the link up.
+    let has_screen = VIEWER != "xdg-open"
+        || ["DISPLAY", "WAYLAND_DISPLAY"]
+            .iter()
+            .any(|name| std::env::var_os(name).is_some_and(|it| !it.is_empty()));
+    if has_screen && !wish.phone && ui.has_person && !ui.json && std::io::stdout().is_terminal() {
+        start_browser(&GalleryFolder::of_home(&wish.home), &link.url);
+    }
+    Ok(())
+}
+
+/// Every user of the machine can read a program's arguments. So the browser gets a private file that forwards to the link. If that
+/// fails, the person still has the printed link.
+fn start_browser(folder: &GalleryFolder, url: &str) {
+    const FILE: &str = "open.html";
+    let page = format!(
+        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url={url}\">\
+         <title>calotype</title><p><a href=\"{url}\">The gallery</a></html>\n"
+    );
+    let mut viewer = Command::new(VIEWER);
+    viewer.arg(folder.path(FILE)).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    platform::process::shield_from_terminal(&mut viewer);
+    if folder.write(FILE, page.as_bytes()).is_ok() {
+        // It may run as long as the browser does. tokio collects its exit status.
+        let _ = tokio::process::Command::from(viewer).spawn();
+    }
+}

@@ -1,0 +1,176 @@
+//! The routes by which the user's page pairs phones, makes guest links, and ends both.
+//!
+//! | address | what it does |
+//! |---|---|
+//! | `GET api/browsers` | as `browsers`; `this` is the id of the browser that asks |
+//! | `POST api/browsers/pair` | makes a link for a phone |
+//! | `POST api/browsers/end` | as `browsers --end` |
+//! | `GET api/guest-links` | as `guest-links`, for one album |
+//! | `POST api/guest-links/make`, `…/end` | as `guest-link` and `guest-links --end` |
+//! | `GET api/qr?text=…` | a QR code, as SVG |
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use qrcode::{Color, EcLevel, QrCode};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::make_link;
+use crate::changes::read_json;
+use crate::in_album::InAlbum;
+use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
+use crate::{Gallery, GalleryState};
+use commands::api::{
+    BrowserList, Browsers, Code, Failure, GUEST_BYTES_DEFAULT, GuestLinks, MakeGuestLink, Result,
+};
+use commands::gallery::LinkWish;
+use commands::host::run_blocking;
+use commands::sharing::{Browser, Holder};
+use commands::ui::json::to_line;
+
+/// Width of the light margin around a QR code, in modules, as ISO/IEC 18004 asks for.
+const QR_MARGIN: usize = 4;
+
+pub fn routes() -> Router<Arc<Gallery>> {
+    Router::new()
+        .route("/api/browsers", get(list_browsers))
+        .route("/api/browsers/pair", post(pair_phone))
+        .route("/api/browsers/end", post(end_browser))
+        .route("/api/guest-links", get(list_guest_links))
+        .route("/api/guest-links/make", post(make_guest_link))
+        .route("/api/guest-links/end", post(end_guest_link))
+        .route("/api/qr", get(draw_qr_code))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Which {
+    id: String,
+}
+
+/// A phone that was let in for a while must not give itself or others a way in that lasts longer.
+fn require_lasting(browser: &Browser) -> Result<()> {
+    let why = "this phone is paired for a limited time, so it cannot change who may come in";
+    browser.until.map_or(Ok(()), |_| Err(Failure::new(Code::Denied, why, "do it on the machine itself")))
+}
+
+async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
+    let answer = async {
+        let list: BrowserList = gallery.node.ask(Browsers::default().into()).await?.try_into()?;
+        let list = json!({"browsers": list.browsers, "this": browser.id});
+        Ok(response("application/json", Body::from(to_line(&list))))
+    };
+    or_failure(answer.await)
+}
+
+async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
+    let answer = async {
+        require_lasting(&browser)?;
+        let (wish, folder) =
+            (LinkWish::for_phone(gallery.node.settings()), gallery.guard.records.folder.clone());
+        let make = move || {
+            let link = make_link(&wish, None, Holder::Other)?;
+            folder.wait_until_served(link.port.entrance.address);
+            Ok::<_, Failure>(link)
+        };
+        let link = run_blocking(make).await??;
+        let link = json!({"id": link.id, "url": link.url, "phone": link.phone});
+        Ok(response("application/json", Body::from(to_line(&link))))
+    };
+    or_failure(answer.await)
+}
+
+async fn end_browser(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+    body: Body,
+) -> Answer {
+    let answer = async {
+        let Which { id } = read_json(body).await?;
+        if id != browser.id {
+            require_lasting(&browser)?;
+        }
+        gallery.node.ask(Browsers { end: Some(id) }.into()).await
+    };
+    json_response(answer.await)
+}
+
+async fn list_guest_links(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+    InAlbum(album): InAlbum,
+) -> Answer {
+    let answer = async {
+        require_lasting(&browser)?;
+        gallery.node.ask(GuestLinks { album: Some(album), end: None }.into()).await
+    };
+    json_response(answer.await)
+}
+
+async fn make_guest_link(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+    InAlbum(album): InAlbum,
+    body: Body,
+) -> Answer {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Wish {
+        seconds: u64,
+        add: bool,
+        originals: bool,
+        label: Option<String>,
+    }
+    let answer = async {
+        require_lasting(&browser)?;
+        let Wish { seconds, add, originals, label } = read_json(body).await?;
+        let bytes = add.then_some(GUEST_BYTES_DEFAULT);
+        let no_lan = !gallery.node.settings().lan.value;
+        gallery
+            .node
+            .ask(MakeGuestLink { album: Some(album), seconds, bytes, originals, label, no_lan }.into())
+            .await
+    };
+    json_response(answer.await)
+}
+
+async fn end_guest_link(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+    InAlbum(album): InAlbum,
+    body: Body,
+) -> Answer {
+    let answer = async {
+        require_lasting(&browser)?;
+        let Which { id } = read_json(body).await?;
+        gallery.node.ask(GuestLinks { album: Some(album), end: Some(id) }.into()).await
+    };
+    json_response(answer.await)
+}
+
+#[derive(Deserialize)]
+struct QrQuery {
+    text: String,
+}
+
+async fn draw_qr_code(query: Result<Query<QrQuery>, QueryRejection>) -> Answer {
+    let code = query.ok().and_then(|query| QrCode::with_error_correction_level(&query.text, EcLevel::M).ok());
+    let Some(code) = code else {
+        return refuse_query("there is no text, or it is too long for a QR code");
+    };
+    let (width, side) = (code.width(), code.width() + 2 * QR_MARGIN);
+    let dark = code.to_colors().into_iter().enumerate().filter(|(_, color)| *color == Color::Dark);
+    let squares: String = dark
+        .map(|(at, _)| format!("M{} {}h1v1h-1z", at % width + QR_MARGIN, at / width + QR_MARGIN))
+        .collect();
+    let svg = format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {side} {side}\" shape-rendering=\"crispEdges\">\
+         <rect width=\"{side}\" height=\"{side}\" fill=\"#fff\"/><path d=\"{squares}\"/></svg>"
+    );
+    response("image/svg+xml", Body::from(svg))
+}

@@ -1,0 +1,327 @@
+//! Guest links: what they reach and what not, how they end, and their way through the local network and through nginx.
+
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use super::acts::{alone, these};
+use super::curl::{Curl, host_of, origin_of, text};
+use super::pairing::WRONG_LINKS_MAX;
+use super::uploads::{offer, piece_path};
+use super::{CONNECTIONS_MAX, Gallery, is_open};
+use crate::images::films::write_film;
+use crate::readers::{are_installed, output_of};
+use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
+
+const GUIDE: &str = include_str!("../../../../docs/how-to/guests.md");
+/// As in `crates/web/src/limits.rs`.
+const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
+
+fn guest(world: &World) -> Curl {
+    Curl::new(world, "guest", "a guest")
+}
+
+fn link(home: &Home<'_>, flags: &[&str]) -> String {
+    let link = home.json(&[&["guest-link", "--album", "trip"], flags].concat());
+    assert_eq!(link["served"], true);
+    text(&link, "url").to_owned()
+}
+
+fn hash_of(bytes: &[u8]) -> String {
+    blake3::hash(bytes).to_string()
+}
+
+/// Sends a file in one piece and has it added. Returns the first refusal, or the answer.
+fn add(world: &World, guest: &Curl, page: &str, name: &str, bytes: &[u8]) -> Value {
+    std::fs::write(world.path("piece"), bytes).unwrap();
+    let file = offer(name, bytes, false);
+    let sent = guest.post(page, &piece_path(&file, 0), &format!("@{}", world.path("piece").display()));
+    if sent.status != 200 {
+        return sent.json();
+    }
+    guest.post(page, "api/uploads/add", &json!({"files": [file]}).to_string()).json()
+}
+
+#[test]
+fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let gallery = Gallery::start(&alice, &[]);
+    (1..=3).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    let [shown, removed, private] = [1, 2, 3].map(|seed| hash_of(&world::bmp(seed)));
+    alice.ok(&["add-image", "1.bmp", "2.bmp"]);
+    alice.ok(&["comment", "1.bmp", "between", "us"]);
+    alice.ok(&["rate-image", "1.bmp", "4"]);
+    alice.ok(&["remove-image", "2.bmp"]);
+    alice.ok(&["create-album", "private"]);
+    alice.ok(&["add-image", "3.bmp"]);
+    let other = text(&alice.json(&["get-metadata"]), "album_id").to_owned();
+    let (guest, page) = (guest(&world), link(&alice, &[]));
+    let get = |route: &str| guest.get(&format!("{page}{route}"));
+
+    assert!(guest.ask(&page, &["-H", "Sec-Fetch-Site: cross-site"]).text().contains("guest/main.js"));
+    assert_eq!(guest.ask(page.trim_end_matches('/'), &["-L"]).body, get("").body);
+    let me = get("api/me").json();
+    assert_eq!(
+        [&me["album"], &me["may_add"], &me["may_download"]],
+        [&json!("trip"), &json!(false), &json!(false)]
+    );
+    assert_ne!(me["word"], gallery.enter().get("api/me").json()["word"]);
+    assert_eq!(get("api/months").json()["total"], 1);
+    assert_eq!(get("api/tiles").json()["tiles"][0]["hash"], shown.as_str());
+    for route in ["api/tiles".to_owned(), format!("api/image/{shown}")] {
+        let told = get(&route);
+        assert!(told.text().contains("1.bmp"), "{}", told.text());
+        assert!(!told.text().contains("alice") && !told.text().contains("between"), "{}", told.text());
+    }
+    for size in ["small", "large"] {
+        assert_eq!(get(&format!("{size}/{shown}")).head("content-type"), "image/jpeg");
+    }
+    assert_eq!((get(&format!("original/{shown}")).status, get(&format!("film/{shown}")).status), (403, 404));
+
+    // Also with all rights that a link can have.
+    let page = link(&alice, &["--add", "--originals"]);
+    let get = |route: &str| guest.get(&format!("{page}{route}"));
+    assert_eq!(get(&format!("original/{shown}")).body, world::bmp(1));
+    for hash in [&removed, &private, &format!("%{:x}{}", removed.as_bytes()[0], &removed[1..])] {
+        for route in ["api/image", "api/position", "small", "large", "film", "original"] {
+            assert_eq!(get(&format!("{route}/{hash}")).status, 404, "{route}/{hash}");
+        }
+    }
+    let of_members = [
+        "index.html", "api/home", "api/images", "api/members", "api/status", "api/events", "api/trash",
+        "api/stage", "api/browsers", "api/guest-links", "download/1", "../../api/home",
+    ];
+    let of_other = [format!("albums/{other}/api/tiles"), format!("albums/{other}/small/{private}")];
+    for route in of_members
+        .map(str::to_owned)
+        .iter()
+        .chain(&of_other)
+        .chain([&format!("filtered/{shown}?recipe=sepia")])
+    {
+        assert_eq!(get(route).status, 404, "{route}");
+    }
+    assert!(!get(&format!("api/tiles?album={other}")).text().contains(&private));
+    let removal = json!({"do": "remove", "images": these(&alice, &["1.bmp"])}).to_string();
+    for route in ["api/act", "api/command", "api/download", "api/upload?name=a.bmp", "api/guest-links/make"] {
+        assert_eq!(guest.post(&page, route, &removal).status, 404, "{route}");
+    }
+    // The user's port knows no guests, and the guests' port no other name.
+    assert_eq!(guest.get(&page.replace(host_of(&page), &gallery.host)).status, 403);
+    assert_eq!(guest.ask(&page, &["-H", "Host: evil.example"]).status, 421);
+    assert_eq!(guest.ask(&format!("{page}api/me"), &["-H", "Origin: http://evil.example"]).status, 403);
+}
+
+#[test]
+fn a_film_tells_its_place_only_to_guests_who_were_given_originals() {
+    if !are_installed(&["curl", "ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let words =
+        "-v error -f lavfi -i testsrc=d=1:s=64x48 -pix_fmt yuv420p -metadata location=+46.9480+007.4474/";
+    output_of(Command::new("ffmpeg").args(words.split(' ')).arg(world.path("a.mov")));
+    let film = std::fs::read(world.path("a.mov")).unwrap();
+    let has_place = |bytes: &[u8]| bytes.windows(7).any(|it| it == b"46.9480");
+    assert!(has_place(&film));
+    let _up = alice.up(&[]);
+    alice.ok(&["add-image", "a.mov"]);
+    let (guest, route) = (guest(&world), format!("film/{}?copy=false", hash_of(&film)));
+    assert_eq!(guest.get(&format!("{}{route}", link(&alice, &["--originals"]))).body, film);
+    let url = format!("{}{route}", link(&alice, &[]));
+    let copy = wait_for("the copy", || Some(guest.get(&url)).filter(|answer| answer.status != 202));
+    assert!(copy.head("content-type") == "video/mp4" && !has_place(&copy.body));
+}
+
+#[test]
+fn a_link_ends_by_its_time_by_its_maker_and_with_its_makers_role() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let (alice, bob, guest) = (world.home("alice"), world.home("bob"), guest(&world));
+    write_film(&world.path("long.mov"), 30_000_000);
+    bob.ok(&["add-image", "long.mov"]);
+    let film = text(&these(&bob, &["long.mov"])[0], "hash").to_owned();
+    let assert_has_ended = |page: &str| {
+        for route in ["", "page.css", "api/me", "api/tiles", &format!("original/{film}")] {
+            assert_eq!(guest.get(&format!("{page}{route}")).status, 410, "{route}");
+        }
+    };
+    let (ended, kept, short) =
+        (link(&bob, &["--originals"]), link(&bob, &["--label", "<b>"]), link(&bob, &["--for", "1s"]));
+    guest.wait_for_status(&short, 410);
+    assert_has_ended(&short);
+    for flags in [["--for", "0s"], ["--for", "367d"], ["--label", &"x".repeat(65)]] {
+        assert_eq!(bob.run(&[&["guest-link"], &flags[..]].concat(), "").code, 2, "{flags:?}");
+    }
+
+    // A download that is under way is cut.
+    let mut download = TcpStream::connect(host_of(&ended)).unwrap();
+    download.set_read_timeout(Some(PATIENCE)).unwrap();
+    let path = &ended[origin_of(&ended).len()..];
+    write!(download, "GET {path}original/{film} HTTP/1.1\r\nHost: {}\r\n\r\n", host_of(&ended)).unwrap();
+    let mut status = [0; 12];
+    download.read_exact(&mut status).unwrap();
+    assert_eq!(&status, b"HTTP/1.1 200");
+    let listed = bob.json(&["guest-links"])["links"].take();
+    assert_eq!(
+        [&listed[0]["url"], &listed[1]["label"], &listed[2]],
+        [&json!(ended), &json!("<b>"), &Value::Null]
+    );
+    bob.ok(&["guest-links", "--end", text(&listed[0], "id")]);
+    assert_has_ended(&ended);
+    download.set_write_timeout(Some(PATIENCE / 2)).unwrap();
+    assert_ne!(wait_for("the cut", || download.write(b" ").err()).kind(), std::io::ErrorKind::WouldBlock);
+
+    // A restart and a logout only pause a link.
+    peers.pop().unwrap().kill();
+    let _up = bob.up(&[]);
+    guest.wait_for_status(&kept, 200);
+    bob.ok(&["logout"]);
+    assert_eq!(
+        (guest.get(&kept).status, bob.json(&["guest-links"])["links"][0]["url"].take()),
+        (503, json!(kept))
+    );
+    bob.ok(&["login", "bob", "--password-file", "pw"]);
+    bob.ok(&["enter-album", "trip"]);
+    assert_eq!(guest.get(&kept).status, 200);
+
+    alice.ok(&["set-role", "bob", "viewer"]);
+    guest.wait_for_status(&kept, 410);
+    assert_eq!(bob.run(&["guest-link"], "").code, 5);
+    assert_eq!(bob.json(&["guest-links"])["links"], json!([]));
+    alice.ok(&["set-role", "bob", "contributor"]);
+    wait_for("the role", || (bob.run(&["guest-link"], "").code == 0).then_some(()));
+    assert_has_ended(&kept);
+}
+
+#[test]
+fn guests_add_only_if_they_may_and_only_so_much() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world).in_lan();
+    let _up = alice.up(&[]);
+    let (guest, photo) = (guest(&world), world::bmp(1));
+    let refusal = |answer: Value| text(&answer["error"], "code").to_owned();
+    assert_eq!(refusal(add(&world, &guest, &link(&alice, &[]), "a.bmp", &photo)), "denied");
+    let page = link(&alice, &["--add", "--up-to", "20MB"]);
+    assert!(page.starts_with("https://127.0.0.2:"), "{page}");
+    assert_eq!(add(&world, &guest, &page, "a.bmp", &photo)["added"], 1);
+    assert_eq!(alice.names(), ["a.bmp"]);
+    assert_eq!(refusal(add(&world, &guest, &page, "all.ZIP", &photo)), "not_an_image");
+    let left = alice.json(&["guest-links"])["links"][1]["bytes_left"].as_u64().unwrap();
+    assert_eq!(left, 20_000_000 - (256 << 10));
+    let send = |size: u64| {
+        let file = json!({"name": "b.mov", "size": size, "fingerprint": "0".repeat(64), "sampled": false});
+        guest.post(&page, &piece_path(&file, 0), &format!("@{}", world.path("piece").display())).status
+    };
+    assert_eq!([send(left + 1), send(left), send(left)], [422, 200, 422]);
+
+    // One machine of the network gets only some of the connections.
+    let connect = || TcpStream::connect(host_of(&page)).unwrap();
+    wait_for("its share", || {
+        let quiet: Vec<_> = (0..CONNECTIONS_OF_MACHINE_MAX).map(|_| connect()).collect();
+        let _ = connect().read_to_end(&mut Vec::new());
+        (quiet.iter().all(is_open) && guest.ask(&page, &["--interface", "127.0.0.9"]).status == 200)
+            .then_some(())
+    });
+    alice.ok(&["guest-links", "--end", "all"]);
+    wait_for("the closed port", || TcpStream::connect(host_of(&page)).is_err().then_some(()));
+}
+
+#[test]
+fn guests_cannot_take_the_users_connections() {
+    let world = World::new();
+    let alice = alone(&world);
+    let gallery = Gallery::start(&alice, &[]);
+    let (browser, page) = (gallery.enter(), link(&alice, &[]));
+    let connect = || TcpStream::connect(host_of(&page)).unwrap();
+    let _quiet: Vec<_> = (0..CONNECTIONS_MAX).map(|_| connect()).collect();
+    assert_eq!(connect().read_to_end(&mut Vec::new()).unwrap_or(0), 0);
+    assert_eq!(browser.get("api/me").status, 200);
+}
+
+#[test]
+fn a_link_works_through_the_nginx_block_of_the_guide_and_guessing_is_slowed() {
+    if !are_installed(&["curl", "nginx", "openssl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let _up = alice.up(&[]);
+    // While this port of 127.0.0.1 is held, no other test takes it at nginx's address.
+    let held = TcpListener::bind("127.0.0.1:0").unwrap();
+    let public = format!("127.0.0.80:{}", held.local_addr().unwrap().port());
+    for wrong in
+        ["photos.example.org", "https://", "https://a b", "https://a:0", "https://u@a", "https://a/?b"]
+    {
+        assert_eq!(alice.run(&["guest-proxy", wrong], "").code, 2, "{wrong}");
+    }
+    assert_eq!(
+        alice.json(&["guest-proxy", "HTTPS://Example.org:443/Photos/"])["url"],
+        "https://example.org/Photos"
+    );
+    let proxy = alice.json(&["guest-proxy", &format!("https://{public}")]);
+    let block = GUIDE.split_once("```nginx").unwrap().1.split_once("```").unwrap().0;
+    let block = block
+        .replace("http://127.0.0.1:8490", text(&proxy, "upstream"))
+        .replace("listen 443", &format!("listen {public}"))
+        .replace("/etc/ssl/photos/", &world.path("").display().to_string());
+    let temporary =
+        ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|it| format!("{it}_temp_path {it};"));
+    let config = format!(
+        "daemon off; master_process off; pid pid; events {{}} http {{ {} {block} }}",
+        temporary.join(" ")
+    );
+    std::fs::write(world.path("nginx.conf"), config).unwrap();
+    let words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout photos.key -out photos.crt -subj /CN=a";
+    assert!(
+        Command::new("openssl")
+            .args(words.split(' '))
+            .current_dir(world.path(""))
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    let mut nginx = Command::new("nginx");
+    let _nginx = Up::not_ready(
+        nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(world.path("")).spawn().unwrap(),
+    );
+
+    let (guest, page) = (guest(&world), link(&alice, &["--add", "--originals"]));
+    assert_eq!(host_of(&page), public);
+    guest.wait_for_status(&page, 200);
+    assert_eq!(guest.ask(page.trim_end_matches('/'), &["-L"]).status, 200);
+    // More than the megabyte that nginx takes by default.
+    let photo = world::bitmap(1000, 700);
+    assert_eq!(add(&world, &guest, &page, "a.bmp", &photo)["added"], 1);
+    assert_eq!(guest.get(&format!("{page}small/{}", hash_of(&photo))).head("content-type"), "image/jpeg");
+    let part = guest.ask(&format!("{page}original/{}", hash_of(&photo)), &["-r", "1000-1999"]);
+    assert_eq!((part.status, &part.body[..]), (206, &photo[1000..2000]));
+
+    // The guesser is told apart by the address that nginx reports, whatever it claims itself.
+    let unseen = link(&alice, &[]);
+    let guess = |number: usize| {
+        let claim = format!("X-Forwarded-For: 192.0.2.{number}");
+        guest.ask(&format!("https://{public}/guest/{number:032x}/"), &["-H", &claim]).status
+    };
+    assert!((0..WRONG_LINKS_MAX).all(|number| guess(number) == 404));
+    assert!((0..WRONG_LINKS_MAX).any(|number| guess(number) == 429 && guest.get(&unseen).status == 429));
+    assert_eq!(guest.get(&page).status, 200, "who was in stays in");
+    assert_eq!(guest.ask(&unseen, &["--interface", "127.0.0.9"]).status, 200);
+
+    alice.ok(&["guest-proxy", "--off"]);
+    guest.wait_for_status(&page, 502);
+    assert_eq!(alice.json(&["guest-links"])["links"], json!([]));
+}
