@@ -98,7 +98,7 @@ export function headingElement({ tile, begins, offset }, room, canChoose) {
   const hasRoomForMonth = begins === "month" && tile.taken !== null && room >= 215;
   const isDayWithYear = begins === "month" && !hasRoomForMonth;
   const [weekday, number, name, year] = day(tile.taken).split(" ");
-  const parts = [room >= 130 && weekday, number, name.slice(0, 3), isDayWithYear && year];
+  const parts = [room >= 130 && weekday, number, name?.slice(0, 3), isDayWithYear && year];
   const text = tile.taken ? parts.filter(Boolean).join(" ") : day(null);
   const label = tile.taken ? `Choose all of ${text}` : "Choose all that have no date";
   const chooses = { type: "button", tabindex: "-1", "aria-label": label, title: label, "data-offset": offset };
