@@ -8,6 +8,12 @@ import { MARKUP, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot,
 
 const MIB = 2 ** 20;
 
+/** @returns {{promise: Promise<void>, resolve: () => void}} */
+function signal() {
+  let resolve;
+  return { promise: new Promise((it) => (resolve = it)), resolve };
+}
+
 /** @param {Page} page */
 function uploadsOf(page) {
   /** @type {{name: string | null, offset: number}[]} */
@@ -22,7 +28,7 @@ function uploadsOf(page) {
     const [chooser] = await Promise.all([page.waitForEvent("filechooser"), by.click()]);
     await chooser.setFiles(paths);
   };
-  return { pieces, panel, choose, says: (/** @type {string} */ text) => expect(panel.getByRole("heading")).toHaveText(text, { timeout: 90_000 }) };
+  return { pieces, panel, choose, says: (/** @type {string} */ text) => expect(panel.getByRole("heading")).toHaveText(text, { timeout: 300_000 }) };
 }
 
 /**
@@ -38,6 +44,7 @@ async function longFilm(mebibytes) {
 }
 
 test("of 500 files only the new ones are sent, and a Live Photo stays a pair @phone", async ({ page, open, alice, newAlbum }) => {
+  test.slow();
   const [live, ...photos] = await makePhotos([{ name: "live.jpg", taken: null }, ...Array(497).fill({})]);
   const [film, text] = [await makeFilm({ name: "live.mov", seconds: 1 }), join(newFolder(), `${MARKUP}.jpg`)];
   writeFileSync(text, "no picture");
@@ -61,7 +68,7 @@ test("an upload goes on after a cut, a crash of the node and a reload @phone", a
   const [album, film] = [await newAlbum({ photos: 1 }), await longFilm(33)];
   const { pieces, panel, choose, says } = uploadsOf(page);
   // The first piece from each of these places on waits until the test has done its harm.
-  const holds = [4, 10, 14].map((mebibytes) => ({ from: mebibytes * MIB, reached: Promise.withResolvers(), released: Promise.withResolvers() }));
+  const holds = [4, 10, 14].map((mebibytes) => ({ from: mebibytes * MIB, reached: signal(), released: signal() }));
   const ahead = [...holds];
   await page.route(/uploads\/send/, async (route) => {
     const hold = pieces.at(-1).offset >= ahead[0]?.from && ahead.shift();

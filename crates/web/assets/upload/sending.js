@@ -221,7 +221,8 @@ export class Sending extends EventTarget {
     for (const item of items) if (!item.isDone) this.#finish(item);
     const { api } = items[0];
     const commands = [...answer.commands, ...(this.undoable.get(api.id)?.commands ?? [])];
-    if (commands.length) this.undoable.set(api.id, { api, commands });
+    // A guest, whose routes name no album, cannot undo.
+    if (api.id && commands.length) this.undoable.set(api.id, { api, commands });
     if (answer.added) document.dispatchEvent(new Event("photos-added"));
   }
 
