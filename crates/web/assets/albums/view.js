@@ -39,9 +39,9 @@ function albumCard(album, load) {
   const others = members.length - AVATARS_SHOWN;
   return h(
     "li",
-    { class: `album${album.deleted ? " deleted" : ""}` },
+    { class: `album-card${album.deleted ? " deleted" : ""}` },
     h("a", { href: `#/album/${album.id}` }, thumbnail(target.api, album.cover), h("h2", { dir: "auto" }, album.name), h("p", { class: "muted" }, summary(album))),
-    h("div", { class: "album-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
+    h("div", { class: "card-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
     more,
   );
 }

@@ -2,6 +2,9 @@
 
 import { h } from "./dom.js";
 
+/** Steps of this many degrees keep the colours of different initials far apart. */
+const GOLDEN_ANGLE = 137.5;
+
 /**
  * A disc with the person's initial, in a colour that follows from their name, and a dot while they are here.
  * @param {string} name
@@ -12,7 +15,7 @@ export function avatar(name, { online = false } = {}) {
   const label = online ? `${name}, here now` : name;
   const initial = letters[0]?.toUpperCase() ?? "?";
   const element = h("span", { class: `avatar${online ? " online" : ""}`, role: "img", "aria-label": label, title: label, "data-initial": initial });
-  element.style.setProperty("--hue", String(letters.reduce((sum, letter) => (sum * 47 + (letter.codePointAt(0) ?? 0) * 13) % 360, 0)));
+  element.style.setProperty("--hue", String(Math.round(letters.reduce((sum, letter, at) => sum + (letter.codePointAt(0) ?? 0) * (at ? 7 : GOLDEN_ANGLE), 0)) % 360));
   return element;
 }
 

@@ -28,8 +28,8 @@ const LEVELS = [
 function verdict([none, one, two, three], areAllHere) {
   const are = (/** @type {number} */ n) => count(n, "photo is", "photos are");
   if (none) return [`${are(none)} on no known machine`, "The files arrive when a member who has them is online."];
-  if (one) return [`${are(one)} only on ${areAllHere ? "this" : "one"} machine`, "If it breaks, that is lost. Each member who comes online makes a copy."];
-  if (two) return ["Every photo is safe on two machines", "One of them can break, and nothing is lost."];
+  if (one) return [`${are(one)} only on ${areAllHere ? "this" : "one"} machine`, "A second copy is made as soon as another member’s machine is online."];
+  if (two) return [`Every photo is safe on two machines${three ? " or more" : ""}`, "One of them can break, and nothing is lost."];
   if (three) return ["Every photo is safe on three machines or more", "Two of them can break, and nothing is lost."];
   return ["No photos yet", "Each member’s machine keeps a copy of what is added."];
 }
@@ -98,7 +98,7 @@ export function safety(context) {
     ring.classList.toggle("is-safe", total > 0 && !one.total);
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
     [heading.textContent, advice.textContent] = verdict(counts, areAllHere);
-    fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: count(photos, "photo") })), legendRow);
+    fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: count(photos, "file") })), legendRow);
     fillList(machines, all, machineChip);
     fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);
     invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
