@@ -1,5 +1,5 @@
 // The viewer: going from photo to photo, zooming, the slideshow, and the words for a photo that is not there.
-import { checkAccessible, expect, makePhotos, shot, swipe, test } from "./harness/index.js";
+import { checkAccessible, expect, makeFilm, makePhotos, shot, swipe, test } from "./harness/index.js";
 import { GONE, photoAt, viewerOf } from "./harness/viewer.js";
 
 test("keys, mouse and the address lead through the photos @desktop", async ({ page, open, alice, sample }) => {
@@ -161,18 +161,22 @@ test("a photo that goes says so, unless the user removed it @desktop", async ({ 
   await shows(hashes["photo-4.jpg"]);
 });
 
-test("a photo that is not here says from whom it will come, and comes @desktop", async ({ page, open, alice, bob, newAlbum, consoleErrors }) => {
-  consoleErrors.allow(/status of (404|503) .*\/large\//);
+test("a photo or a film that is not here says from whom it will come, and comes @desktop", async ({ page, open, alice, bob, newAlbum, consoleErrors }) => {
+  consoleErrors.allow(/status of (404|503) .*\/(large|film)\//);
   const album = await newAlbum({ photos: 0, members: { bob: "contributor" } });
   await album.run(alice, "storage", "keep", "previews");
-  await album.run(bob, "add-image", ...(await makePhotos([{ name: "far.jpg" }])));
+  await album.run(bob, "add-image", ...(await makePhotos([{ name: "far.jpg" }])), await makeFilm({ seconds: 1 }));
   await album.sync();
   await bob.stop();
   const { slide } = viewerOf(page);
   await open(alice, photoAt(album, (await album.hashes())["far.jpg"]));
   await expect(slide).toContainText("the original is not downloaded yet. It will come from bob's laptop when that is online.");
   await shot(page, "viewer-preview");
+  await page.keyboard.press("ArrowLeft");
+  await expect(slide).toContainText("Not downloaded yetIt will come from bob's laptop");
   await bob.start();
+  await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);
+  await page.keyboard.press("ArrowRight");
+  await expect(slide.getByRole("img", { name: "far.jpg" })).toHaveAttribute("src", /large\/.*again/);
   await expect(slide).not.toContainText("not downloaded");
-  await expect(slide.getByRole("img")).toHaveAttribute("src", /large\/.*again/);
 });

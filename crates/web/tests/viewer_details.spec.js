@@ -98,8 +98,8 @@ test("members talk about a photo, live, and nothing typed is lost", async ({ pag
 });
 
 test("a viewer and a guest are offered only what they may do @desktop", async ({ page, open, alice, carol, sample }) => {
-  const { "lake.jpg": lake } = await sample.hashes();
-  const { details, control, shows } = viewerOf(page);
+  const { "lake.jpg": lake, "waves.mp4": waves } = await sample.hashes();
+  const { slide, details, control, shows } = viewerOf(page);
   await open(carol, photoAt(sample, lake));
   await control("Details").click();
   await expect(details).toContainText("The last evening");
@@ -117,6 +117,9 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await expect(details).not.toContainText(/alice|carol|machine/);
   await expect(details.getByRole("textbox")).toHaveCount(0);
   for (const name of ["Edit", "Rename", "5 stars", "More"]) await expect(control(name)).toHaveCount(0);
+  // A guest who gets no originals gets a copy of a film.
+  await page.evaluate(([from, to]) => (location.hash = location.hash.replace(from, to)), [lake, waves]);
+  await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);
   await page.goto("about:blank");
   await alice.run("guest-links", "--end", id);
 });

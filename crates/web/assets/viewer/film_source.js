@@ -21,12 +21,15 @@ export async function loadFilm(video, api, hash, { onCopying, signal }) {
   const url = api.url(`film/${hash}`);
   if (await canShow(video, url, signal)) return;
   unload(video);
-  // The element reports a missing file as it reports an unknown codec.
-  if (!(await fetch(url, { method: "HEAD", signal })).ok) throw new NotHere();
+  const firstByte = { headers: { range: "bytes=0-0" }, signal };
+  // The element reports a missing file as it reports an unknown codec. HEAD would not tell: the node knows the length without the file.
+  const probe = await fetch(url, firstByte);
+  await probe.arrayBuffer();
+  if (!probe.ok) throw new NotHere();
   onCopying(null);
   const copyUrl = api.url(`film/${hash}`, { copy: "true" });
   for (;;) {
-    const answer = await fetch(copyUrl, { headers: { range: "bytes=0-0" }, signal });
+    const answer = await fetch(copyUrl, firstByte);
     if (!answer.ok) throw await refusal(answer);
     if (answer.status !== 202) break;
     const { done, total } = await answer.json();

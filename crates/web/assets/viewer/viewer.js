@@ -330,7 +330,7 @@ class Viewer {
   #drawComparison() {
     const [{ api }, slide, source] = [this.#options, this.#strip.current, this.#details?.source];
     if (slide && source && this.#wantsComparison) {
-      this.#comparison ??= slide.frame.appendChild(compareSlider(api.picture("large", source), api.picture("large", slide.tile)));
+      this.#comparison ??= slide.frame.appendChild(comparison(api, source, slide.tile));
     } else {
       this.#comparison?.remove();
       this.#comparison = null;
@@ -487,6 +487,20 @@ class Viewer {
       Backspace: act("remove"),
     };
   }
+}
+
+/**
+ * The slider between a version and its original. Their small pictures stand in until the large ones are there.
+ * @param {import("./image.js").Api} api
+ * @param {import("./image.js").Entry} source
+ * @param {Tile} version
+ */
+function comparison(api, source, version) {
+  const slider = compareSlider(api.picture("large", source), api.picture("large", version));
+  for (const picture of slider.querySelectorAll("img")) {
+    picture.style.backgroundImage = `url("${api.picture("small", picture.matches(".compare-before") ? source : version)}")`;
+  }
+  return slider;
 }
 
 /** A dialog cannot fill the screen by itself, so the page beneath it does. */
