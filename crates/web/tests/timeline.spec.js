@@ -37,7 +37,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
     expect(Math.abs(row.at(-1).right - row[0].left - width), "a row is full").toBeLessThanOrEqual(1);
     expect(row.length).toBeGreaterThanOrEqual(isMobile ? 3 : 2);
   }
-  console.log(share);
+  expect(share).toBeGreaterThan(0.7);
   await checkAccessible(page);
   await shot(page, "timeline");
 
