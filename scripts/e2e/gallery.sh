@@ -44,3 +44,4 @@ for name in CALOTYPE ASSETS SHOTS PHOTOS; do
 done
 
 "$playwright" test --config "$root/crates/web/tests" "$@"
+[ -n "${CALOTYPE_TEST_LAN:-}" ] || skip "no network namespaces here: no phone was paired"

@@ -111,7 +111,8 @@ impl Gate {
         connection.set_visitor(Some(&guest.id));
         let answer = next.run(request).await;
         let status = answer.status();
-        if !is_about_image || !(status == StatusCode::NOT_FOUND || status.is_server_error()) {
+        let has_failed = status == StatusCode::NOT_FOUND || status.is_server_error();
+        if !(is_about_image && has_failed) {
             return Ok(answer);
         }
         // The real reason may name members who have the file, or paths of this machine.

@@ -311,13 +311,17 @@ fn a_link_works_through_the_nginx_block_of_the_guide_and_guessing_is_slowed() {
     assert_eq!((part.status, &part.body[..]), (206, &photo[1000..2000]));
 
     // The guesser is told apart by the address that nginx reports, whatever it claims itself.
-    let unseen = link(&alice, &[]);
     let guess = |number: usize| {
         let claim = format!("X-Forwarded-For: 192.0.2.{number}");
         guest.ask(&format!("https://{public}/guest/{number:032x}/"), &["-H", &claim]).status
     };
     assert!((0..WRONG_LINKS_MAX).all(|number| guess(number) == 404));
-    assert!((0..WRONG_LINKS_MAX).any(|number| guess(number) == 429 && guest.get(&unseen).status == 429));
+    // A try comes back every three seconds, and may do so just before the right link is opened.
+    let unseen = wait_for("a right link that is held up too", || {
+        let unseen = link(&alice, &[]);
+        assert!((0..WRONG_LINKS_MAX).any(|number| guess(number) == 429));
+        (guest.get(&unseen).status == 429).then_some(unseen)
+    });
     assert_eq!(guest.get(&page).status, 200, "who was in stays in");
     assert_eq!(guest.ask(&unseen, &["--interface", "127.0.0.9"]).status, 200);
 

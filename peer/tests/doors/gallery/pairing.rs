@@ -230,6 +230,7 @@ fn the_prompt_serves_the_gallery_and_opens_it_without_showing_the_link_to_others
         .pair(forward.split_once("url=").unwrap().1.split_once('"').unwrap().0);
     person.does("/browsers", "Firefox on Linux");
     person.does("/browsers --end all", "ended the pairing");
+    person.types("\x04");
     assert_eq!(person.ends(), 0);
 }
 
