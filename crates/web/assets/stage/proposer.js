@@ -1,6 +1,7 @@
 // Proposing with one button. The stage lets one member propose at a time; if it is another's turn, this asks for the next one,
 // and proposes when it comes.
 
+import { toast } from "../core/feedback.js";
 import { AS_IT_IS } from "./state.js";
 
 /**
@@ -40,10 +41,11 @@ export class Proposer {
 
   /** Lets the user choose recipes, and proposes them as soon as they may. */
   async choose() {
-    const { api, photo } = this.#scene;
+    const { api, photo, signal } = this.#scene;
     const { chooseRecipes } = await import("../editor/choose.js");
     const recipes = await chooseRecipes({ api, image: photo, title: "Your proposals", yes: "Let all vote", countMax: PROPOSALS_MAX - 1 });
     if (!recipes || !this.#stage) return;
+    if (signal.aborted) return toast("Nothing was proposed: the stage has changed meanwhile.", { kind: "error" });
     // Of equal votes the first proposal wins, so a tie goes to a change, which somebody still has to keep.
     this.#waiting = [...new Set([...recipes, AS_IT_IS])];
     this.show(this.#stage);
