@@ -106,6 +106,7 @@ fn request_for(command: &str, page: &mut Input<'_>) -> Result<Request> {
         "join" => Join { code: page.code()?, host: None, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into(),
 
         // Albums and members.
+        "list" => Request::List,
         "create-album" => CreateAlbum { name: check::album_name(&page.get::<String>("name")?)? }.into(),
         "enter-album" => EnterAlbum::new(page.album()?.unwrap_or_default()).into(),
         "rename-album" => RenameAlbum { album: page.album()?, name: page.get("name")? }.into(),
