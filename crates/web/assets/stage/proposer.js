@@ -43,7 +43,7 @@ export class Proposer {
   async choose() {
     const { api, photo, signal } = this.#scene;
     const { chooseRecipes } = await import("../editor/choose.js");
-    const recipes = await chooseRecipes({ api, image: photo, title: "Your proposals", yes: "Let all vote", countMax: PROPOSALS_MAX - 1 });
+    const recipes = await chooseRecipes({ api, image: photo, title: "Propose", yes: "Let all vote", countMax: PROPOSALS_MAX - 1 });
     if (!recipes || !this.#stage) return;
     if (signal.aborted) return toast("Nothing was proposed: the stage has changed meanwhile.", { kind: "error" });
     // Of equal votes the first proposal wins, so a tie goes to a change, which somebody still has to keep.
