@@ -63,7 +63,12 @@ async function firstLoad(page) {
     const isPicture = (entry) => entry.name.includes("/small/");
     const firstPicture = Math.min(...entries.filter(isPicture).map((entry) => entry.responseEnd));
     const before = entries.filter((entry) => !isPicture(entry) && entry.startTime <= firstPicture);
-    return { photo, screen, bytes: before.reduce((sum, entry) => sum + Math.max(entry.transferSize, entry.encodedBodySize), 0) };
+    const bytes = before.reduce((sum, entry) => sum + Math.max(entry.transferSize, entry.encodedBodySize), 0);
+    const steps = ["api/me?", "api/home", "api/months", "api/tiles", "small/"].flatMap((path) => {
+      const entry = entries.find(({ name }) => `${name}?`.includes(path));
+      return entry ? [`${path.replace("?", "")} ${Math.round(entry.startTime)}–${Math.round(entry.responseEnd)}`] : [];
+    });
+    return { photo, screen, bytes, steps: steps.join(", ") };
   });
 }
 
@@ -155,6 +160,7 @@ report("first photos, just after the node has started", cold.photo, "ms");
 report("  their whole screen", cold.screen, "ms");
 report(`first photos, in a browser with an empty cache (median of ${VISITS})`, median(visits.map((it) => it.photo)), "ms", { most: 500 });
 report("  their whole screen", median(visits.map((it) => it.screen)), "ms");
+console.log(`  the requests of the last, in ms: ${visits.at(-1).steps}`);
 report("bytes before the first picture", Math.max(...visits.map((it) => it.bytes)) / 1000, "kB", { most: 300 });
 
 for (const [size, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
