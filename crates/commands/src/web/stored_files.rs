@@ -175,6 +175,9 @@ async fn wait_for_chunk(
     index: u32,
     name: String,
 ) -> Result<(Vec<u8>, PathBuf)> {
+    if node.with(move |node| node.engine.is_here(&blob)).await? && !node.blobs.has(&blob.0) {
+        node::blobs::discard_if_damaged(node, blob).await;
+    }
     let is_unwanted = move |node: &mut Node| {
         // Before the download begins, which would else begin anywhere.
         node.engine.note_read(blob, index);

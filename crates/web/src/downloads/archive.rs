@@ -33,7 +33,7 @@ pub fn file_header(file: &OriginalFile, crc: u32) -> Vec<u8> {
 pub fn directory_entry(file: &OriginalFile, crc: u32, offset: u64) -> Vec<u8> {
     let extra = zip64_field(&[file.size, file.size, offset]);
     // No comment, the first disk, no internal attributes.
-    let rest = fields![0_u16, 0_u16, 0_u16, ATTRIBUTES, narrow(offset)];
+    let rest = fields![0_u16, 0_u16, 0_u16, ATTRIBUTES, unless_in(&extra, offset)];
     let made_by = fields![MADE_ON_UNIX | VERSION_ZIP64];
     [b"PK\x01\x02", &made_by[..], &shared_fields(file, crc, &extra), &rest, file.name.as_bytes(), &extra]
         .concat()
@@ -55,7 +55,7 @@ pub fn ending(count: u64, offset: u64, len: u64) -> Vec<u8> {
 /// The fields that header and entry have alike.
 fn shared_fields(file: &OriginalFile, crc: u32, extra: &[u8]) -> Vec<u8> {
     let version = if extra.is_empty() { VERSION_PLAIN } else { VERSION_ZIP64 };
-    let (time, size, stored) = (archive_time(&file.time), narrow(file.size), 0_u16);
+    let (time, size, stored) = (archive_time(&file.time), unless_in(extra, file.size), 0_u16);
     let (name_len, extra_len) = (file.name.len() as u16, extra.len() as u16);
     fields![
         version,
@@ -71,11 +71,19 @@ fn shared_fields(file: &OriginalFile, crc: u32, extra: &[u8]) -> Vec<u8> {
     ]
 }
 
-/// The extra field with those of the numbers that do not fit into 32 bits; empty if all do.
+/// The extra field with all these numbers; empty if all fit into 32 bits. With only some in it, Info-ZIP's `unzip` misreads the
+/// entry that follows a file of 4 GiB less one byte, the longest that a camera's card holds.
 fn zip64_field(numbers: &[u64]) -> Vec<u8> {
-    let wide: Vec<u8> =
-        numbers.iter().filter(|it| **it >= IN_ZIP64).flat_map(|it| it.to_le_bytes()).collect();
-    if wide.is_empty() { wide } else { [fields![1_u16, wide.len() as u16], wide].concat() }
+    if numbers.iter().all(|number| *number < IN_ZIP64) {
+        return Vec::new();
+    }
+    let wide: Vec<u8> = numbers.iter().flat_map(|number| number.to_le_bytes()).collect();
+    [fields![1_u16, wide.len() as u16], wide].concat()
+}
+
+/// The field of 32 bits for a number that may be in the extra field.
+fn unless_in(extra: &[u8], number: u64) -> u32 {
+    if extra.is_empty() { narrow(number) } else { u32::MAX }
 }
 
 fn narrow(number: u64) -> u32 {

@@ -29,7 +29,9 @@ use crate::limits::{UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PIECE_
 use crate::responses::{Answer, QUERY_HINT, or_failure, response};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
-use commands::api::{AddUploads, AddedUploads, Code, Failure, FindFiles, Result, StoredFile, StoredFiles};
+use commands::api::{
+    AddUploads, AddedUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles,
+};
 use commands::host::run_blocking;
 use commands::ui::json;
 use terminal::human;
@@ -261,16 +263,10 @@ async fn add_files(
             }
         }
         let name_of = |path: &String| path.rsplit('/').next().unwrap_or_default().to_owned();
-        let folder = |path: &Path| path.parent().map_or_else(String::new, |it| format!("{}/", it.display()));
         let failed = report.failed.iter().map(|file| NotAdded {
             name: name_of(&file.path),
             index: files.iter().position(|(_, path)| path == Path::new(&file.path)),
-            // A page must not learn the paths of this machine.
-            failure: Failure::new(
-                file.code,
-                file.message.replace(&folder(Path::new(&file.path)), ""),
-                &file.hint,
-            ),
+            failure: without_paths(file),
         });
         AddAnswer {
             added: report.added,
@@ -281,6 +277,20 @@ async fn add_files(
         }
     })
     .await
+}
+
+/// Why a file was not added, in words that tell a guest no path of this machine.
+fn without_paths(file: &FailedFile) -> Failure {
+    let message = match (file.code, file.path.rsplit_once('/')) {
+        (Code::DiskFull, _) => "the album's disk is full".to_owned(),
+        (Code::Internal, _) => {
+            tracing::warn!("gallery: an upload was not added: {}", file.message);
+            "it cannot be stored".to_owned()
+        }
+        (_, Some((folder, _))) => file.message.replace(&format!("{folder}/"), ""),
+        (_, None) => file.message.clone(),
+    };
+    Failure::new(file.code, message, &file.hint)
 }
 
 /// Checks that a file has come whole and is the one that was offered. If it is another, it is deleted.
