@@ -57,7 +57,7 @@ export async function show(root, context) {
   function showChoice() {
     const { length } = chosen();
     bar.hidden = !length;
-    fill(chosenCount, `${length} chosen`);
+    fill(chosenCount, length, h("span", null, " chosen"));
   }
 
   /** @param {Removed} image */

@@ -79,7 +79,7 @@ export async function show(root, { me, signal }) {
       );
     showStep(
       user ? `Welcome, ${user}` : "Welcome to calotype",
-      h("p", { class: "lead" }, "Shared albums that live on your own machines, with nobody in between."),
+      h("p", { class: "lead" }, "Shared photo albums that live on your own machines."),
       h("div", { class: "ways" }, WAYS.map(choice)),
       !user && h("p", { class: "muted" }, h("small", null, "Do you use calotype on another machine? Then “calotype link” brings your account here.")),
     );
