@@ -54,13 +54,11 @@ test("the page says that the node is gone, keeps what was typed, and goes on whe
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
 });
 
-test("a page whose pairing is ended says so @phone", async ({ page, open, carol, consoleErrors }) => {
+test("a page whose pairing is ended says so @desktop", async ({ page, open, carol, consoleErrors }) => {
   consoleErrors.allow(/status of 403/, /net::ERR_/);
   await open(carol, "#/browsers");
-  await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
-  await carol.run("browsers", "--end", "all");
-  // That switches the page off; a new link switches it on again.
-  await carol.gallery();
+  await page.getByRole("listitem").filter({ hasText: "(this one)" }).getByRole("button").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Unpair" }).click();
   await expect(page.getByText("This browser is no longer paired")).toBeVisible();
   await shot(page, "unpaired");
 });

@@ -38,7 +38,7 @@ export const refreshWord = () => getJson(wordUrl);
 function noAnswer(signal) {
   if (signal?.aborted) return new ApiError({ code: "stopped", message: "stopped" });
   requests.dispatchEvent(new Event("trouble"));
-  return new ApiError({ code: "offline", message: "calotype does not answer", hint: "try again when it is back" });
+  return new ApiError({ code: "offline", message: "there is no answer from calotype", hint: "try again when it is back" });
 }
 
 /** @type {(url: string, options: RequestInit) => Promise<Response>} */
