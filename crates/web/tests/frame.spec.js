@@ -57,8 +57,8 @@ test("the page says that the node is gone, keeps what was typed, and goes on whe
 test("a page whose pairing is ended says so @desktop", async ({ page, open, carol, consoleErrors }) => {
   consoleErrors.allow(/status of 403/, /net::ERR_/);
   await open(carol, "#/browsers");
-  await page.getByRole("listitem").filter({ hasText: "(this one)" }).getByRole("button").click();
-  await page.getByRole("dialog").getByRole("button", { name: "Unpair" }).click();
+  await expect(page.getByText("(this one)")).toBeVisible();
+  for (const { id } of (await carol.run("browsers")).browsers) await carol.run("browsers", "--end", id);
   await expect(page.getByText("This browser is no longer paired")).toBeVisible();
   await shot(page, "unpaired");
 });

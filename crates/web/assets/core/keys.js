@@ -51,6 +51,6 @@ export function showKeys() {
     h("dt", null, keys.split(" ").map((key) => h("kbd", null, key))),
     h("dd", null, meaning),
   ];
-  const sections = Object.entries(KEYS).map(([place, keys]) => [h("h3", null, place), h("dl", null, keys.map(line))]);
-  dialog({ title: "Keys", body: h("div", { class: "keys", tabindex: 0, role: "group", "aria-label": "Keys" }, sections) });
+  const sections = Object.entries(KEYS).map(([place, keys]) => h("section", null, h("h3", null, place), h("dl", null, keys.map(line))));
+  dialog({ title: "Keys", body: h("div", { class: "keys", tabindex: 0, role: "group", "aria-label": "Keys" }, h("div", null, sections)) });
 }
