@@ -64,8 +64,8 @@ use editing::{compare, filter, filters, preview, stage, stage_made, stage_video,
 use history::{get_or_set, log, restore, seen, trash, undo, why};
 pub use images::show::{load_recipe, turned};
 use images::{
-    add_image, export, get_images, get_metadata, image_choice, open, rate_image, remove_image, save, select,
-    show, watch_folder,
+    add_image, export, export_web, get_images, get_metadata, image_choice, open, rate_image, remove_image,
+    save, select, show, watch_folder,
 };
 use keep::{borrow, free_space, holders, pin, storage, unpin};
 use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};

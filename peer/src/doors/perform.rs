@@ -97,6 +97,7 @@ fn is_waited_for_after_interrupt(task: &DoorTask) -> bool {
             | Request::Backup(_)
             | Request::FilterMany(_)
             | Request::Export(_)
+            | Request::ExportWeb(_)
             | Request::ExportZip(_)
             | Request::SaveImages(_),
         ) => true,

@@ -7,6 +7,7 @@ pub mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
 pub mod exfat;
+mod export_web;
 pub mod films;
 mod finding;
 mod formats;

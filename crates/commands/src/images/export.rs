@@ -4,6 +4,7 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
+use crate::export_web::{ExportWeb, WebPage};
 use crate::images::writing::{ArchiveWriter, FolderWriter, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
 use crate::select::{SelectFlags, StackFlags};
@@ -18,6 +19,9 @@ use crate::select::{SelectFlags, StackFlags};
 /// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date and turn. Other photo
 /// programs read these files, and add-image gives it all back.
 ///
+/// --web writes a page that any browser shows, from a stick or a web space: smaller pictures with their captions, and films
+/// if ffmpeg is installed. No file of it tells where it was taken. Another export into the same folder brings it up to date.
+///
 /// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
 /// its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
@@ -26,14 +30,18 @@ use crate::select::{SelectFlags, StackFlags};
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/library --sidecars --by-date
+  calotype export --web /media/stick/trip --taken 2024
   /export ~/trip-backup")]
 pub struct Arguments {
     /// Folder to write into
-    #[arg(required_unless_present = "zip", conflicts_with = "zip")]
+    #[arg(required_unless_present_any = ["zip", "web"], conflicts_with = "zip")]
     pub dir: Option<OsString>,
     /// Write a new ZIP archive instead
     #[arg(long, value_name = "FILE")]
     pub zip: Option<OsString>,
+    /// Write a page for browsers into this folder instead
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "by_date"])]
+    pub web: Option<OsString>,
     /// What is written, and where.
     #[command(flatten)]
     pub layout: ExportLayout,
@@ -62,6 +70,12 @@ impl ExportLayout {
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        if let Some(dir) = &self.web {
+            // A page shows a stack as one image, whoever reads the report.
+            let select = SelectFlags { stacks: self.stacks.or(true), ..self.select };
+            let dir = paths::resolve_path(dir, context)?;
+            return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
+        }
         let (album, select) =
             (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
         let layout = self.layout;
@@ -117,6 +131,9 @@ pub struct ExportReport {
     /// How many of the images the album shows turned. Their files are not.
     #[serde(default)]
     pub turned: u64,
+    /// Only for `--web`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub web: Option<Box<WebPage>>,
 }
 
 impl Command for Export {
@@ -160,6 +177,9 @@ async fn export<W: ImageWriter>(
 
 impl Show for ExportReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        if let Some(web) = &self.web {
+            return web.show(self);
+        }
         let mut written = human::count(self.written, "file", "files");
         if self.sidecars > 0 {
             written.push_str(&format!(" and {}", human::count(self.sidecars, "sidecar", "sidecars")));

@@ -251,7 +251,7 @@ fn take_group(queue: &mut VecDeque<ImageToWrite>, bytes_max: u64) -> Vec<ImageTo
 
 impl ExportReport {
     /// The reply, or if some images were not written, a failure that carries it.
-    fn into_reply(self, missing_hint: &str) -> Result<Reply> {
+    pub(crate) fn into_reply(self, missing_hint: &str) -> Result<Reply> {
         let missing_text = match self.missing.len() {
             0 => None,
             1 => Some("1 image is not downloaded yet".to_owned()),
@@ -262,13 +262,20 @@ impl ExportReport {
             1 => Some("1 file with another content is there already".to_owned()),
             n => Some(format!("{n} files with another content are there already")),
         };
+        let left_out = self.web.as_ref().map_or(0, |web| web.left_out.len() as u64);
+        let left_out_text = (left_out > 0)
+            .then(|| format!("the page cannot show {}", human::count(left_out, "file", "files")));
         let hint = match (&missing_text, &clash_text) {
-            (None, None) => return Ok(Reply::Exported(self)),
+            (None, None) if left_out == 0 => return Ok(Reply::Exported(self)),
+            (None, None) => {
+                "all else is written; export without --web writes the files as they are".to_owned()
+            }
             (Some(_), None) => missing_hint.to_owned(),
             (None, Some(_)) => "move them away, or write into another folder".to_owned(),
             (Some(_), Some(_)) => format!("{missing_hint}; move the other files away"),
         };
-        let message = missing_text.into_iter().chain(clash_text).collect::<Vec<_>>().join("; ");
+        let message =
+            missing_text.into_iter().chain(clash_text).chain(left_out_text).collect::<Vec<_>>().join("; ");
         let mut failure = Failure::new(Code::Partial, message, hint);
         failure.reply = Reply::Exported(self).for_failure();
         Err(failure)

@@ -448,6 +448,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 missing: vec!["写真 1.jpg".into(), evil()],
                 clashes: vec!["sunset.jpg".into()],
                 turned: 0,
+                web: None,
             }),
         ),
         (

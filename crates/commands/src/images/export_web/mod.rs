@@ -1,0 +1,182 @@
+//! `export --web`: writes an album as a page of plain files, which opens from a stick or any web space.
+//!
+//! No file of the album is copied. Each picture is decoded and encoded anew, and each film is written anew by ffmpeg, so nothing
+//! of their metadata gets out, and with that no place. `entry.rs` says which files an image needs, `making.rs` makes them,
+//! `folder.rs` keeps them, and `page.rs` writes the page that shows them.
+
+mod entry;
+mod folder;
+mod making;
+mod page;
+
+use std::sync::Arc;
+
+use node::stacks;
+use tokio::task::JoinSet;
+
+use self::entry::Entry;
+use self::folder::WebFolder;
+use self::making::{Maker, Outcome};
+use self::page::Heading;
+use crate::export::ExportReport;
+use crate::holders::holders_hint;
+use crate::prelude::*;
+use crate::progress::report_progress;
+use crate::select::SelectFlags;
+
+/// How many pictures are made at the same time. The decoder bounds their memory.
+const PICTURES_AT_ONCE: usize = 4;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ExportWeb {
+    pub album: Option<String>,
+    pub dir: PathBuf,
+    pub select: SelectFlags,
+}
+
+/// What a report tells only of a page.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct WebPage {
+    /// The file to open.
+    pub page: String,
+    /// How many photos and films it shows.
+    pub images: u64,
+    /// How many it was to show.
+    pub chosen: u64,
+    /// How many files of an earlier export were deleted.
+    pub deleted: u64,
+    /// Images that cannot be shown, or not played.
+    pub left_out: Vec<LeftOut>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LeftOut {
+    pub name: String,
+    pub why: String,
+}
+
+impl Command for ExportWeb {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        Box::pin(export(self, node, progress_sender)).await
+    }
+}
+
+async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    let ExportWeb { album, dir, select } = request;
+    let read_album = move |node: &mut Node| {
+        let album = node.album(album.as_deref())?;
+        let mut views = select.find(node, album)?.views;
+        let mut seen = BTreeSet::new();
+        views.retain(|view| seen.insert(view.image.hash));
+        let stacks = if select.stacks { stacks::current(node, album) } else { Arc::default() };
+        let entries = views.into_iter().map(|view| Arc::new(Entry::new(album, &stacks, view)));
+        Ok::<_, Failure>((Heading::of(album), entries.collect::<Vec<_>>()))
+    };
+    let (heading, mut entries) = node.with(read_album).await??;
+    entries.sort_by(|a, b| b.order().cmp(&a.order()));
+
+    let (album, dir_name) = (heading.name.clone(), dir.display().to_string());
+    let mut report = ExportReport { album, dir: dir_name, ..ExportReport::default() };
+    let (opened_for, wanted) = (heading.clone(), entries.iter().flat_map(|entry| entry.files()).collect());
+    let folder = Arc::new(blocking(move || WebFolder::open(dir, &opened_for, &wanted)).await?);
+    let write_page = {
+        let (entries, folder) = (entries.clone(), folder.clone());
+        move || {
+            let (list, images) = page::list(&heading, &entries, &folder);
+            folder.write_page(&heading, &list).map(|()| images)
+        }
+    };
+    // What has left the album leaves the page now, however the export ends.
+    blocking(write_page.clone()).await?;
+    let page = folder.page_path().display().to_string();
+    let mut web = WebPage { page, chosen: entries.len() as u64, ..WebPage::default() };
+
+    let maker = Arc::new(Maker::new(node.clone(), folder.clone(), progress_sender.clone()));
+    let mut first_missing = None;
+    let mut note = |outcome| match outcome {
+        Outcome::Done => {}
+        Outcome::Missing(name, blob) => {
+            first_missing.get_or_insert(blob);
+            report.missing.push(name);
+        }
+        Outcome::LeftOut(left_out) => web.left_out.push(left_out),
+    };
+    let mut made = make_pictures(&maker, &entries, progress_sender, &mut note).await;
+    // One at a time, since ffmpeg takes all cores.
+    for entry in entries.iter().filter(|entry| entry.film.is_some()) {
+        if made.is_ok() && !progress_sender.is_closed() {
+            made = maker.make_film(entry).await.map(&mut note);
+        }
+    }
+
+    // Also after a stop or a failure the page shows what is there.
+    let finished = blocking(write_page).await;
+    let (images, counts) = (made.and(finished)?, folder.counts());
+    (report.written, report.already, web.deleted, web.images) =
+        (counts.written, counts.already, counts.deleted, images);
+    report.missing.sort();
+    web.left_out.sort_by(|a, b| a.name.cmp(&b.name));
+    report.web = Some(Box::new(web));
+    let hint = node.with(move |node| first_missing.map(|blob| holders_hint(node, &blob))).await?;
+    report.into_reply(&hint.unwrap_or_default())
+}
+
+/// Makes the pictures that the folder lacks, until all are done or the user stops the command.
+async fn make_pictures(
+    maker: &Arc<Maker>,
+    entries: &[Arc<Entry>],
+    progress_sender: &ProgressSender,
+    note: &mut impl FnMut(Outcome),
+) -> Result<()> {
+    let lacking: Vec<_> = entries.iter().filter(|entry| maker.lacks_pictures(entry)).cloned().collect();
+    let (total, mut waiting, mut running) = (lacking.len() as u64, lacking.into_iter(), JoinSet::new());
+    for done in 0..total {
+        if report_progress(progress_sender, "exporting", done, total, "images").is_break() {
+            break;
+        }
+        for entry in waiting.by_ref().take(PICTURES_AT_ONCE - running.len()) {
+            let maker = maker.clone();
+            running.spawn(async move { maker.make_pictures(&entry).await });
+        }
+        if let Some(outcome) = running.join_next().await {
+            note(
+                outcome.map_err(|error| {
+                    Failure::new(Code::Internal, error.to_string(), "please report this")
+                })??,
+            );
+        }
+    }
+    // What is begun is finished, so that no file is written after the page.
+    while running.join_next().await.is_some() {}
+    Ok(())
+}
+
+impl WebPage {
+    pub(crate) fn show(&self, report: &ExportReport) -> Page {
+        let files = |count| human::count(count, "file", "files");
+        let part = if self.images < self.chosen { format!("{} of ", self.images) } else { String::new() };
+        let mut out = format!(
+            "{} shows {part}{}; wrote {}",
+            clean(&self.page),
+            human::count(self.chosen, "image", "images"),
+            files(report.written)
+        );
+        if report.already > 0 {
+            out.push_str(&format!(", {} already there", report.already));
+        }
+        if self.deleted > 0 {
+            out.push_str(&format!(", deleted {}", self.deleted));
+        }
+        let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        if !report.missing.is_empty() {
+            by_reason.insert("not downloaded yet, so shown small or not at all", report.missing.clone());
+        }
+        for LeftOut { name, why } in &self.left_out {
+            by_reason.entry(why).or_default().push(name.clone());
+        }
+        let lines = by_reason
+            .iter()
+            .map(|(why, names)| format!("{}: {}\n", clean(why), human::list_names(names, 10)));
+        Page { out: out + "\n", notes: lines.collect(), next: None }
+    }
+}
