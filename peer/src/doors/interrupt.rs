@@ -32,7 +32,7 @@ pub fn stop_signal() -> Result<Signals> {
     listen(Signals::STOP)
 }
 
-fn listen(signals: &[Signal]) -> Result<Signals> {
+pub fn listen(signals: &[Signal]) -> Result<Signals> {
     Signals::listen(signals)
         .map_err(|e| Failure::new(Code::Internal, format!("cannot listen for signals: {e}"), ""))
 }

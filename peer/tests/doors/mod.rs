@@ -2,6 +2,7 @@
 
 mod cli;
 mod demo;
+mod demo_gallery;
 mod everyday;
 mod gallery;
 mod prompt;

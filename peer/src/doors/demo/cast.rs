@@ -69,15 +69,25 @@ impl Peer {
         home(&self.dir, self.name)
     }
 
+    pub fn control(&self) -> &Control {
+        &self.control
+    }
+
     pub fn pid(&self) -> u32 {
         self.pid
     }
 
     /// Starts the process for the first time, with a new account, and waits until it is ready.
     pub async fn start_with_new_account(&mut self) -> Result<Ready> {
+        self.start_with_new_account_and(&[]).await
+    }
+
+    /// The same with further flags of `calotype up`.
+    pub async fn start_with_new_account_and(&mut self, more_flags: &[&str]) -> Result<Ready> {
         let password_file = self.dir.join("password");
         let flags = ["--register", "--user", self.name, "--password-file"].map(OsString::from);
-        self.start(flags.into_iter().chain([password_file.into()])).await
+        let more_flags = more_flags.iter().map(OsString::from);
+        self.start(flags.into_iter().chain([password_file.into()]).chain(more_flags)).await
     }
 
     /// Starts the process again, and waits until it is ready. The home has the account, so this needs no password.

@@ -3,11 +3,13 @@
 //!
 //! The peers are child processes of this program, with their data in a temporary folder ([`World`]). One of them also serves the
 //! central, the small server for accounts. [`play`] runs the steps, and each step writes what it did and saw into the [`Report`].
+//! With `--gallery` the three fill an album instead, which is shown in a browser ([`gallery`]).
 
 mod cast;
 mod cheat;
 mod crash;
 mod forged_ops;
+mod gallery;
 mod mallory;
 mod partition;
 mod photos;
@@ -17,11 +19,12 @@ mod steps;
 mod vote;
 mod world;
 
-use super::interrupt::stop_signal;
+use super::interrupt::{listen, stop_signal};
 use super::{CANCELLED, Invocation, block_on};
 use commands::api::{Code, Failure, Result};
 use commands::demo::Demo;
 use commands::ui::Ui;
+use platform::signals::Signal;
 use report::Report;
 use world::World;
 
@@ -80,7 +83,11 @@ pub fn run(invocation: &Invocation, flags: Demo) -> Result<u8> {
 }
 
 async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
-    let mut stop_signal = stop_signal()?;
+    // The gallery waits for as long as its terminal is open.
+    let mut stop_signal = match flags.gallery {
+        true => listen(&[Signal::Terminate, Signal::Interrupt, Signal::TerminalClosed])?,
+        false => stop_signal()?,
+    };
     let (photos, left_out) = match &flags.photos {
         Some(dir) => photos::photos_in(&invocation.cwd.join(dir))?,
         None => (Vec::new(), 0),
@@ -91,9 +98,19 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
     })?;
     let mut world = World::new(folder.path(), photos)?;
     let mut report = Report::new(ui, STEPS.len());
-    report.print_opening(folder.path());
+    if !flags.gallery {
+        report.print_opening(folder.path());
+    }
     if left_out > 0 {
         ui.print_message(&format!("{left_out} images of that folder stay out of the demo\n"));
+    }
+    if flags.gallery {
+        let code = Box::pin(gallery::show(&mut world, &ui, &mut stop_signal)).await;
+        world.end().await;
+        if flags.keep {
+            ui.print_message(&format!("homes and logs: {}\n", folder.keep().display()));
+        }
+        return code;
     }
     let was_played = tokio::select! {
         biased;

@@ -138,14 +138,14 @@ fn bmp_header(width: u32, height: u32) -> Vec<u8> {
 }
 
 /// Writes into the demo's own temporary folder. If that fails, the disk is most likely full.
-fn write(path: &Path, bytes: &[u8]) -> Result<()> {
+pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     std::fs::write(path, bytes).map_err(|e| {
         let why = format!("cannot write {}: {e}", path.display());
         Failure::new(Code::DiskFull, why, "free some space, or set TMPDIR to a folder with room")
     })
 }
 
-fn jpeg(raster: &Raster) -> Result<Vec<u8>> {
+pub fn jpeg(raster: &Raster) -> Result<Vec<u8>> {
     codec::encode_version(raster, Media::Jpeg, &Metadata::default())
         .map(|encoded| encoded.bytes)
         .map_err(|e| Failure::new(Code::Internal, format!("painting: {e}"), "please report this"))

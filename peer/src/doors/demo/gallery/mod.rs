@@ -1,0 +1,52 @@
+//! `calotype demo --gallery`: starts the demo's three peers, fills their album (`sample.rs`), and shows alice's gallery until Ctrl-C.
+
+mod sample;
+
+use super::world::World;
+use crate::doors::{CANCELLED, exit_code_of_output};
+use commands::api::Result;
+use commands::gallery::LinkWish;
+use commands::ui::Ui;
+use platform::signals::Signals;
+
+/// Returns the exit code. The caller ends the peers.
+pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Result<u8> {
+    ui.print_message("alice, bob and carol are filling an album, in a temporary folder on this machine\n");
+    let prepare = async {
+        let files = sample::write_photos(world.pictures_dir(), world.photos.clone());
+        let ((), files) = tokio::try_join!(start_peers(world), files)?;
+        sample::fill(world, files).await?;
+        let (home, album) = (world.alice.home(), Some(sample::ALBUM.to_owned()));
+        let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None };
+        web::print_link(wish, world.alice.control(), ui).await
+    };
+    let printed = tokio::select! {
+        biased;
+        () = stop_signal.received() => return Ok(CANCELLED),
+        printed = Box::pin(prepare) => printed?,
+    };
+    if printed.is_err() {
+        return Ok(exit_code_of_output(printed));
+    }
+    let bob = world.bob.home().display().to_string();
+    ui.print_message(&format!(
+        "You are alice. Ctrl-C ends the demo. To be bob in another browser, and see each other's changes arrive:\n  \
+         calotype --home {} gallery\n",
+        terminal::quote_if_needed(&bob)
+    ));
+    stop_signal.received().await;
+    Ok(0)
+}
+
+/// They keep to this machine, whatever is done in the page.
+async fn start_peers(world: &mut World) -> Result<()> {
+    let flags = |device| ["--no-lan", "--no-mdns", "--no-internet", "--device-name", device];
+    let [laptop, desktop, server] = ["laptop", "desktop", "home server"].map(flags);
+    // The first one serves the central.
+    world.bob.start_with_new_account_and(&desktop).await?;
+    tokio::try_join!(
+        world.alice.start_with_new_account_and(&laptop),
+        world.carol.start_with_new_account_and(&server)
+    )?;
+    Ok(())
+}
