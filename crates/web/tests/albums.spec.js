@@ -54,7 +54,6 @@ test("albums have covers; one is made, renamed, described, deleted and quit", as
 test("somebody who is let in opens the album, and may only quit it", async ({ page, open, alice, carol, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   await album.run(alice, "add-user", "carol", "--role", "viewer");
-  await carol.run("list");
   await open(carol, "#/albums");
   await page.getByRole("listitem").filter({ hasText: `${album.name} of alice` }).getByRole("button", { name: "Open it" }).click();
   await expect(page.getByRole("link", { name: /^photo-1\.jpg/ })).toBeVisible();

@@ -4,7 +4,7 @@ import { albumApi, home } from "../core/api.js";
 import { menu } from "../core/dialogs.js";
 import { button, emptyState, fillList, h, icon, useStyle } from "../core/dom.js";
 import { progress, showError } from "../core/feedback.js";
-import { keepCurrent } from "../core/news.js";
+import { keepCurrent, onNews } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
@@ -84,4 +84,8 @@ export async function show(root, { me, signal }) {
   root.classList.add("scrolls");
   root.append(h("div", { class: "page albums-page" }, head, invitations, albums, none));
   keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
+  // Only the central server knows of albums into which the user was just let. It may be away.
+  const askCentral = () => home.run("list", {}, null, { signal }).then(load).catch(() => {});
+  onNews(({ kind }) => kind === "invited" && askCentral(), signal);
+  if (me.user) askCentral();
 }
