@@ -99,7 +99,7 @@ export function stepSliders({ catalog, draft }) {
  * @returns {{element: HTMLElement, input: HTMLInputElement}}
  */
 export function recipeField({ draft, signal }) {
-  const props = { type: "text", placeholder: "sepia+vignette:40", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
+  const props = { type: "text", placeholder: "such as sepia+blur:2", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
   const input = h("input", props);
   input.spellcheck = false;
   let timer = 0;
