@@ -1,6 +1,7 @@
 //! `POST api/command`: the page gives one of the program's own commands. The node has the closed list of these, and checks their
 //! fields (`crates/commands/src/web/page_command`).
 
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use serde::Deserialize;
@@ -8,9 +9,11 @@ use serde::Deserialize;
 use super::GalleryState;
 use super::changes::read_json;
 use super::in_album::InAlbum;
+use super::pairing::require_lasting;
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, json_response};
 use commands::api::{PageCommand, PageFields, PageImage, page_answer};
+use commands::sharing::Browser;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -22,6 +25,7 @@ struct SentCommand {
 
 pub async fn handle_command(
     State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
     album: Result<InAlbum, Answer>,
     body: Body,
 ) -> Answer {
@@ -31,6 +35,11 @@ pub async fn handle_command(
         Ok(sent) => sent,
         Err(failure) => return json_response(Err(failure)),
     };
+    if matches!(command.as_str(), "invite" | "invites" | "set-role")
+        && let Err(failure) = require_lasting(&browser)
+    {
+        return json_response(Err(failure));
+    }
     let album = album.ok().map(|InAlbum(id)| id);
     let request = PageCommand { album, command, fields: fields.unwrap_or_default(), images };
     let work = |reporter: Reporter| async move {

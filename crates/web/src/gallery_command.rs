@@ -129,11 +129,11 @@ async fn follow_phone(records: &Records, id: &str, lasts: Option<Duration>, ui: 
         None => "nobody opened the link, so it is closed\n".to_owned(),
     });
     match lasts {
+        _ if name.is_none() => {}
         None => std::future::pending().await,
-        Some(lasts) if name.is_some() => {
+        Some(lasts) => {
             sleep_until(begin + lasts).await;
             ui.print_message("the time of this phone is over; without --for it stays paired\n");
         }
-        Some(_) => {}
     }
 }

@@ -66,6 +66,7 @@ struct Gallery {
     downloads: Downloads,
     /// The setting `strip_gps`: whether the place where a photo was taken is removed from uploaded files.
     strip_gps: bool,
+    audience: Audience,
 }
 
 type GalleryState = axum::extract::State<Arc<Gallery>>;
@@ -94,6 +95,7 @@ impl Gallery {
             uploads: Uploads::new(&uploads_within, limits::UPLOADS_BYTES_MAX),
             downloads: Downloads::default(),
             strip_gps: settings.strip_gps.value,
+            audience,
         })
     }
 }

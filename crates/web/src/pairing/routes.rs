@@ -54,7 +54,7 @@ struct Which {
 }
 
 /// A phone that was let in for a while must not give itself or others a way in that lasts longer.
-fn require_lasting(browser: &Browser) -> Result<()> {
+pub fn require_lasting(browser: &Browser) -> Result<()> {
     let why = "this phone is paired for a limited time, so it cannot change who may come in";
     browser.until.map_or(Ok(()), |_| Err(Failure::new(Code::Denied, why, "do it on the machine itself")))
 }

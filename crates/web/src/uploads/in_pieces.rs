@@ -33,6 +33,7 @@ use commands::api::{
     AddUploads, AddedUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles,
 };
 use commands::host::run_blocking;
+use commands::sharing::Audience;
 use commands::ui::json;
 use terminal::human;
 
@@ -175,7 +176,10 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
             like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),
         };
         let StoredFiles { files } = gallery.node.ask(request.into()).await?.try_into()?;
+        // Comparing may read whole films.
+        let permit = gallery.change_permits.clone().acquire_owned().await;
         let judge = move || {
+            let _permit = permit;
             let standing = |offer: &Offer| offer.standing(&inbox, &album, &added[&offer.id()], &files);
             offers.iter().map(|offer| standing(offer).unwrap_or_else(Standing::Refused)).collect::<Vec<_>>()
         };
@@ -249,9 +253,15 @@ async fn add_files(
     let files: Arc<[(Offer, PathBuf)]> = files.into_iter().zip(paths.clone()).collect();
     let to_verify = files.clone();
     run_blocking(move || to_verify.iter().try_for_each(|(offer, path)| verify(offer, path))).await??;
+    // What a member has removed stays out, as when a folder is added. A guest is not told who removed it.
+    let is_guest = gallery.audience == Audience::Guests;
+    let from_folder = from_folder || is_guest;
     let request = AddUploads { album: Some(album), paths, strip_gps: gallery.strip_gps, from_folder };
     let reply = gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await?;
-    let report = AddedUploads::try_from(reply)?;
+    let mut report = AddedUploads::try_from(reply)?;
+    for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {
+        (file.message, file.hint) = ("the album does not take this file".to_owned(), String::new());
+    }
     run_blocking(move || {
         let hash_of = |path: &Path| report.hashes.get(&path.display().to_string());
         let _ = inbox.note_added(files.iter().filter_map(|(offer, path)| Some((offer.id(), hash_of(path)?))));

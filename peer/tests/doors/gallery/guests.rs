@@ -227,6 +227,11 @@ fn guests_add_only_if_they_may_and_only_so_much() {
     };
     assert_eq!([send(left + 1), send(left), send(left)], [422, 200, 422]);
 
+    // What a member has removed stays out, and the guest does not learn who did it.
+    alice.ok(&["remove-image", "a.bmp"]);
+    let again = add(&world, &guest, &link(&alice, &["--add"]), "a.bmp", &photo);
+    assert!(again["added"] == 0 && !again.to_string().contains("alice"), "{again}");
+
     // One machine of the network gets only some of the connections.
     let connect = || TcpStream::connect(host_of(&page)).unwrap();
     wait_for("its share", || {
