@@ -113,7 +113,7 @@ async fn link_to_album(wish: &LinkWish, album: Result<Reply>, holder: Holder) ->
     Ok((run_blocking(move || make_link(&wish, id, holder)).await??, name))
 }
 
-/// Tells what becomes of a phone's link. With a time in `lasts`, it completes when that is over or nobody has opened the link.
+/// Tells what becomes of a phone's link. It completes when nobody has opened the link, or the time in `lasts` is over.
 async fn follow_phone(records: &Records, id: &str, lasts: Option<Duration>, ui: &Ui) {
     let begin = Instant::now();
     let scan_end = begin + lasts.map_or(SCAN_WAIT, |lasts| lasts.min(SCAN_WAIT));

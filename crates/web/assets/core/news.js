@@ -109,7 +109,10 @@ async function checkConnection() {
   // The pause keeps a request that always fails from being repeated without end at full speed.
   await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   isChecking = false;
-  if (followsNews && stream?.readyState === EventSource.CLOSED) openStream();
+  if (!followsNews || stream?.readyState !== EventSource.CLOSED) return;
+  // Also what happened during the pause.
+  hasMissedNews = true;
+  openStream();
 }
 
 function openStream() {

@@ -65,8 +65,8 @@ export async function serveAssets(context) {
 /** What stands red on the consoles of a test's browsers. */
 export class ConsoleErrors {
   #seen = [];
-  // A picture whose bytes are still on their way is asked for again.
-  #allowed = [/status of 404 .*\/small\//];
+  // A picture whose bytes are still on their way is asked for again. For a page of plain text the browser asks for an icon by itself.
+  #allowed = [/status of 404 .*\/small\//, /status of \d+ .*\/favicon\.ico$/];
 
   /** @param {BrowserContext} context */
   watch(context) {
