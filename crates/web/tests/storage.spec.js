@@ -12,6 +12,8 @@ test("the page names the machines that keep an album", async ({ page, open, caro
 
 test("what is only here is named and is not freed; room is freed and limited", async ({ page, open, alice, bob, newAlbum, consoleErrors }) => {
   const album = await newAlbum({ photos: 3, members: { bob: "contributor" } });
+  // A member tells of its new files a moment after it has them.
+  await expect.poll(async () => (await album.run(alice, "get-images", "--copies", "1")).total).toBe(0);
   await bob.stop();
   await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
   await open(alice, `#/album/${album.id}/storage`);
