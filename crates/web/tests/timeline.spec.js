@@ -229,23 +229,24 @@ test("what others add moves nothing on the screen, and is new until seen @deskto
   await expect(tile(page, "photo-36.jpg")).not.toBeInViewport();
   const [[before]] = (await measureScreen(page)).rows;
 
-  const later = (name) => makePhotos([1, 2].map((number) => ({ name: `${name}-${number}.jpg`, taken: `2024-08-0${number}T12:00:00` })));
-  await album.run(bob, "add-image", ...(await later("live")));
-  await expect(page.getByText("2 new since your last visit")).toBeAttached();
+  const later = (name, numbers) => makePhotos(numbers.map((number) => ({ name: `${name}-${number}.jpg`, taken: `2024-08-0${number}T12:00:00` })));
+  // More than a row, so that all below them moves.
+  await album.run(bob, "add-image", ...(await later("live", [1, 2, 3, 4, 5, 6])));
+  await expect(page.getByText("6 new since your last visit")).toBeAttached();
   await expect(page.getByRole("slider")).toHaveAttribute("aria-valuemax", "1");
   await expect.poll(() => page.locator(".timeline-scroll").evaluate((area) => area.scrollTop)).not.toBe(600);
   expect((await tile(page, before.name).boundingBox()).y).toBe(before.top);
 
   await page.close();
-  await album.run(bob, "add-image", ...(await later("away")));
+  await album.run(bob, "add-image", ...(await later("away", [7, 8])));
   const next = await page.context().newPage();
   await next.goto(`${address}#/album/${album.id}`);
-  await expect(tile(next, "away-1.jpg")).toHaveAccessibleName(/, new/);
-  await expect(tile(next, "live-1.jpg")).not.toHaveAccessibleName(/, new/);
+  await expect(tile(next, "away-7.jpg")).toHaveAccessibleName(/, new/);
+  await expect(tile(next, "live-6.jpg")).not.toHaveAccessibleName(/, new/);
   await shot(next, "timeline-new");
   await press(next, "2 new since your last visit");
-  await expect.poll(() => names(next)).toEqual(["away-2.jpg", "away-1.jpg"]);
+  await expect.poll(() => names(next)).toEqual(["away-8.jpg", "away-7.jpg"]);
   await press(next, "Mark as seen");
-  await expect(next.getByText("40 photos")).toBeVisible();
+  await expect(next.getByText("44 photos")).toBeVisible();
   await expect(next.getByText(/new since your last visit/)).toBeHidden();
 });

@@ -34,7 +34,7 @@ test("photos are restored, deleted for good and called back; a viewer only looks
   expect(await trashed()).toContain("b.jpg");
   await page.getByRole("button", { name: "Delete for good" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
-  await expect(page.getByText("may still be on carol’s laptop")).toBeVisible();
+  await expect(page.getByText(/may still be on .*carol’s laptop/)).toBeVisible();
   expect(await trashed()).toEqual([`${MARKUP}.jpg`, "c.jpg"]);
   await shot(page, "trash-deleted");
   await page.getByRole("button", { name: "Call back" }).click();

@@ -213,7 +213,7 @@ class Viewer {
       const top = offset === null ? undefined : await tiles.get(offset);
       const beneath = top?.hash === hash ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
       // The user went on meanwhile, by the places of the list as it was.
-      if (move !== this.#moves) return void (this.#life.signal.aborted || this.#locate());
+      if (move !== this.#moves || hash !== this.#hash) return void (this.#life.signal.aborted || this.#locate());
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#top = top?.hash ?? hash;
       const tile = top?.hash === hash ? top : beneath && tileOf(beneath.image);

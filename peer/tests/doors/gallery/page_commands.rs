@@ -150,8 +150,9 @@ fn albums_are_made_filled_and_kept_in_order() {
     browser.run("pin", json!({}), &single);
     assert_eq!(browser.run("holders", json!({}), &single)["images"][0]["pinned"], true);
     assert_eq!(browser.run("holders", json!({"select": {"copies": 1, "limit": 0}}), &[])["total"], 6);
-    let refused = browser.command_in("", "free-space", json!({}), Some(&these(&home, &["DSC_1.NEF"])));
-    assert_eq!(json!([refused["error"]["code"], refused["kept"]]), json!(["partial", ["DSC_1.NEF"]]));
+    // A file without a preview stands for its own.
+    let report = browser.run("free-space", json!({}), &these(&home, &["DSC_1.NEF"]));
+    assert_eq!(json!([report["freed"], report["needed"]]), json!([[], 1]));
 
     // Deleting for good asks first, and takes only what was chosen.
     browser.act(&json!({"do": "remove", "images": [photo[0], single[0]], "stacks": true}));
