@@ -2,7 +2,7 @@
 // Times are taken in the page, up to the frame in which the pictures are there. It ends with 1 if a goal is missed.
 import { chromium } from "@playwright/test";
 
-import { serveAssets } from "./harness/pages.js";
+import { serveAssets, swipe } from "./harness/pages.js";
 import { isScreenFull, measureScreen } from "./harness/screen.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -92,7 +92,9 @@ async function scroll(page, gestureSourceType) {
     area.addEventListener("scroll", () => (window.elementsMax = Math.max(window.elementsMax, document.getElementsByTagName("*").length)));
   });
   await browser.startTracing(page, { categories: ["disabled-by-default-devtools.timeline", "devtools.timeline"] });
-  for (const speed of SCROLL_SPEEDS) {
+  // A synthesized touch gesture scrolls nothing in a Chromium without a window.
+  for (const end = Date.now() + 2 * SCROLL_MS; gestureSourceType === "touch" && Date.now() < end; ) await swipe(page, [200, 700, 200, 150]);
+  for (const speed of gestureSourceType === "mouse" ? SCROLL_SPEEDS : []) {
     await session.send("Input.synthesizeScrollGesture", { x: 200, y: 700, yDistance: (-speed * SCROLL_MS) / 1000, speed, gestureSourceType });
   }
   const { traceEvents } = JSON.parse(await browser.stopTracing());
