@@ -61,7 +61,7 @@ pub struct SelectFlags {
     #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
     #[arg(allow_negative_numbers = true)]
     pub offset: usize,
-    /// Whether a stack counts as one image. Commands that know stacks set it by their [`StackFlags`].
+    /// Whether a stack counts as one image. Commands that know stacks set it by their `StackFlags`.
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
