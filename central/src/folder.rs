@@ -138,7 +138,7 @@ pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), FolderError> {
         remove_if_there(&temp)?;
         let mut file = private::file().create_new(true).open(&temp)?;
         file.write_all(bytes)?;
-        file.sync_all()?;
+        platform::disk::sync(&file)?;
         platform::disk::rename(&temp, path)?;
         // The folder is synced too, so that the new name survives a power cut.
         match path.parent() {

@@ -135,9 +135,10 @@ fn no_source_folder_is_too_full_to_read() {
 
 #[test]
 fn only_platform_calls_the_operating_system() {
-    const CALLS: [&str; 17] = [
+    const CALLS: [&str; 19] = [
         "rustix", "libc::", "std::os", "::unix", "UnixStream", "UnixListener", "sd_notify", "target_os",
         "cfg(unix", "cfg(windows", "/proc", "\"/sys/", "\"/etc/", "\"/dev/", "\"/run/", "\"XDG_", "\"HOME\"",
+        ".sync_all()", ".sync_data()",
     ];
     let (platform, others): (Vec<_>, Vec<_>) =
         shipped_code().into_iter().partition(|(path, _)| path.starts_with("crates/platform/"));

@@ -48,3 +48,14 @@ windows add-image 'my pics\a*.png'
 printf '%s\r\n' '/enterAlbum trip' "/addImage \"$here\\my pics\\b.png\" $here\\Anna's\\*.png" "/save A.PNG b.png c.png typed\\" | windows
 [ "$(contents typed)" = "$(contents "my pics" "Anna's")" ] || fail "saved: $(ls typed)"
 held "in the shell and in a script of the prompt"
+
+say "a ZIP from Linux with such names, and one that begins like a drive"
+mkdir -p packed/x
+for name in 10:30.png 'what?.png' aux.png x/Z:outside.png; do paint "packed/$name"; done
+(cd packed && python3 -m zipfile -c ../packed.zip ./*)
+windows create-album zipped
+windows add-image packed.zip
+windows export from-zip
+[ "$(contents from-zip)" = "$(contents packed)" ] || fail "the album has: $(ls from-zip)"
+[ ! -e outside.png ] || fail "an entry was written outside of the home"
+held "all are added"

@@ -271,9 +271,6 @@ pub fn unexpected_reply() -> Failure {
 
 fn untrusted_folder(path: &Path) -> Failure {
     let why = format!("other users of this machine can write to {}, so it is not used", path.display());
-    Failure::new(
-        Code::Denied,
-        why,
-        "remove it, or set XDG_RUNTIME_DIR to a folder that only you can write to",
-    )
+    let hint = format!("remove it, or set {} to a folder that only you can write to", local::FOLDER_VARIABLE);
+    Failure::new(Code::Denied, why, hint)
 }

@@ -69,7 +69,7 @@ fn config_folder() -> Result<PathBuf> {
 fn write_whole(line: &str, unfinished: &Path, file: &Path) -> std::io::Result<()> {
     let mut output = platform::private::file().create_new(true).open(unfinished)?;
     writeln!(output, "{line}")?;
-    output.sync_all()?;
+    platform::disk::sync(&output)?;
     // A link does not replace the login that another process has just written, as a rename would. The rename is for file
     // systems that have no links.
     match std::fs::hard_link(unfinished, file) {

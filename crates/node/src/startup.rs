@@ -76,7 +76,8 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let account = Account::load(&home)?;
     let incarnation = load_incarnation(&db)?;
     let (sockets, new_listeners) = Sockets::open(home.path()).map_err(|error| {
-        let hint = "check the owner and permissions of that folder, or of $XDG_RUNTIME_DIR";
+        let variable = platform::local::FOLDER_VARIABLE;
+        let hint = format!("check the owner and permissions of that folder, or of the one in {variable}");
         Failure::new(Code::Denied, format!("cannot make the control socket in {error}"), hint)
     })?;
     let control_socket = socket_folders::control_socket_in(&sockets.folder());

@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 
 const HOME: &str = if cfg!(windows) { "USERPROFILE" } else { "HOME" };
 
+/// The variable of the environment that names the folder for temporary files. Windows reads this one before `TEMP`.
+pub const TEMP_VARIABLE: &str = if cfg!(windows) { "TMP" } else { "TMPDIR" };
+
 /// The user's folders according to an environment: a function that reads a variable.
 #[derive(Clone, Copy)]
 pub struct UserFolders<'a>(pub &'a dyn Fn(&str) -> Option<OsString>);

@@ -220,8 +220,13 @@ impl<'a> PartialFile<'a> {
             fs::remove_file(path).await.map_err(failure)?;
             return Err(Failure::new(Code::Damaged, format!("{message}: its SHA-256 is wrong"), hint));
         }
-        self.file.sync_all().await.map_err(failure)?;
-        fs::rename(path, self.folder.join(self.wanted.name)).await.map_err(failure)
+        let (file, installed) = (self.file.into_std().await, self.folder.join(self.wanted.name));
+        let install = move || {
+            platform::disk::sync(&file)?;
+            drop(file);
+            platform::disk::rename(path, installed)
+        };
+        tokio::task::spawn_blocking(install).await.unwrap_or_else(|error| Err(error.into())).map_err(failure)
     }
 }
 

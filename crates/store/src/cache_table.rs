@@ -181,7 +181,7 @@ impl CacheTable {
             has_written |= open.wipe(self.key(hash))?;
         }
         open.note_own_writes();
-        if has_written { open.file.sync_data() } else { Ok(()) }
+        if has_written { platform::disk::sync_data(&open.file) } else { Ok(()) }
     }
 
     /// Frees the memory that makes lookups quick. The next one takes a pass over the file.

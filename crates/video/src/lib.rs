@@ -59,6 +59,13 @@ pub fn format_name(kind: UndecodedMedia) -> &'static str {
     }
 }
 
+/// `ffmpeg` or `ffprobe`, to read a file that may be hostile. It gets no block of memory above 512 MiB; it has no limit for their sum.
+pub fn reading_program(name: &str) -> Command {
+    let mut program = platform::process::installed_program(name);
+    program.args(["-max_alloc", "536870912"]);
+    program
+}
+
 /// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
 pub fn file_argument(path: &Path) -> OsString {
     let mut name = OsString::from("file:");

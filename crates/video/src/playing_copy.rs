@@ -9,18 +9,15 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use messages::{Code, Failure};
-use platform::process::installed_program;
 
 use crate::reader::run_ffprobe;
 use crate::writer::{FOR_PLAYERS, frame_rate_option};
-use crate::{FfmpegProcess, Result, Track, file_argument};
+use crate::{FfmpegProcess, Result, Track, file_argument, reading_program};
 
 /// Longest side of pictures that are encoded anew, in pixels.
 const SIDE_MAX: u32 = 1920;
 /// Most pixels of a frame that ffmpeg decodes: 8192 × 4320, which is 8K.
 const FRAME_PIXELS_MAX: &str = "35389440";
-/// Most bytes that ffmpeg may ask the system for at once.
-const ALLOCATION_BYTES_MAX: &str = "536870912";
 /// Processor time that ffmpeg may take, in seconds. This also ends one whose parent was killed.
 const CPU_SECONDS_MAX: &str = "28800";
 /// How long ffmpeg may work without getting further in the film.
@@ -46,10 +43,10 @@ pub fn make_playing_copy(
     let track =
         track.ok_or_else(|| Failure::new(Code::Damaged, "ffmpeg finds no pictures in this film", HINT))?;
     let mut run = |pictures: &[&str]| {
-        let mut ffmpeg = installed_program("ffmpeg");
+        let mut ffmpeg = reading_program("ffmpeg");
         ffmpeg
             .args(["-nostdin", "-y", "-v", "error", "-progress", "pipe:1"])
-            .args(["-max_alloc", ALLOCATION_BYTES_MAX, "-timelimit", CPU_SECONDS_MAX])
+            .args(["-timelimit", CPU_SECONDS_MAX])
             .args(["-max_pixels", FRAME_PIXELS_MAX, "-protocol_whitelist", "file", "-fflags", "+genpts"])
             .args(["-f", format, "-i"])
             .arg(file_argument(film))

@@ -14,11 +14,10 @@ use filters::{Channels, Raster, Samples};
 use versions::VersionError;
 use versions::clip::Frames;
 
-use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, Track, file_argument};
+use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, Track, file_argument, reading_program};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
-use platform::process::installed_program;
 
 /// Frames per second where a video does not say.
 const DEFAULT_RATE: FrameRate = FrameRate { frames: 25, seconds: 1 };
@@ -64,7 +63,7 @@ impl VideoReader {
         let (rate, info) = rate_and_length(&track, path)?;
         let filters = track.filters(&format!("fps={}/{}", rate.frames, rate.seconds), None);
         let mut ffmpeg = FfmpegProcess::start(
-            installed_program("ffmpeg")
+            reading_program("ffmpeg")
                 .args(["-nostdin", "-v", "error", "-f", format, "-i"])
                 .arg(file_argument(path))
                 .args(["-map", "0:v:0", "-vf", &filters])
@@ -168,7 +167,7 @@ fn rate_and_length(track: &Track, path: &Path) -> Result<(FrameRate, ClipInfo)> 
 /// What ffprobe says of the first video stream of a file.
 pub(crate) fn run_ffprobe(path: &Path, format: &str) -> Result<Track> {
     let mut ffprobe = FfmpegProcess::start(
-        installed_program("ffprobe")
+        reading_program("ffprobe")
             .args(["-f", format])
             .args(Track::PROBE_ARGUMENTS)
             .arg(file_argument(path))
@@ -198,9 +197,10 @@ mod tests {
     use super::*;
 
     fn written_by(script: &str) -> VideoReader {
-        let mut ffmpeg =
-            FfmpegProcess::start(installed_program("sh").args(["-c", script]).stdout(Stdio::piped()))
-                .unwrap();
+        let mut ffmpeg = FfmpegProcess::start(
+            platform::process::installed_program("sh").args(["-c", script]).stdout(Stdio::piped()),
+        )
+        .unwrap();
         let output = BufReader::new(ffmpeg.child.stdout.take().unwrap());
         VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate: DEFAULT_RATE, damaged: None }
     }

@@ -63,8 +63,8 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
         && matches!(task, DoorTask::Ask(Request::Invite(_) | Request::InviteBack(_)))
     {
         ui.print_message("it is answered while a calotype runs here: calotype up\n");
-        if offer::is_invitation(&task) && offer::is_due(&invocation.settings, &invocation.flags, &host, ui) {
-            offer::mention(ui);
+        if offer::is_invitation(&task) {
+            offer::mention(&invocation.settings, &invocation.flags, &host, ui);
         }
     }
     // With the code `partial`, too, a part of the change was made.

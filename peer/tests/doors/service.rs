@@ -107,6 +107,8 @@ fn the_first_invitation_at_the_prompt_offers_it() {
     let mut person = Person::sit(&world, "alice");
     person.line("");
     person.does("/invite --no-input", "your guest types");
+    // A question would throw away what is typed ahead. The line editor itself takes only the first 1,024 bytes of it.
+    person.does(&format!("/invite\r{}\x15/members", " ".repeat(1100)), "owner");
     person.types("/invite\r");
     person.until("the question", |screen| screen.text(screen.row).ends_with("[y/N]"));
     person.types("y\r");

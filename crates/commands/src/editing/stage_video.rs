@@ -33,7 +33,11 @@ pub async fn add_clip(
     // The folder is deleted when this function returns.
     let folder = tempfile::tempdir().map_err(|error| {
         let message = format!("cannot make a folder for the clip: {error}");
-        Failure::new(Code::Denied, message, "check the folder for temporary files (TMPDIR)")
+        Failure::new(
+            Code::Denied,
+            message,
+            format!("check the folder for temporary files ({})", platform::dirs::TEMP_VARIABLE),
+        )
     })?;
     let clip_path = folder.path().join(with_fitting_ending(&video.name, &["webp"]));
     tokio::select! {

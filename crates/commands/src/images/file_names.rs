@@ -6,6 +6,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use ::central::names::caseless;
 use crdt::id::BlobHash;
+use platform::names::Style;
 
 /// Longest name of a file, in bytes, that the usual file systems take.
 pub const FILE_NAME_BYTES_MAX: usize = 255;
@@ -123,30 +124,10 @@ pub fn file_name_of_one(shown_name: &str, added_name: &str) -> String {
     }
 }
 
-/// Changes a name so that Windows takes it as well (Microsoft, "Naming Files, Paths, and Namespaces"): no reserved
-/// character, no dot or space at the end, no name of a device before the first dot.
+/// Changes a name so that all systems take it.
 pub fn make_portable(name: &str) -> String {
-    let is_reserved = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
-    let mut name: String = name.chars().map(|c| if is_reserved(c) { '_' } else { c }).collect();
-    let end = name.trim_end_matches(['.', ' ']).len();
-    name.replace_range(end.., &"_".repeat(name.len() - end));
-    let stem = name.split('.').next().unwrap_or_default().trim_end();
-    if is_windows_device(stem) {
-        name.insert(stem.len(), '_');
-    }
+    let name = Style::Windows.file_name(name);
     if name.len() > FILE_NAME_BYTES_MAX { insert_before_ending(&name, "") } else { name }
-}
-
-/// Whether Windows takes this name for one of its devices, such as `CON` or `COM1`, whatever ending follows.
-fn is_windows_device(stem: &str) -> bool {
-    let stem = stem.to_ascii_uppercase();
-    let port_number = stem.strip_prefix("COM").or(stem.strip_prefix("LPT"));
-    let is_one_digit = |text: &str| {
-        let mut chars = text.chars();
-        chars.next().is_some_and(|c| c.is_ascii_digit() || "¹²³".contains(c)) && chars.next().is_none()
-    };
-    matches!(&*stem, "CON" | "PRN" | "AUX" | "NUL" | "CONIN$" | "CONOUT$")
-        || port_number.is_some_and(is_one_digit)
 }
 
 /// `a.jpg` with the digits `56ef31` becomes `a~56ef31.jpg`.

@@ -8,7 +8,6 @@ use node::blobs::{discard_if_damaged, reporting_bytes};
 use platform::names::Style;
 use store::BlobError;
 
-use crate::images::file_names::make_portable;
 use crate::prelude::*;
 
 /// Longest name of a file, in bytes, that the usual file systems take.
@@ -60,7 +59,7 @@ pub async fn lend_copy(
     let reporting =
         |sender: &ProgressSender| reporting_bytes(&node.blobs, sender.clone(), format!("preparing {name}"));
     let blobs = progress_sender.map_or_else(|| node.blobs.clone(), reporting);
-    let image_name = if Style::HERE == Style::Windows { make_portable(name) } else { name.to_owned() };
+    let image_name = name.to_owned();
     let copy_path = blocking(move || {
         let path = blobs.path(&hash.0).ok_or(BlobError::Missing { hash: hash.0 })?;
         let mut first_bytes = Vec::new();
@@ -96,12 +95,13 @@ fn not_downloaded(name: &str) -> Failure {
     Failure::new(Code::NotFound, format!("{name} is not downloaded yet"), hint)
 }
 
-/// The image's name, if it has one of the endings that fit its bytes; otherwise with the first of these endings behind
-/// it. The system chooses a program by the ending, and a member may have called a picture `holiday.html`.
+/// The image's name as this system takes it, if it has one of the endings that fit its bytes; otherwise with the first of these
+/// endings behind it. The system chooses a program by the ending, and a member may have called a picture `holiday.html`.
 pub fn with_fitting_ending(name: &str, fitting: &[&str]) -> String {
+    let name = Style::HERE.file_name(name);
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     if ending.is_some_and(|ending| fitting.contains(&ending.as_str())) {
-        return name.to_owned();
+        return name;
     }
     let usual = fitting.first().copied().unwrap_or_default();
     let stem = &name[..name.floor_char_boundary(FILE_NAME_BYTES_MAX - 1 - usual.len())];

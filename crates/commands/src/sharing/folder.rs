@@ -76,10 +76,10 @@ impl GalleryFolder {
     /// Replaces a file, durably.
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
         let write = || {
-            let mut file = tempfile::NamedTempFile::new_in(&self.0)?;
+            let mut file = disk::temp_file(&self.0)?;
             file.write_all(bytes)?;
-            file.as_file().sync_all()?;
-            file.persist(self.path(name))?;
+            disk::sync(file.as_file())?;
+            disk::persist(file, &self.path(name))?;
             disk::sync_folder(&self.0)
         };
         write().map_err(|error| self.failure(&error))

@@ -9,10 +9,9 @@ use std::time::Duration;
 use codec::UndecodedMedia;
 use decoder::Decoder;
 use messages::{Code, Failure};
-use platform::process::installed_program;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
-use video::{Track, file_argument};
+use video::{Track, file_argument, reading_program};
 
 /// Longest time that ffmpeg or ffprobe may take for one file.
 const FFMPEG_TIMEOUT: Duration = Duration::from_secs(15);
@@ -42,7 +41,7 @@ pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -
     let format = video::format_name(kind);
     let track = probe(path, format).await;
     let filters = format!("{},{FRAME_CHOICE}", track.filters("null", Some(codec::PREVIEW_SIDE_MAX)));
-    let mut ffmpeg = Command::from(installed_program("ffmpeg"));
+    let mut ffmpeg = Command::from(reading_program("ffmpeg"));
     ffmpeg
         // Threads that share a frame, since each that has its own takes the memory for it.
         .args(["-nostdin", "-v", "quiet", "-thread_type", "slice", "-f", format, "-i"])
@@ -57,7 +56,7 @@ pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -
 }
 
 async fn probe(path: &Path, format: &str) -> Track {
-    let mut ffprobe = Command::from(installed_program("ffprobe"));
+    let mut ffprobe = Command::from(reading_program("ffprobe"));
     ffprobe.args(["-f", format]).args(Track::PROBE_ARGUMENTS).arg(file_argument(path));
     let answer = output_of(&mut ffprobe).await.and_then(|bytes| String::from_utf8(bytes).ok());
     answer.map(Track::from_answer).unwrap_or_default()
@@ -82,7 +81,7 @@ pub async fn make_clip(film: &Path, clip: &Path) -> Result<(), Failure> {
     let head = decoder::explain::read_head(film).unwrap_or_default();
     let format = video::video_format(&head).unwrap_or("mov");
     let filters = probe(film, format).await.filters(CLIP_RATE, Some(CLIP_SIDE_MAX));
-    let ended = Command::from(installed_program("ffmpeg"))
+    let ended = Command::from(reading_program("ffmpeg"))
         .args(["-nostdin", "-v", "quiet", "-f", format, "-i"])
         .arg(file_argument(film))
         .args(["-map", "0:v:0", "-t", CLIP_SECONDS_MAX, "-vf", &filters])

@@ -72,9 +72,12 @@ pub fn why_not_private(folder: &Path, owner: UserId) -> io::Result<Option<String
     })
 }
 
+/// The variable of the environment with which a user chooses where sockets are.
+pub const FOLDER_VARIABLE: &str = "XDG_RUNTIME_DIR";
+
 /// The user's own folder for sockets, if this process's environment names one.
 pub fn named_socket_folder() -> Option<PathBuf> {
-    std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
+    std::env::var_os(FOLDER_VARIABLE).map(PathBuf::from)
 }
 
 /// The folder for sockets that the system gives a user while they are logged in.

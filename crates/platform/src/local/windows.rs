@@ -240,6 +240,9 @@ pub fn why_not_private(folder: &Path, owner: UserId) -> io::Result<Option<String
     })
 }
 
+/// The variable of the environment with which a user chooses where sockets are.
+pub const FOLDER_VARIABLE: &str = crate::dirs::TEMP_VARIABLE;
+
 /// Windows names no folder for sockets.
 pub fn named_socket_folder() -> Option<PathBuf> {
     None

@@ -75,7 +75,13 @@ impl Firewall {
             ),
             Self::MacOs => {
                 let program = program.replace('\'', r"'\''");
-                format!("sudo {MACOS_TOOL} --add '{program}' && sudo {MACOS_TOOL} --unblockapp '{program}'")
+                // While "Block all incoming connections" is on, the rule for a program does not count.
+                let steps = [
+                    "--setblockall off".to_owned(),
+                    format!("--add '{program}'"),
+                    format!("--unblockapp '{program}'"),
+                ];
+                steps.map(|step| format!("sudo {MACOS_TOOL} {step}")).join(" && ")
             }
         }
     }

@@ -31,7 +31,7 @@ fn counted(growth: isize, allocate: impl FnOnce() -> *mut u8) -> *mut u8 {
         return allocate();
     }
     let grown = |used: isize| used.checked_add(growth).filter(|sum| growth <= 0 || *sum <= limit);
-    if USED.fetch_update(Relaxed, Relaxed, grown).is_err() {
+    if USED.try_update(Relaxed, Relaxed, grown).is_err() {
         return std::ptr::null_mut();
     }
     let block = allocate();

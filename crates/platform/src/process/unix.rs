@@ -91,12 +91,14 @@ pub fn open_files_max() -> Option<u64> {
 
 /// Raises the limit on open files to `wanted`, or as far as the system allows. It never lowers it.
 pub fn allow_open_files(wanted: u64) -> io::Result<()> {
+    /// macOS may name no highest limit, and still refuse one above its `OPEN_MAX`: see its setrlimit(2).
+    const OPEN_MAX: u64 = 10_240;
     let limit = getrlimit(Resource::Nofile);
-    let wanted = wanted.min(limit.maximum.unwrap_or(u64::MAX));
-    if limit.current.is_some_and(|current| current < wanted) {
-        setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit })?;
-    }
-    Ok(())
+    let raise = |wanted: u64| match wanted.min(limit.maximum.unwrap_or(u64::MAX)) {
+        wanted if limit.current.is_none_or(|current| current >= wanted) => Ok(()),
+        wanted => setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit }),
+    };
+    Ok(raise(wanted).or_else(|_| raise(wanted.min(OPEN_MAX)))?)
 }
 
 /// Whether a window that is opened can be seen. Without a screen, xdg-open would start a browser within the terminal.

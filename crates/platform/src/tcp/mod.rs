@@ -14,6 +14,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 #[cfg(target_os = "linux")]
 pub use splice::Pipe;
+pub use system::acknowledge_at_once;
 
 /// Most connections that the system accepts on loopback before this program has taken them.
 const LOOPBACK_BACKLOG: u32 = 128;

@@ -2,7 +2,10 @@
 
 use std::io;
 
-use tokio::net::TcpSocket;
+use tokio::net::{TcpSocket, TcpStream};
+
+/// Does nothing: here no option keeps acknowledgements from being delayed for good.
+pub fn acknowledge_at_once(_tcp: &TcpStream) {}
 
 /// Leaves IPv4 to another socket with the same port.
 pub(super) fn refuse_ipv4(socket: &TcpSocket) -> io::Result<()> {

@@ -29,6 +29,11 @@ pub fn read_unbuffered(bytes: &mut [u8]) -> io::Result<usize> {
     Ok(rustix::io::read(io::stdin(), bytes)?)
 }
 
+/// Whether something was typed at standard input that nobody has read yet.
+pub fn has_unread_keys() -> bool {
+    rustix::io::ioctl_fionread(io::stdin()).is_ok_and(|bytes| bytes > 0)
+}
+
 /// Suspends this process and its group, as the terminal does for Ctrl-Z.
 pub fn suspend() -> io::Result<()> {
     Ok(rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?)

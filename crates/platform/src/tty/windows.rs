@@ -17,7 +17,7 @@ use windows_sys::Win32::System::Console::{
     CONSOLE_SCREEN_BUFFER_INFO, ENABLE_ECHO_INPUT, ENABLE_LINE_INPUT, ENABLE_PROCESSED_INPUT,
     ENABLE_PROCESSED_OUTPUT, ENABLE_VIRTUAL_TERMINAL_INPUT, ENABLE_VIRTUAL_TERMINAL_PROCESSING,
     FlushConsoleInputBuffer, GetConsoleMode, GetConsoleScreenBufferInfo, INPUT_RECORD, KEY_EVENT,
-    ReadConsoleInputW, ReadConsoleW, SetConsoleMode, WriteConsoleW,
+    PeekConsoleInputW, ReadConsoleInputW, ReadConsoleW, SetConsoleMode, WriteConsoleW,
 };
 use windows_sys::Win32::System::Threading::WaitForSingleObject;
 
@@ -158,19 +158,34 @@ pub fn read_unbuffered(bytes: &mut [u8]) -> io::Result<usize> {
     loop {
         let wait_ms = deadline.saturating_duration_since(Instant::now()).as_millis() as u32;
         let mut record = INPUT_RECORD::default();
-        // SAFETY: there is room for one record, and any bytes are a valid event of a key.
-        let key = unsafe {
+        // SAFETY: there is room for one record.
+        unsafe {
             if WaitForSingleObject(input, wait_ms) == WAIT_TIMEOUT {
                 return Ok(0);
             }
             check(ReadConsoleInputW(input, &mut record, 1, &mut 0))?;
-            let is_pressed = u32::from(record.EventType) == KEY_EVENT && record.Event.KeyEvent.bKeyDown != 0;
-            if is_pressed { record.Event.KeyEvent.uChar.UnicodeChar } else { 0 }
-        };
-        if let Ok(key @ 1..=127) = u8::try_from(key) {
+        }
+        if let Ok(key @ 1..=127) = u8::try_from(typed_unit(&record)) {
             return [key].as_slice().read(bytes);
         }
     }
+}
+
+/// The unit of UTF-16 that an event has typed; 0 if it is none, such as the release of a key.
+fn typed_unit(record: &INPUT_RECORD) -> u16 {
+    // SAFETY: any bytes are a valid event of a key.
+    let (key, unit) = unsafe { (record.Event.KeyEvent, record.Event.KeyEvent.uChar.UnicodeChar) };
+    if u32::from(record.EventType) == KEY_EVENT && key.bKeyDown != 0 { unit } else { 0 }
+}
+
+/// Whether something was typed at standard input that nobody has read yet.
+pub fn has_unread_keys() -> bool {
+    let mut records = [INPUT_RECORD::default(); 64];
+    // SAFETY: there is room for as many records as is said. If the call fails, they stay empty.
+    unsafe {
+        PeekConsoleInputW(io::stdin().as_raw_handle(), records.as_mut_ptr(), records.len() as u32, &mut 0)
+    };
+    records.iter().any(|record| typed_unit(record) != 0)
 }
 
 /// Windows cannot suspend a process for its shell.

@@ -17,6 +17,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::Uri;
 use axum::routing::post;
+use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
@@ -272,7 +273,7 @@ async fn add_files(
                 Inbox::delete(path);
             }
         }
-        let name_of = |path: &String| path.rsplit('/').next().unwrap_or_default().to_owned();
+        let name_of = |path: &String| Style::HERE.last_part(path).to_owned();
         let failed = report.failed.iter().map(|file| NotAdded {
             name: name_of(&file.path),
             index: files.iter().position(|(_, path)| path == Path::new(&file.path)),
@@ -291,14 +292,14 @@ async fn add_files(
 
 /// Why a file was not added, in words that tell a guest no path of this machine.
 fn without_paths(file: &FailedFile) -> Failure {
-    let message = match (file.code, file.path.rsplit_once('/')) {
-        (Code::DiskFull, _) => "the album's disk is full".to_owned(),
-        (Code::Internal, _) => {
+    let folder = &file.path[..file.path.len() - Style::HERE.last_part(&file.path).len()];
+    let message = match file.code {
+        Code::DiskFull => "the album's disk is full".to_owned(),
+        Code::Internal => {
             tracing::warn!("gallery: an upload was not added: {}", file.message);
             "it cannot be stored".to_owned()
         }
-        (_, Some((folder, _))) => file.message.replace(&format!("{folder}/"), ""),
-        (_, None) => file.message.clone(),
+        _ => file.message.replace(folder, ""),
     };
     Failure::new(file.code, message, &file.hint)
 }

@@ -35,7 +35,7 @@ impl Inbox {
         inbox
     }
 
-    /// Where a file for an album is received. `id` stands for its content, and `name` must be an image's name.
+    /// Where a file for an album is received. `id` stands for its content, and `name` must come from `check_name`.
     pub fn path(&self, album: &str, id: &str, name: &str) -> PathBuf {
         let key = blake3::hash(format!("{album} {id} {name}").as_bytes());
         self.folder.join(&key.to_hex()[..32]).join(name)
@@ -57,7 +57,7 @@ impl Inbox {
         }
         let file = platform::private::file().write(true).create(true).truncate(false).open(path)?;
         platform::disk::write_all_at(&file, bytes, offset)?;
-        file.sync_data()
+        platform::disk::sync_data(&file)
     }
 
     pub fn delete(path: &Path) {

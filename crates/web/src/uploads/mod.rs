@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, Bytes, HttpBody as _};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
+use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt as _;
@@ -224,8 +225,9 @@ impl Drop for Reservation<'_> {
     }
 }
 
+/// The name under which a file is received.
 fn check_name(name: &str) -> Result<String> {
-    crdt::name::image_name(name).map_err(|error| {
+    crdt::name::image_name(name).map(|name| Style::HERE.file_name(&name)).map_err(|error| {
         let why = format!("this cannot be an image's name: {error}");
         Failure::new(Code::Usage, why, "give the file another name")
     })

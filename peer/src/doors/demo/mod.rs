@@ -94,7 +94,11 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
     };
     let folder = tempfile::Builder::new().prefix("calotype-demo-").tempdir().map_err(|e| {
         let why = format!("cannot make a temporary folder: {e}");
-        Failure::new(Code::Denied, why, "set TMPDIR to a folder that you may write to")
+        Failure::new(
+            Code::Denied,
+            why,
+            format!("set {} to a folder that you may write to", platform::dirs::TEMP_VARIABLE),
+        )
     })?;
     let mut world = World::new(folder.path(), photos)?;
     let mut report = Report::new(ui, STEPS.len());

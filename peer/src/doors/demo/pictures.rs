@@ -141,7 +141,11 @@ fn bmp_header(width: u32, height: u32) -> Vec<u8> {
 pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     std::fs::write(path, bytes).map_err(|e| {
         let why = format!("cannot write {}: {e}", path.display());
-        Failure::new(Code::DiskFull, why, "free some space, or set TMPDIR to a folder with room")
+        Failure::new(
+            Code::DiskFull,
+            why,
+            format!("free some space, or set {} to a folder with room", platform::dirs::TEMP_VARIABLE),
+        )
     })
 }
 

@@ -49,7 +49,11 @@ impl World {
         };
         write_files().map_err(|e| {
             let why = format!("cannot write {}: {e}", dir.display());
-            Failure::new(Code::DiskFull, why, "free some space, or set TMPDIR to a folder with room")
+            Failure::new(
+                Code::DiskFull,
+                why,
+                format!("free some space, or set {} to a folder with room", platform::dirs::TEMP_VARIABLE),
+            )
         })?;
         Ok(World {
             alice: Peer::new("alice", dir),

@@ -73,9 +73,9 @@ impl ServiceFolder {
         }
     }
 
-    /// Notes that the service is offered. Returns whether that is the first time.
-    pub fn note_offer(&self) -> bool {
-        self.create().is_ok() && File::create_new(self.0.join("offered")).is_ok()
+    /// Leaves an empty file of this name. Returns whether that is the first time.
+    pub fn note_once(&self, mark: &str) -> bool {
+        self.create().is_ok() && File::create_new(self.0.join(mark)).is_ok()
     }
 
     /// Makes this process the keeper while the file is open. `None` if another process has the lock.
@@ -144,7 +144,7 @@ impl ServiceFolder {
     }
 
     fn write(&self, path: &Path, content: &impl Serialize) -> io::Result<()> {
-        let mut file = tempfile::NamedTempFile::new_in(&self.0)?;
+        let mut file = platform::disk::temp_file(&self.0)?;
         file.write_all(&serde_json::to_vec_pretty(content)?)?;
         platform::disk::sync(file.as_file())?;
         platform::disk::persist(file, path)

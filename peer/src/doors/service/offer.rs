@@ -1,5 +1,5 @@
-//! The offer of the service after a home's first invitation, which only a running node can answer. It is made once, and only to a
-//! person at a terminal.
+//! The offer of the service after a home's first invitation, which only a running node can answer. The shell and the prompt each
+//! make it once, and only to a person at a terminal.
 
 use std::io::IsTerminal as _;
 
@@ -16,19 +16,28 @@ pub fn is_invitation(task: &DoorTask) -> bool {
     matches!(task, DoorTask::Ask(Request::Invite(_)))
 }
 
-/// Whether to make the offer now, after an invitation with these flags. If so, it counts as made.
+/// Whether to [`ask`] now, after an invitation with these flags. If so, it counts as asked.
 pub fn is_due(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) -> bool {
+    // The question would throw away the lines that were typed ahead.
+    !platform::tty::has_unread_keys() && is_first("offered", settings, flags, host, ui)
+}
+
+fn is_first(mark: &str, settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) -> bool {
     let is_at_terminal = ui.has_person && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if !is_at_terminal || ui.json || flags.no_input || flags.yes || !host.is_own() {
         return false;
     }
     let own = HomeService::of(settings);
-    own.service.is_some() && matches!(own.installed(), Ok(None)) && own.folder.note_offer()
+    own.service.is_some() && matches!(own.installed(), Ok(None)) && own.folder.note_once(mark)
 }
 
 /// For the shell. It asks nothing, since a script that was started at a terminal looks like a person.
-pub fn mention(ui: &Ui) {
-    ui.print_remark("To keep one running in the background, also after a restart: calotype service install");
+pub fn mention(settings: &Settings, flags: &GlobalFlags, host: &Host, ui: &Ui) {
+    if is_first("mentioned", settings, flags, host, ui) {
+        ui.print_remark(
+            "To keep one running in the background, also after a restart: calotype service install",
+        );
+    }
 }
 
 /// For the prompt.

@@ -12,6 +12,7 @@ mod originals;
 mod standing;
 
 use crdt::ImageView;
+use platform::names::Style;
 
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
@@ -230,12 +231,12 @@ impl ChangeReport {
                 self.already = reply.already.into_iter().map(|image| image.name).collect();
                 let failed = reply.failed.into_iter();
                 self.failed.extend(failed.map(|file| FailedImage {
-                    name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
+                    name: Style::HERE.last_part(&file.path).to_owned(),
                     message: file.message,
                     hint: file.hint,
                 }));
                 self.failed.extend(reply.removed.into_iter().map(|file| FailedImage {
-                    name: file.path.rsplit('/').next().unwrap_or_default().to_owned(),
+                    name: Style::HERE.last_part(&file.path).to_owned(),
                     message: format!("{} removed it from the album", file.removed_by),
                     hint: "it is in the trash; the file by itself is added anew".to_owned(),
                 }));

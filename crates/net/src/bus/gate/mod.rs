@@ -34,6 +34,8 @@ const UNPROVEN_MAX: usize = 64;
 const BUFFER_BYTES: usize = 64 << 10;
 /// Pause after the system could not accept a connection.
 const ACCEPT_ERROR_PAUSE: Duration = Duration::from_millis(100);
+/// How long the socket tries to connect. It carries no messages meanwhile, and a flood of connections can keep it out.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Secret = [u8; 32];
 
@@ -55,6 +57,7 @@ impl Gate {
     ) -> io::Result<Self> {
         let secret: Secret = rand::random();
         options.peer_identity(secret.to_vec().try_into().map_err(io::Error::other)?);
+        options.connect_timeout(CONNECT_TIMEOUT);
         let listener = platform::tcp::listen_on_loopback()?;
         let address = listener.local_addr()?;
         let (proven_sender, proven) = mpsc::unbounded_channel();
@@ -114,6 +117,8 @@ async fn accept(
 /// Makes the handshake with what claims to be our socket. Fails unless it names the secret.
 async fn demand_secret(tcp: &mut TcpStream, kind: SocketKind, secret: &Secret) -> io::Result<()> {
     tcp.set_nodelay(true)?;
+    // On Windows `zeromq` leaves Nagle's algorithm on, so each small message waits until the one before is acknowledged.
+    platform::tcp::acknowledge_at_once(tcp);
     tcp.write_all(&greeting()).await?;
     tcp.read_exact(&mut greeting()).await?;
     // `zeromq` writes the two properties in any order.

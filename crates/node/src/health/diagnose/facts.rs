@@ -19,6 +19,8 @@ pub struct Facts {
     pub account: AccountState,
     /// `None` if the system does not say.
     pub disk: Option<DiskSpace>,
+    /// Whether other users of the machine can read the home, although it was closed to them at the start.
+    pub is_home_open: bool,
     /// How many files this process may have open.
     pub open_files_max: Option<u64>,
     /// The address on which this node accepts connections.

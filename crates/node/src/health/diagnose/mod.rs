@@ -37,7 +37,7 @@ pub struct Diagnosis {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PassedCheck {
-    /// `account`, `disk`, `files`, `listen`, `port`, `central`, `relay`, `clock`, `member` or `internet`.
+    /// `account`, `disk`, `home`, `files`, `listen`, `port`, `central`, `relay`, `clock`, `member` or `internet`.
     pub check: String,
     pub what: String,
 }

@@ -317,6 +317,7 @@ fn findings_begin_exactly_at_their_limits() {
     let much = 10 * DISK_FREE_MIN;
     assert_eq!(with_disk(much, much), [""; 0]);
     assert_eq!(with_disk(much - 1, much), ["disk/full"]);
+    assert_eq!(of(&|facts| facts.is_home_open = true), ["home/open"]);
     assert_eq!(of(&|facts| facts.open_files_max = Some(FILES_MIN)), [""; 0]);
     assert_eq!(of(&|facts| facts.open_files_max = Some(FILES_MIN - 1)), ["files/few"]);
 }

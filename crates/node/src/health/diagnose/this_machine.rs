@@ -50,7 +50,7 @@ pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
     }
 }
 
-/// Checks the disk, and how many files may be open.
+/// Checks the disk, who can read the home, and how many files may be open.
 pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
     if let Some(DiskSpace { free_bytes, wanted_bytes }) = facts.disk {
         match free_bytes < DISK_FREE_MIN.max(wanted_bytes) {
@@ -64,6 +64,13 @@ pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
             ),
             false => report.pass("disk", "there is room on the disk".into()),
         }
+    }
+    if facts.is_home_open {
+        report.find("home", "open", None).explain(
+            "other users of this machine can read your keys and albums",
+            "the home's folder lets them in; a disk with FAT or exFAT cannot keep them out",
+            "start calotype again, which closes the folder; if this stays, move the home to another disk",
+        );
     }
     match facts.open_files_max {
         Some(files_max) if files_max < FILES_MIN => report.find("files", "few", None).explain(

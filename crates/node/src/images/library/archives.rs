@@ -6,11 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, ErrorKind, Read, Write as _};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use messages::{Code, Progress};
+use platform::names::Style;
 use zip::ZipArchive;
 
 use super::lock;
@@ -235,7 +236,8 @@ fn entry(zip: &ZipArchive<BufReader<File>>, archive: usize, index: usize) -> Opt
     // Many programs write UTF-8 without saying so.
     let name = std::str::from_utf8(data.name_raw()).map_or_else(|_| data.name(), |name| Ok(name.into()));
     let name = name.unwrap_or_else(|_| String::from_utf8_lossy(data.name_raw())).replace('\\', "/");
-    let path = Path::new(&name).components().filter(|part| matches!(part, Component::Normal(_))).collect();
+    let parts = name.split('/').filter(|part| !matches!(*part, "" | "." | ".."));
+    let path = parts.map(|part| Style::HERE.file_name(part)).collect();
     Some(Entry { archive, index, path, size: data.size() })
 }
 
