@@ -7,14 +7,19 @@ on:
   workflow_call:
 permissions:
   contents: read
+env:
+  # The one that was tested: a newer clippy may find more, and its warnings fail the check.
+  RUSTUP_TOOLCHAIN: "1.95"
 jobs:
   check:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
-      - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: mamba-org/setup-micromamba@v2
+      # Within a test's user namespace, root has no special right to the files of other users.
+      - run: sudo chmod o+x "$HOME" && sudo chown -R 0:0 .
       # As root, which installs the tools and mounts the small disks: in CI a skipped test fails.
       - run: sudo --preserve-env env "PATH=$PATH" bash .ci/run
 
@@ -34,9 +39,9 @@ jobs:
       run:
         shell: bash
     env:
-      RUSTUP_TOOLCHAIN: stable-${{ matrix.target }}
+      RUSTUP_TOOLCHAIN: 1.95-${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --no-self-update
       - run: cargo clippy --locked -p calotype -- -D warnings
       - run: cargo build --locked -p calotype

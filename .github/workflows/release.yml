@@ -8,6 +8,8 @@ permissions:
 defaults:
   run:
     shell: bash
+env:
+  RUSTUP_TOOLCHAIN: "1.95"
 jobs:
   check:
     uses: ./.github/workflows/check.yml
@@ -32,14 +34,14 @@ jobs:
       CC_aarch64_unknown_linux_musl: musl-gcc
       MACOSX_DEPLOYMENT_TARGET: "11.0"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: the tag is the version
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - run: rustup toolchain install stable --profile minimal --target "$TARGET" --no-self-update
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET" --no-self-update
       - if: endsWith(matrix.target, '-musl')
         run: sudo apt-get update -qq && sudo apt-get install -qq -y musl-tools
       - run: cargo build --locked --profile dist --target "$TARGET" --bins -p calotype ${{ runner.os == 'Linux' && '-p central -p calotype-lab' || '' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.target }}
           path: |
@@ -52,10 +54,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - run: rustup toolchain install stable --profile minimal --no-self-update
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
       - run: sudo apt-get update -qq && sudo apt-get install -qq -y dpkg-dev msitools wixl zip
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           path: programs
       - name: pack
@@ -73,7 +75,7 @@ jobs:
           mv made/*/* packages
           cd packages
           sha256sum calotype* >SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: packages
           path: packages
@@ -92,8 +94,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v7
         with:
           name: packages
           path: packages
@@ -122,7 +124,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: packages
           path: packages
