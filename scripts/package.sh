@@ -199,7 +199,8 @@ Description: shared image albums between peers, without a cloud
 CONTROL
   (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
   find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
-  package="$out/calotype_${debian_version}_$architecture.deb"
+  # GitHub would rename a file with a tilde, and its checksum would then name no file.
+  package="$out/calotype_${debian_version/\~/.}_$architecture.deb"
   compressor=(-Zxz)
   [ "$level" = -6 ] || compressor=(-Zgzip -z1)
   dpkg-deb --root-owner-group "${compressor[@]}" --build "$root" "$package" >/dev/null
@@ -232,10 +233,12 @@ pack_msi() {
   cp scripts/package/calotype.{wxs,ico} "$stage"
   # Windows Installer knows no pre-releases.
   (cd "$stage" && wixl --arch x64 -D Version="${version%%-*}" -D Files="$name" -o "$package" calotype.wxs)
-  # wixl knows no <Environment>. "=-" sets the value and takes it away at removal; [~] is what PATH was before.
+  # Before 0.105 wixl knows no <Environment>, and makes no table for it.
   # shellcheck disable=SC2016 # SQL's quotes
+  grep -qx Environment <(msiinfo tables "$package") || msibuild "$package" \
+    -q 'CREATE TABLE `Environment` (`Environment` CHAR(72) NOT NULL, `Name` CHAR(255) NOT NULL LOCALIZABLE, `Value` CHAR(255) LOCALIZABLE, `Component_` CHAR(72) NOT NULL PRIMARY KEY `Environment`)'
+  # "=-" sets the value and takes it away at removal; [~] is what PATH was before.
   msibuild "$package" \
-    -q 'CREATE TABLE `Environment` (`Environment` CHAR(72) NOT NULL, `Name` CHAR(255) NOT NULL LOCALIZABLE, `Value` CHAR(255) LOCALIZABLE, `Component_` CHAR(72) NOT NULL PRIMARY KEY `Environment`)' \
     -q "INSERT INTO Environment (Environment, Name, Value, Component_) VALUES ('Path', '=-PATH', '[~];[INSTALLDIR]', 'Program')" \
     -q "INSERT INTO InstallExecuteSequence (Action, Sequence) VALUES ('RemoveEnvironmentStrings', 3300)" \
     -q "INSERT INTO InstallExecuteSequence (Action, Sequence) VALUES ('WriteEnvironmentStrings', 5200)"
