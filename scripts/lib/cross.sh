@@ -13,13 +13,14 @@ export WINEDEBUG="${WINEDEBUG:--all}" WINEDLLOVERRIDES='mscoree,mshtml='
 export CARGO_TARGET_X86_64_PC_WINDOWS_GNU_RUNNER=wine
 export PATH="$CROSS_TOOLCHAIN/bin:$PATH"
 
-# Rust's name of each target that zig compiles C and links for, and zig's. zig brings musl and what macOS needs of Apple's SDK.
+# Rust's name of each target that zig compiles C and links for, and zig's. zig brings the C library of each.
 declare -A ZIG_TARGET=(
   [aarch64-apple-darwin]=aarch64-macos.11.0-none
   [x86_64-apple-darwin]=x86_64-macos.11.0-none
   [aarch64-unknown-linux-musl]=aarch64-linux-musl
   [x86_64-unknown-linux-musl]=x86_64-linux-musl
 )
+FRAMEWORKS="$CROSS_TOOLCHAIN/frameworks"
 # zig links its own musl, in place of the one that comes with Rust.
 flags_for() { [[ $1 != *-musl ]] || echo "-C link-self-contained=no"; }
 name_compilers() {
@@ -51,6 +52,7 @@ toolchain_for() {
     needs x86_64-w64-mingw32-gcc "apt install gcc-mingw-w64-x86-64-win32"
   else
     wrap_zig "$1"
+    [[ $1 != *-darwin ]] || describe_frameworks
   fi
   has_library "$1" || { rustup target add "$1" 2>/dev/null && has_library "$1"; } || build_library_apart "$1"
 }
@@ -59,8 +61,8 @@ has_library() { compgen -G "$(rustc --print target-libdir --target "$1")/libstd-
 
 # cargo wants a compiler as one word. cargo-zigbuild turns what rustc and build scripts say into what zig takes.
 wrap_zig() {
-  local found zig zigbuild
-  [ ! -x "$CROSS_TOOLCHAIN/bin/$1-zig-cc" ] || return 0
+  local found zig zigbuild more=""
+  [[ $1 != *-darwin ]] || more="-F\"$FRAMEWORKS\" "
   needs cargo-zigbuild "pip install cargo-zigbuild ziglang"
   # Their own files: Python's launchers would start anew for each C file.
   found="$(python3 -c 'import ziglang; print(ziglang.__path__[0])' 2>/dev/null)" && zig="$found/zig" || zig=zig
@@ -69,9 +71,23 @@ wrap_zig() {
   [ -x "$zigbuild" ] || zigbuild=cargo-zigbuild
   mkdir -p "$CROSS_TOOLCHAIN/bin"
   printf '#!/bin/sh\nexec "%s" ar "$@"\n' "$zig" >"$CROSS_TOOLCHAIN/bin/zig-ar"
-  printf '#!/bin/sh\nCARGO_ZIGBUILD_ZIG_PATH="%s" exec "%s" zig cc -- -fno-sanitize=all -target %s "$@"\n' \
-    "$zig" "$zigbuild" "${ZIG_TARGET[$1]}" >"$CROSS_TOOLCHAIN/bin/$1-zig-cc"
+  printf '#!/bin/sh\nCARGO_ZIGBUILD_ZIG_PATH="%s" exec "%s" zig cc -- -fno-sanitize=all -target %s %s"$@"\n' \
+    "$zig" "$zigbuild" "${ZIG_TARGET[$1]}" "$more" >"$CROSS_TOOLCHAIN/bin/$1-zig-cc"
   chmod +x "$CROSS_TOOLCHAIN/bin"/{zig-ar,"$1-zig-cc"}
+}
+
+# zig has the C library of macOS but none of its frameworks; two of them check the certificates of HTTPS. To link, the path of a framework
+# and the names in it are enough. The names are those that its Rust crate declares.
+describe_frameworks() {
+  local name crate prefix source folder
+  while read -r name crate prefix; do
+    source="$(cargo metadata --locked --format-version 1 | grep -oE "\"manifest_path\":\"[^\"]*/$crate-[0-9][^/]*/" | tail -n 1 | cut -d '"' -f 4)"
+    folder="$FRAMEWORKS/$name.framework"
+    mkdir -p "$folder"
+    printf '%s\n' '--- !tapi-tbd' 'tbd-version: 4' 'targets: [ x86_64-macos, arm64-macos ]' \
+      "install-name: '/System/Library/Frameworks/$name.framework/Versions/A/$name'" 'exports:' '  - targets: [ x86_64-macos, arm64-macos ]' \
+      "    symbols: [ $(grep -rhoP "\b(fn|static( mut)?) \Kk?$prefix\w+" "${source:?no $crate}src" | sort -u | sed 's/^/_/' | paste -sd ,) ]" '...' >"$folder/$name.tbd"
+  done <<<$'CoreFoundation core-foundation-sys CF\nSecurity security-framework-sys Sec'
 }
 
 # Where rustup is missing or reaches no server: a copy of this Rust, and in it the target's library, built from its source.
