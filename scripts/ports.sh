@@ -7,6 +7,8 @@
 #   tests    those of platform, store and crdt, in Wine
 #   msi      the Windows packages; the .msi is installed, upgraded and removed in Wine
 #   names    names that Windows forbids, and paths as they are typed there, in Wine
+#   prompt   passwords, Tab and Ctrl-C, in a console of Wine
+#   memory   a decoder ends at its limit where the system sets none: in Wine and under qemu
 #   album    a Windows peer in Wine, an ARM peer under qemu and a Linux peer share an album, and open each other's homes
 #
 # It adds Rust's targets itself. Where another tool is missing it says how to install it, and ends with 77. CALOTYPE names a
@@ -19,9 +21,9 @@ cheap_profile
 WINDOWS=x86_64-pc-windows-gnu ARM=aarch64-unknown-linux-musl
 
 parts=("$@")
-[ $# -gt 0 ] || parts=(clippy tests msi names album)
+[ $# -gt 0 ] || parts=(clippy tests msi names prompt memory album)
 for part in "${parts[@]}"; do
-  [[ $part =~ ^(clippy|tests|msi|names|album)$ ]] || { sed -n '2,/^set /s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+  [[ $part =~ ^(clippy|tests|msi|names|prompt|memory|album)$ ]] || { sed -n '2,/^set /s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 done
 [ "$(uname -sm)" = "Linux x86_64" ] || { echo "not run: needs Linux on x86-64" >&2; exit 77; }
 
@@ -70,6 +72,23 @@ part_names() {
   build_for "$WINDOWS"
   build_for_linux
   CI=true bash scripts/e2e/windows_names.sh "$CARGO_TARGET_DIR/$WINDOWS/debug/calotype.exe"
+}
+
+part_prompt() {
+  needs tmux "apt install tmux"
+  prepare_wine
+  build_for "$WINDOWS"
+  build_for_linux
+  CI=true bash scripts/e2e/windows_prompt.sh "$CARGO_TARGET_DIR/$WINDOWS/debug/calotype.exe"
+}
+
+part_memory() {
+  needs qemu-aarch64 "apt install qemu-user"
+  prepare_wine
+  build_for "$WINDOWS"
+  build_for "$ARM"
+  bash scripts/e2e/decoder_memory.sh wine "$CARGO_TARGET_DIR/$WINDOWS/debug/calotype.exe"
+  bash scripts/e2e/decoder_memory.sh qemu-aarch64 "$CARGO_TARGET_DIR/$ARM/debug/calotype"
 }
 
 part_album() {
