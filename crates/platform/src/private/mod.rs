@@ -24,13 +24,4 @@ mod tests {
         }
         assert_eq!(owner_of(&deep).unwrap(), own_user());
     }
-
-    #[test]
-    fn a_read_only_file_is_written_once() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("copy");
-        std::io::Write::write_all(&mut create_read_only(&path).unwrap(), b"x").unwrap();
-        assert_eq!(std::fs::read(&path).unwrap(), b"x");
-        assert!(path.metadata().unwrap().permissions().readonly());
-    }
 }

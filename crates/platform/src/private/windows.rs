@@ -11,8 +11,8 @@ use std::path::Path;
 
 use tempfile::{NamedTempFile, TempDir};
 use windows_sys::Win32::Storage::FileSystem::{
-    CreateDirectoryW, FILE_ATTRIBUTE_READONLY, FILE_FLAG_BACKUP_SEMANTICS, FILE_FLAG_OPEN_REPARSE_POINT,
-    FILE_LIST_DIRECTORY, READ_CONTROL, WRITE_DAC,
+    CreateDirectoryW, FILE_FLAG_BACKUP_SEMANTICS, FILE_FLAG_OPEN_REPARSE_POINT, FILE_LIST_DIRECTORY,
+    READ_CONTROL, WRITE_DAC,
 };
 
 use crate::windows::{OnlyThisUser, Rights, Sid, check, wide_path};
@@ -65,9 +65,10 @@ pub fn file() -> OpenOptions {
     options
 }
 
-/// Creates a file that is as private as its folder, and that can be written only through the returned handle.
+/// Creates a file that is as private as its folder. It does not get the attribute "read-only", with which some file systems
+/// would refuse to remove it.
 pub fn create_read_only(path: &Path) -> io::Result<File> {
-    file().create_new(true).attributes(FILE_ATTRIBUTE_READONLY).open(path)
+    file().create_new(true).open(path)
 }
 
 /// Creates folders that only this user can enter.
