@@ -19,6 +19,7 @@ use std::process::{Child, Command};
 
 use codec::UndecodedMedia;
 use messages::{Code, Failure};
+use platform::process::MemoryWatch;
 
 pub use playing_copy::make_playing_copy;
 pub use reader::VideoReader;
@@ -31,6 +32,9 @@ type Result<T> = std::result::Result<T, Failure>;
 const MESSAGE_MAX: usize = 300;
 /// Most bytes of ffprobe's answer or of ffmpeg's messages that are read.
 const TEXT_BYTES_MAX: u64 = 1 << 16;
+/// Most memory of one ffmpeg or ffprobe, in GiB. A frame of 8K with 10 bits has 0.1 GB; a decoder keeps up to 16 of them to refer
+/// to, and one for each of its 16 threads at most.
+const MEMORY_GIB_MAX: u64 = 4;
 
 /// Whether both programs can be found. They are not started, which takes a tenth of a second each.
 pub fn is_installed() -> bool {
@@ -59,11 +63,16 @@ pub fn format_name(kind: UndecodedMedia) -> &'static str {
     }
 }
 
-/// `ffmpeg` or `ffprobe`, to read a file that may be hostile. It gets no block of memory above 512 MiB; it has no limit for their sum.
+/// `ffmpeg` or `ffprobe`, to read a file that may be hostile. It gets no block of memory above 512 MiB; [`watch`] limits their sum.
 pub fn reading_program(name: &str) -> Command {
     let mut program = platform::process::installed_program(name);
     program.args(["-max_alloc", "536870912"]);
     program
+}
+
+/// Has a started ffmpeg or ffprobe killed if it takes too much memory. Keep the result until it has ended.
+pub fn watch(child_id: u32) -> io::Result<MemoryWatch> {
+    MemoryWatch::start(child_id, MEMORY_GIB_MAX << 30)
 }
 
 /// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
@@ -77,31 +86,35 @@ pub fn file_argument(path: &Path) -> OsString {
 struct FfmpegProcess {
     child: Child,
     messages: File,
+    watch: Option<MemoryWatch>,
 }
 
 impl FfmpegProcess {
     fn start(command: &mut Command) -> Result<FfmpegProcess> {
-        let start_failure = |error: io::Error| match error.kind() {
-            ErrorKind::NotFound => Failure::new(
-                Code::NotFound,
-                "ffmpeg is not installed, but videos need it",
-                "install ffmpeg, or use .gif or .webp files",
-            ),
-            _ => Failure::new(Code::Internal, format!("cannot start ffmpeg: {error}"), ""),
-        };
+        let mut process = FfmpegProcess::start_unwatched(command)?;
+        process.watch = Some(watch(process.child.id()).map_err(start_failure)?);
+        Ok(process)
+    }
+
+    fn start_unwatched(command: &mut Command) -> Result<FfmpegProcess> {
         let messages = tempfile::tempfile().map_err(start_failure)?;
         let stderr = messages.try_clone().map_err(start_failure)?;
         // Ctrl-C at the terminal reaches only calotype, which then ends ffmpeg.
         platform::process::shield_from_terminal(command);
         let child = command.stderr(stderr).spawn().map_err(start_failure)?;
         platform::process::end_with_this_process(Some(child.id()));
-        Ok(FfmpegProcess { child, messages })
+        Ok(FfmpegProcess { child, messages, watch: None })
     }
 
     /// Waits until the process ends. If it failed, the inner error is the last line of its error messages.
     fn wait(&mut self) -> io::Result<std::result::Result<(), String>> {
-        if self.child.wait()?.success() {
+        let status = self.child.wait()?;
+        let watch = self.watch.take();
+        if status.success() {
             return Ok(Ok(()));
+        }
+        if watch.is_some_and(|watch| watch.has_killed()) {
+            return Ok(Err(format!("ffmpeg needs more than {MEMORY_GIB_MAX} GiB of memory for it")));
         }
         let mut messages = Vec::new();
         self.messages.rewind()?;
@@ -116,5 +129,16 @@ impl Drop for FfmpegProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+fn start_failure(error: io::Error) -> Failure {
+    match error.kind() {
+        ErrorKind::NotFound => Failure::new(
+            Code::NotFound,
+            "ffmpeg is not installed, but videos need it",
+            "install ffmpeg, or use .gif or .webp files",
+        ),
+        _ => Failure::new(Code::Internal, format!("cannot start ffmpeg: {error}"), ""),
     }
 }

@@ -64,7 +64,8 @@ impl VideoWriter {
         // The pixel format that all players know, and the index at the beginning of the file.
         command.args(["-pix_fmt", "yuv420p", "-movflags", "+faststart"]);
         command.args(["-f", "mp4"]).arg(file_argument(path)).stdin(Stdio::piped()).stdout(Stdio::null());
-        let mut ffmpeg = FfmpegProcess::start(&mut command)?;
+        // An encoder looks many frames ahead. For the largest frames that needs more memory than a decoder may have.
+        let mut ffmpeg = FfmpegProcess::start_unwatched(&mut command)?;
         let input = ffmpeg.child.stdin.take();
         Ok(VideoWriter { ffmpeg, input, has_header: false, next_frame_time: 0, last_frame: None })
     }

@@ -1,7 +1,7 @@
 //! Makes previews of films, AVIF and JPEG XL, and clips of films, with the program `ffmpeg`, if that is installed: calotype
 //! decodes none of them.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
@@ -9,8 +9,9 @@ use std::time::Duration;
 use codec::UndecodedMedia;
 use decoder::Decoder;
 use messages::{Code, Failure};
+use platform::process::MemoryWatch;
 use tokio::io::AsyncReadExt as _;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use video::{Track, file_argument, reading_program};
 
 /// Longest time that ffmpeg or ffprobe may take for one file.
@@ -62,10 +63,18 @@ async fn probe(path: &Path, format: &str) -> Track {
     answer.map(Track::from_answer).unwrap_or_default()
 }
 
+/// Starts ffmpeg or ffprobe, with a limit on its memory. Dropping the child ends it.
+fn start(command: &mut Command) -> io::Result<(Child, Option<MemoryWatch>)> {
+    let child = command.kill_on_drop(true).spawn()?;
+    platform::process::end_with_this_process(child.id());
+    let watch = child.id().map(video::watch).transpose()?;
+    Ok((child, watch))
+}
+
 /// What a program writes; `None` if that is nothing, or if it fails or takes too long.
 async fn output_of(command: &mut Command) -> Option<Vec<u8>> {
     let command = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut child = command.kill_on_drop(true).spawn().ok()?;
+    let (mut child, _watch) = start(command).ok()?;
     let read = async {
         let mut output = Vec::new();
         child.stdout.take()?.take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await.ok()?;
@@ -81,7 +90,8 @@ pub async fn make_clip(film: &Path, clip: &Path) -> Result<(), Failure> {
     let head = decoder::explain::read_head(film).unwrap_or_default();
     let format = video::video_format(&head).unwrap_or("mov");
     let filters = probe(film, format).await.filters(CLIP_RATE, Some(CLIP_SIDE_MAX));
-    let ended = Command::from(reading_program("ffmpeg"))
+    let mut ffmpeg = Command::from(reading_program("ffmpeg"));
+    ffmpeg
         .args(["-nostdin", "-v", "quiet", "-f", format, "-i"])
         .arg(file_argument(film))
         .args(["-map", "0:v:0", "-t", CLIP_SECONDS_MAX, "-vf", &filters])
@@ -89,9 +99,11 @@ pub async fn make_clip(film: &Path, clip: &Path) -> Result<(), Failure> {
         .arg(file_argument(clip))
         .stdin(Stdio::null())
         .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .status();
+        .stderr(Stdio::null());
+    let ended = async {
+        let (mut child, _watch) = start(&mut ffmpeg)?;
+        child.wait().await
+    };
     let (code, message, hint) = match tokio::time::timeout(CLIP_TIMEOUT, ended).await {
         Ok(Ok(status)) if status.success() => return Ok(()),
         Ok(Err(error)) if error.kind() == ErrorKind::NotFound => (

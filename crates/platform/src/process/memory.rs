@@ -17,9 +17,13 @@ impl Memory {
         let mut text = [0; 4096];
         let mut file = self.0.as_ref()?;
         let len = file.rewind().and_then(|()| file.read(&mut text)).ok()?;
-        let text = std::str::from_utf8(&text[..len]).ok()?;
-        let line = text.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-        let kib: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-        Some(kib * 1024)
+        bytes_in_status(std::str::from_utf8(&text[..len]).ok()?, "VmHWM:")
     }
+}
+
+/// The size that follows `label` in the text of `/proc/PID/status`.
+pub(super) fn bytes_in_status(text: &str, label: &str) -> Option<u64> {
+    let line = text.lines().find_map(|line| line.strip_prefix(label))?;
+    let kib: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
+    Some(kib * 1024)
 }

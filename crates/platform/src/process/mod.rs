@@ -4,6 +4,7 @@
 mod confine;
 mod heap;
 mod memory;
+mod memory_watch;
 mod programs;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
@@ -16,6 +17,7 @@ use std::path::PathBuf;
 pub use confine::{confine, limit_memory};
 pub use heap::{CountingAllocator, limit_heap};
 pub use memory::Memory;
+pub use memory_watch::MemoryWatch;
 pub use programs::{installed_program, is_installed};
 pub use system::*;
 

@@ -54,6 +54,33 @@ pub fn ask_to_end(process_id: u32) -> io::Result<()> {
     Ok(rustix::process::kill_process(pid, Signal::TERM)?)
 }
 
+pub(super) fn kill(process_id: u32) {
+    let _ =
+        Pid::from_raw(process_id.cast_signed()).map(|pid| rustix::process::kill_process(pid, Signal::KILL));
+}
+
+/// Bytes that a process has filled, also if they are swapped out.
+#[cfg(not(target_os = "macos"))]
+pub(super) fn memory_of(process_id: u32) -> Option<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{process_id}/status")).ok()?;
+    let bytes = |label| super::memory::bytes_in_status(&status, label);
+    Some(bytes("VmRSS:")? + bytes("VmSwap:").unwrap_or(0))
+}
+
+/// Bytes that a process has filled, also if they are compressed or swapped out.
+#[cfg(target_os = "macos")]
+#[allow(unsafe_code)]
+pub(super) fn memory_of(process_id: u32) -> Option<u64> {
+    // SAFETY: the structure has only numbers, and is of the version that is asked for. The call wants a pointer to it, whatever its
+    // declaration says: see libproc.h.
+    unsafe {
+        let mut usage: libc::rusage_info_v0 = std::mem::zeroed();
+        let failed =
+            libc::proc_pid_rusage(process_id.cast_signed(), libc::RUSAGE_INFO_V0, (&raw mut usage).cast());
+        (failed == 0).then_some(usage.ri_phys_footprint)
+    }
+}
+
 /// `None` if the process ended by itself.
 pub fn why_killed(status: ExitStatus) -> Option<Killed> {
     let signal = status.signal()?;

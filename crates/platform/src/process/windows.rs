@@ -24,10 +24,11 @@ use windows_sys::Win32::System::JobObjects::{
     JOBOBJECT_EXTENDED_LIMIT_INFORMATION as Limits, JobObjectExtendedLimitInformation,
     SetInformationJobObject,
 };
+use windows_sys::Win32::System::ProcessStatus::{K32GetProcessMemoryInfo, PROCESS_MEMORY_COUNTERS};
 use windows_sys::Win32::System::Threading::{
     CREATE_NO_WINDOW, DETACHED_PROCESS, GetCurrentProcess, GetCurrentThread, IDLE_PRIORITY_CLASS,
-    OpenProcess, PROCESS_SET_QUOTA, PROCESS_TERMINATE, SetPriorityClass, SetThreadPriority,
-    THREAD_PRIORITY_LOWEST,
+    OpenProcess, PROCESS_QUERY_LIMITED_INFORMATION, PROCESS_SET_QUOTA, PROCESS_TERMINATE, SetPriorityClass,
+    SetThreadPriority, THREAD_PRIORITY_LOWEST, TerminateProcess,
 };
 use windows_sys::Win32::UI::Shell::ShellExecuteW;
 use windows_sys::Win32::UI::WindowsAndMessaging::SW_SHOWNORMAL;
@@ -89,6 +90,25 @@ pub fn unbuffered_stdout() -> io::Result<File> {
 /// Asks a process of calotype to end in an orderly way.
 pub fn ask_to_end(process_id: u32) -> io::Result<()> {
     crate::signals::ask_to_end(process_id)
+}
+
+pub(super) fn kill(process_id: u32) {
+    // SAFETY: the handle is new, and open during the call.
+    let _ = unsafe {
+        owned(OpenProcess(PROCESS_TERMINATE, 0, process_id))
+            .map(|process| TerminateProcess(process.as_raw_handle(), 1))
+    };
+}
+
+/// Bytes that a process has committed.
+pub(super) fn memory_of(process_id: u32) -> Option<u64> {
+    // SAFETY: the handle is new.
+    let process = unsafe { owned(OpenProcess(PROCESS_QUERY_LIMITED_INFORMATION, 0, process_id)) }.ok()?;
+    let mut counters = PROCESS_MEMORY_COUNTERS::default();
+    let len = size_of_val(&counters) as u32;
+    // SAFETY: the handle is open, and the counters are as long as is said.
+    check(unsafe { K32GetProcessMemoryInfo(process.as_raw_handle(), &raw mut counters, len) }).ok()?;
+    Some(counters.PagefileUsage as u64)
 }
 
 /// `None` if the process ended by itself.
