@@ -7,7 +7,7 @@
 #   tests    those of platform, store and crdt, in Wine
 #   msi      the Windows packages; the .msi is installed, upgraded and removed in Wine
 #   names    names that Windows forbids, and paths as they are typed there, in Wine
-#   prompt   passwords, Tab and Ctrl-C, in a console of Wine
+#   prompt   passwords, Tab, Ctrl-C and the gallery, in a console of Wine
 #   memory   a decoder ends at its limit where the system sets none: in Wine and under qemu
 #   album    a Windows peer in Wine, an ARM peer under qemu and a Linux peer share an album, and open each other's homes
 #

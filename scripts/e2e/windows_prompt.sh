@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The prompt in a console of Wine, with tmux at the keys. scripts/ports.sh calls this.
+# The prompt in a console of Wine, with tmux at the keys, and its gallery, with curl as the browser. scripts/ports.sh calls this.
 #
 #   scripts/e2e/windows_prompt.sh CALOTYPE.EXE     CALOTYPE names a Linux program
 set -euo pipefail
@@ -55,4 +55,36 @@ tmux send-keys C-c
 awaits ends_with '>'
 held "Tab completes a path, and Ctrl-C ends a command but not the prompt"
 
+say "the gallery"
+command_brings /gallery 'http://'
+browser() { curl -q -sS --fail-with-body --noproxy '*' -b cookies -c cookies "$@"; }
+link="$(screen | grep -o 'http://[^ ]*' | tail -n 1)"
+origin="$(cut -d / -f 1-3 <<<"$link")"
+page="$origin$(browser "$link" | sed -n 's/.*url=\([^"]*\)".*/\1/p')"
+word="$(browser "${page}api/me" | text word)"
+# post ROUTE TYPE BODY
+post() { browser -H "Origin: $origin" -H "Calotype-Word: $word" -H "Content-Type: application/$2" --data-binary "$3" "${page}api/uploads/$1"; }
+# upload FILE NAME: prints what the page is told.
+upload() {
+  local size fingerprint
+  size="$(stat -c %s "$1")" fingerprint="$(openssl sha256 -binary "$1" | sha256sum | cut -c 1-64)"
+  post "send?name=${2/\?/%3F}&size=$size&fingerprint=$fingerprint&sampled=false&offset=0" octet-stream "@$1" >sent || fail "$2: $(cat sent)"
+  post add json "{\"files\":[{\"name\":\"$2\",\"size\":$size,\"fingerprint\":\"$fingerprint\",\"sampled\":false}]}"
+}
+number=0
+for name in plain.bmp Z:drive.bmp 12:30.bmp 'who?.bmp' NUL; do
+  number=$((number + 1))
+  said="$(upload "$(picture "up-$number.bmp" "$number" 0 0)" "$name")"
+  [[ $said == *'"added":1'* ]] || fail "$name: $said"
+done
+said="$(upload password words.jpg)"
+[[ $said == *'"name":"words.jpg"'* && $said != *uploads* ]] || fail "a refusal tells the path: $said"
+browser -o small "${page}small/$(browser "${page}api/tiles" | text hash)"
+[ -s small ] || fail "no small picture"
+command_brings '/export out' 'wrote 6 files'
+[ "$(contents out)" = "$(contents pictures)" ] || fail "the album has: $(ls out)"
+held "pairs a browser, takes uploads with names that Windows forbids, and shows a picture"
+
+types /quit
+awaits shows 'ended with 0'
 tmux kill-server
