@@ -32,9 +32,10 @@ type Result<T> = std::result::Result<T, Failure>;
 const MESSAGE_MAX: usize = 300;
 /// Most bytes of ffprobe's answer or of ffmpeg's messages that are read.
 const TEXT_BYTES_MAX: u64 = 1 << 16;
-/// Most memory of one ffmpeg or ffprobe, in GiB. A frame of 8K with 10 bits has 0.1 GB; a decoder keeps up to 16 of them to refer
+/// Most memory of one ffmpeg or ffprobe. A frame of 8K with 10 bits has 0.1 GB; a decoder keeps up to 16 of them to refer
 /// to, and one for each of its 16 threads at most.
-const MEMORY_GIB_MAX: u64 = 4;
+const MEMORY_BYTES_MAX: u64 = 4 << 30;
+const TOO_MUCH_MEMORY: &str = "ffmpeg needs more than 4 GiB of memory for this film";
 
 /// Whether both programs can be found. They are not started, which takes a tenth of a second each.
 pub fn is_installed() -> bool {
@@ -72,7 +73,7 @@ pub fn reading_program(name: &str) -> Command {
 
 /// Has a started ffmpeg or ffprobe killed if it takes too much memory. Keep the result until it has ended.
 pub fn watch(child_id: u32) -> io::Result<MemoryWatch> {
-    MemoryWatch::start(child_id, MEMORY_GIB_MAX << 30)
+    MemoryWatch::start(child_id, MEMORY_BYTES_MAX)
 }
 
 /// A path as ffmpeg takes it. With `file:` in front, a name that begins with `-` or contains `:` still means a file.
@@ -114,7 +115,7 @@ impl FfmpegProcess {
             return Ok(Ok(()));
         }
         if watch.is_some_and(|watch| watch.has_killed()) {
-            return Ok(Err(format!("ffmpeg needs more than {MEMORY_GIB_MAX} GiB of memory for it")));
+            return Ok(Err(TOO_MUCH_MEMORY.to_owned()));
         }
         let mut messages = Vec::new();
         self.messages.rewind()?;

@@ -12,7 +12,7 @@ use messages::{Code, Failure};
 
 use crate::reader::run_ffprobe;
 use crate::writer::{FOR_PLAYERS, frame_rate_option};
-use crate::{FfmpegProcess, Result, Track, file_argument, reading_program};
+use crate::{FfmpegProcess, Result, TOO_MUCH_MEMORY, Track, file_argument, reading_program};
 
 /// Longest side of pictures that are encoded anew, in pixels.
 const SIDE_MAX: u32 = 1920;
@@ -103,6 +103,7 @@ fn follow(command: &mut Command, track: &Track, report: Report<'_>) -> Result<()
     }
     match ffmpeg.wait() {
         Ok(Ok(())) => Ok(()),
+        Ok(Err(why)) if why == TOO_MUCH_MEMORY => Err(Failure::new(Code::TooLarge, why, HINT)),
         _ => Err(Failure::new(Code::Damaged, "ffmpeg cannot make a copy of this film for playing", HINT)),
     }
 }
