@@ -133,9 +133,7 @@ async fn run_door_task(
             if ui.json {
                 ui.print_reply(&reply)?;
             } else {
-                ui.print_remark(
-                    "the system's viewer has a read-only copy; to edit the picture, /save it first",
-                );
+                ui.print_remark("the system's viewer has a copy; to edit the picture, /save it first");
                 if matches!(&reply, Reply::Saved(saved) if saved.lacks_turn) {
                     ui.print_message("it is not turned there: only photos that calotype can draw are\n");
                 }

@@ -11,7 +11,7 @@ use crate::show::turned;
 
 /// Show an image in the system's viewer
 ///
-/// The viewer gets a read-only copy, so nothing that is done there changes the album. To edit a picture, /save it, edit
+/// The viewer gets a copy, so nothing that is done there changes the album. To edit a picture, /save it, edit
 /// the saved file and add that with /addImage. The copy is deleted after a day.
 ///
 /// Of a turned photo it gets a turned JPEG or PNG. Films and moving pictures open as they were added.
