@@ -6,10 +6,10 @@
 
 use std::time::{Duration, Instant};
 
-use crate::api::{Code, Failure, Request, Result, Unsent};
+use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::control::Control;
 use crate::names::Spelling;
-use crate::settings::Settings;
+use crate::settings::{Origin, Settings};
 use crate::ui::{Ui, render_reply};
 use node::{self, RunningNode};
 
@@ -36,6 +36,7 @@ impl Host {
         let deadline = Instant::now() + LOCK_WAIT;
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
+                warn_unused_central_flag(&control, settings).await;
                 return Ok(Host { control, own_node: None });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
@@ -118,9 +119,28 @@ pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
         "this home's account is at the central {account_central}; {configured_central} is used ({})\n",
         settings.central.origin
     );
+    warn(&line, settings);
+}
+
+/// Warns if `--central` names another server than the node of another process uses, which keeps the one that it has.
+async fn warn_unused_central_flag(control: &Control, settings: &Settings) {
+    let named = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
+    if matches!(settings.central.origin, Origin::Flag(_))
+        && let Ok(PromptFacts { central_name: Some(used), .. }) = control.get(Prompt {}).await
+        && used != named
+    {
+        let line = format!(
+            "the calotype that runs in this home uses the central {}; {named} is not used (flag --central)\n",
+            terminal::clean(&used)
+        );
+        warn(&line, settings);
+    }
+}
+
+fn warn(line: &str, settings: &Settings) {
     // It goes to standard error, for people; `--json` is about standard output.
     let as_json = false;
-    Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(&line);
+    Ui::new(as_json, Spelling::Shell, settings.color.value).print_message(line);
 }
 
 /// Runs slow work on a thread of its own, so that it does not hold up the async runtime.

@@ -166,4 +166,12 @@ fn a_home_knows_the_central_of_its_account() {
     let own = at(&desk, &["--central", "embedded"]);
     assert!(own != central.address && own != other.address, "{own}");
     assert_eq!(at(&desk, &[]), central.address);
+
+    // A node that runs already keeps its central, and she is told so.
+    let up = desk.up(&[]);
+    let told = |flags: &[&str]| desk.run(&[&["status"], flags].concat(), "").err.replace('\n', " ");
+    let unused = format!("uses the central {}; {} is not used", central.address, other.address);
+    assert!(told(&elsewhere).contains(&unused), "{}", told(&elsewhere));
+    assert!(!told(&["--central", &central.address]).contains("is not used"));
+    assert_eq!(up.end(), 0);
 }

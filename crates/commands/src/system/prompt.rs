@@ -18,6 +18,9 @@ pub struct PromptFacts {
     pub making: Option<u64>,
     /// The connection with the central server: `connected`, `down`, `none`.
     pub central: String,
+    /// The central server that the node uses, as `--central` would name it. An older node does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub central_name: Option<String>,
 }
 
 impl Command for Prompt {
@@ -34,6 +37,7 @@ impl Command for Prompt {
                 fetching: node.engine.images_coming(),
                 making: stage_result_percent.filter(|percent| *percent < 100),
                 central: node.central.state_name(node.signed_in).into(),
+                central_name: Some(node.config.central.name().to_owned()),
             }
         };
         Ok(Reply::Prompt(node.with(read_facts).await?))

@@ -78,6 +78,7 @@ mod tests {
                 fetching,
                 making: (fetching == 9).then_some(40),
                 central: central.into(),
+                central_name: None,
             };
             assert_eq!(format_prompt(&now, columns), expect);
         };
