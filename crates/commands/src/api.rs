@@ -22,6 +22,7 @@ pub use crate::account::new_device::RecoveredAccount;
 pub use crate::account::returning::AlbumSearch;
 pub use crate::albums::about::{AboutAlbum, AlbumPart, ChangedAlbum};
 pub use crate::albums::entering::EnteredAlbum;
+pub use crate::command::Access;
 pub use crate::copying::CopiedImages;
 pub use crate::dates::typed::TakenChoice;
 pub use crate::find::camera_facts::{Place, PlaceAndCamera};

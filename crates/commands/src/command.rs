@@ -14,8 +14,37 @@ use terminal::Paint;
 use crate::api::{Reply, Request, SelectFlags};
 use crate::ui::Page;
 
+/// Who sends a request, from the least trusted to the most. Each may do all that those before it may. The user's role in the album
+/// is checked besides.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Access {
+    /// Whoever has a guest link. The link narrows it further.
+    Guest,
+    /// A phone that was paired for a limited time. It works with photos, but deletes none for good, and changes neither who may
+    /// come in nor what this machine keeps.
+    Visitor,
+    /// A browser of the user's own.
+    Paired,
+    /// The shell, the prompt and scripts; no browser.
+    Terminal,
+}
+
 /// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.
 pub trait Command: Into<Request> + Send + Sized {
+    /// The least trusted who may send it. It has no default, so that a new command has to choose.
+    const ACCESS: Access;
+
+    /// As `ACCESS`, for commands where that depends on their arguments. `ACCESS` is then the strictest case.
+    fn access(&self) -> Access {
+        Self::ACCESS
+    }
+
+    /// Whether Ctrl-C waits for the reply, which tells what was done by then. Other commands are dropped at once.
+    const IS_AWAITED_AFTER_STOP: bool = false;
+
+    /// `false` for requests that the prompt or the gallery sends all the time, as background work would never get its turn.
+    const PAUSES_BACKGROUND_WORK: bool = true;
+
     /// Whether the command never changes anything, so that `watch` may repeat it. Some commands neither only look nor
     /// change an album: `logout`, for example, changes something on this machine.
     const ONLY_LOOKS: bool = false;
@@ -92,6 +121,11 @@ pub trait Show {
     fn shortfall(&self) -> Option<Failure> {
         None
     }
+
+    /// The id of the command that was written, for the gallery's Undo.
+    fn undo_id(&self) -> Option<&str> {
+        None
+    }
 }
 
 impl<T: Show> Show for Box<T> {
@@ -101,5 +135,9 @@ impl<T: Show> Show for Box<T> {
 
     fn shortfall(&self) -> Option<Failure> {
         (**self).shortfall()
+    }
+
+    fn undo_id(&self) -> Option<&str> {
+        (**self).undo_id()
     }
 }

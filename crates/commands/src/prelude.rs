@@ -22,7 +22,7 @@ pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 pub use crate::api::{Reply, Request, Result};
 pub(crate) use crate::check;
 pub(crate) use crate::command::selects_by;
-pub use crate::command::{Command, Show};
+pub use crate::command::{Access, Command, Show};
 pub use crate::edits::{
     CommandId, Edit, album_here, edit, edit_failure, stored_command, wait_until_stored, write_edit,
     write_revision,

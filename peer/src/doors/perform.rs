@@ -90,21 +90,9 @@ pub async fn run_until_interrupt(
 
 fn is_waited_for_after_interrupt(task: &DoorTask) -> bool {
     match task {
-        // These end early, and keep what is done.
-        DoorTask::Ask(
-            Request::AddImage(_)
-            | Request::Backup(_)
-            | Request::FilterMany(_)
-            | Request::Export(_)
-            | Request::ExportWeb(_)
-            | Request::ExportZip(_)
-            | Request::Index(_)
-            | Request::SaveImages(_),
-        ) => true,
-        // These finish what they have begun: the server may have the new account already, and the answer has its recovery words.
-        DoorTask::Join(_) | DoorTask::Ask(Request::Register { .. }) => true,
-        // Its answer tells which password counts from now on.
-        DoorTask::Ask(Request::ChangePassword(_)) => true,
+        DoorTask::Ask(request) => request.is_awaited_after_stop(),
+        // The server may have the new account already, and the answer has its recovery words.
+        DoorTask::Join(_) => true,
         _ => false,
     }
 }

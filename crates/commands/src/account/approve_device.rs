@@ -71,6 +71,8 @@ pub struct ApprovedDevice {
 }
 
 impl Command for ApproveDevice {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| make_code(node, password)).await
     }
@@ -142,6 +144,8 @@ impl Drop for EndCodeOnDrop {
 }
 
 impl Command for Approval {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let handle = node.clone();
         // In one step, so that a wait that is cancelled in between still ends the code.

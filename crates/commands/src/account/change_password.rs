@@ -96,6 +96,10 @@ pub struct ChangedPassword {
 }
 
 impl Command for ChangePassword {
+    const ACCESS: Access = Access::Terminal;
+    // The reply tells which password counts from now on.
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         if !(1..=PASSWORD_BYTES_MAX).contains(&self.new_password.0.len()) {
             let message = format!("a password has 1 to {PASSWORD_BYTES_MAX} bytes");

@@ -43,6 +43,7 @@ pub struct Device {
 }
 
 impl Command for Devices {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -70,6 +70,8 @@ pub struct EscrowState {
 }
 
 impl Command for EscrowOn {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| turn_on(node, password, progress_sender)).await
     }
@@ -98,6 +100,8 @@ pub(crate) async fn put_in_escrow(
 }
 
 impl Command for Escrow {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let account = own_account(node).await?;
         let client = client_with_session(node, &account).await?;

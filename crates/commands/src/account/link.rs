@@ -61,6 +61,8 @@ pub struct Link {
 }
 
 impl Command for Link {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;
         refuse_if_has_account(node).await?;

@@ -35,6 +35,8 @@ impl Login {
 }
 
 impl Command for Login {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| login(node, &self.user, password)).await
     }

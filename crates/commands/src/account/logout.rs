@@ -17,6 +17,8 @@ use crate::prelude::*;
 pub struct Logout {}
 
 impl Command for Logout {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let SignedOut { net, sessions, name } = node.with(sign_out).await?;
         if let Some(net) = net {

@@ -66,6 +66,8 @@ pub struct Recover {
 }
 
 impl Command for Recover {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { user, words, password, anew } = self;
         let seed = recovery::seed_of(&words.0)?;

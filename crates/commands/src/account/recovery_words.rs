@@ -38,6 +38,8 @@ pub struct AccountWords {
 }
 
 impl Command for RecoveryWords {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| read_words(node, password)).await
     }

@@ -127,6 +127,10 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
 }
 
 impl Command for Register {
+    const ACCESS: Access = Access::Paired;
+    // The server may have the account already, and the reply has its recovery words.
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.make_account(node, progress_sender).await.map(Reply::Session)
     }

@@ -52,6 +52,8 @@ pub struct RevokedDevice {
 }
 
 impl Command for RevokeDevice {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| revoke(node, &self.device, password)).await
     }

@@ -129,6 +129,10 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
 }
 
 impl Show for ChangedAlbum {
+    fn undo_id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, AboutAlbum { description, cover, .. }) = (clean(&self.album), &self.about);
         let out = match (self.changed, description, cover) {

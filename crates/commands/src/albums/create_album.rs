@@ -44,6 +44,8 @@ pub(super) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
 }
 
 impl Command for CreateAlbum {
+    const ACCESS: Access = Access::Visitor;
+
     fn changes(&self) -> bool {
         true
     }

@@ -31,6 +31,8 @@ pub struct DeleteAlbum {
 }
 
 impl Command for DeleteAlbum {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let plan = |_: &Node, _: &Album| Ok(set_note(Field::Deleted, None, Some(YES.to_owned())));
         change_album(node, self.album, AlbumPart::Deleted, plan).await

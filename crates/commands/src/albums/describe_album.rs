@@ -37,6 +37,8 @@ pub struct DescribeAlbum {
 }
 
 impl Command for DescribeAlbum {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let text = self.text.map(|text| note::words(&text)).transpose().map_err(text_failure)?;
         let plan = |_: &Node, album: &Album| Ok(set_note(Field::Description, album.description(), text));

@@ -60,6 +60,8 @@ impl EnterAlbum {
 }
 
 impl Command for EnterAlbum {
+    const ACCESS: Access = Access::Visitor;
+
     // It writes nothing, but a node that runs for this command alone has to stay until images have come.
     fn changes(&self) -> bool {
         true

@@ -13,6 +13,8 @@ use crate::prelude::*;
 pub struct LeaveAlbum {}
 
 impl Command for LeaveAlbum {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let close_album = |node: &mut Node| {
             let album = node.current_album.and_then(|id| node.engine.album(&id));

@@ -93,6 +93,8 @@ impl QuitAlbum {
 }
 
 impl Command for QuitAlbum {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (id, is_shared) = find_album(node, self.album).await?;
         if is_shared && !matches!(self.consent, QuitConsent::LastCopies(_)) {

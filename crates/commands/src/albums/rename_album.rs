@@ -32,6 +32,8 @@ pub struct RenameAlbum {
 }
 
 impl Command for RenameAlbum {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = check::album_name(&self.name)?;
         let plan = move |node: &Node, album: &Album| {

@@ -35,6 +35,8 @@ pub struct SetCover {
 }
 
 impl Command for SetCover {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, name } = self;
         let plan = |_: &Node, album: &Album| {

@@ -52,6 +52,9 @@ pub struct Backup {
 }
 
 impl Command for Backup {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let report =
             node::backup::make(node, (self.dir, self.settings), self.verify, progress_sender).await?;

@@ -33,6 +33,7 @@ pub struct CopyImage {
 }
 
 impl Command for CopyImage {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
 
     fn changes(&self) -> bool {

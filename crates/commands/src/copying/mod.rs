@@ -202,6 +202,10 @@ async fn copy(
 }
 
 impl Show for CopiedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let names =
             |images: &[RemovedEntry]| images.iter().map(|image| image.name.clone()).collect::<Vec<_>>();

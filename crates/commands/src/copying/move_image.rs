@@ -32,6 +32,7 @@ pub struct MoveImage {
 }
 
 impl Command for MoveImage {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

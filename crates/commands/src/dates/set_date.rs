@@ -55,6 +55,7 @@ fn check_shift(text: &str) -> Result<String, String> {
 }
 
 impl Command for SetDate {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

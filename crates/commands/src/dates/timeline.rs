@@ -51,6 +51,7 @@ pub struct YearCount {
 }
 
 impl Command for Timeline {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

@@ -67,6 +67,8 @@ impl StageStrip {
 }
 
 impl Command for StageRows {
+    const ACCESS: Access = Access::Visitor;
+
     fn only_looks(&self) -> bool {
         true
     }

@@ -47,6 +47,8 @@ pub struct VersionVerdict {
 }
 
 impl Command for Verify {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let find_version = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

@@ -25,6 +25,8 @@ impl AtPlace {
 }
 
 impl Command for AtPlace {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         if let Some((album, select)) = self.request.selection()
             && let Some(PlaceChoice { name, files }) = &mut select.place

@@ -64,6 +64,7 @@ pub struct DuplicateGroups {
 }
 
 impl Command for Duplicates {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

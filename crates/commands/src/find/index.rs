@@ -93,6 +93,9 @@ pub struct IndexedAlbum {
 }
 
 impl Command for Index {
+    const ACCESS: Access = Access::Paired;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let model = content::model(node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };

@@ -41,6 +41,7 @@ pub struct PlaceCount {
 }
 
 impl Command for Places {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -49,6 +49,7 @@ impl Search {
 }
 
 impl Command for Search {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

@@ -40,6 +40,7 @@ impl Similar {
 }
 
 impl Command for Similar {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

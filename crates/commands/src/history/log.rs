@@ -50,6 +50,7 @@ pub struct History {
 }
 
 impl Command for Log {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {

@@ -68,6 +68,8 @@ pub struct RestoredImages {
 }
 
 impl Command for Restore {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         RestoreImages {
             album: self.album,
@@ -79,6 +81,7 @@ impl Command for Restore {
 }
 
 impl Command for RestoreImages {
+    const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -34,6 +34,8 @@ pub struct MissedChanges {
 }
 
 impl Command for Seen {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let mark_seen = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

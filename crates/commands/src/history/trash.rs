@@ -81,6 +81,7 @@ pub struct TrashEntry {
 }
 
 impl Command for Trash {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {

@@ -75,6 +75,8 @@ pub struct LeftEntry {
 }
 
 impl Command for Undo {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         crate::copying::undoing::undo_with_other_half(node, self).await.map(Reply::Undone)
     }

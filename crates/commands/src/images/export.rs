@@ -137,6 +137,8 @@ pub struct ExportReport {
 }
 
 impl Command for Export {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -147,6 +149,8 @@ impl Command for Export {
 }
 
 impl Command for ExportZip {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

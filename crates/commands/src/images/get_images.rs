@@ -80,6 +80,7 @@ impl Images {
 }
 
 impl Command for GetImages {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

@@ -71,6 +71,7 @@ pub struct MemberEntry {
 }
 
 impl Command for GetMetadata {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

@@ -34,6 +34,8 @@ impl Locate {
 }
 
 impl Command for Locate {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let image = find_local_image(node, self.album, self.name, progress_sender).await?;
         let turned_copy = match image.turn {

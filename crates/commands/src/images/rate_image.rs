@@ -109,6 +109,8 @@ pub struct RatedEntry {
 }
 
 impl Command for RateImage {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
         let which = ImageChoice::from_names(vec![self.name]);
@@ -127,6 +129,7 @@ impl Command for RateImage {
 }
 
 impl Command for RateImages {
+    const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

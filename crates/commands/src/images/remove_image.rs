@@ -91,6 +91,8 @@ pub struct RemovedEntry {
 }
 
 impl Command for RemoveImage {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
         let which = ImageChoice::from_names(vec![self.name.clone()]).with_stacks(self.stacks);
@@ -131,6 +133,7 @@ impl RemoveImage {
 }
 
 impl Command for RemoveImages {
+    const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

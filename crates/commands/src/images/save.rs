@@ -113,6 +113,8 @@ pub struct SavedFile {
 }
 
 impl Command for Save {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
         let request = self.clone();
@@ -176,6 +178,8 @@ impl Save {
 }
 
 impl Command for SaveImages {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

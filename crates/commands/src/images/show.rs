@@ -97,6 +97,8 @@ pub struct PictureFile {
 }
 
 impl Command for Picture {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let file_choice = FileChoice { whole: self.whole, copy: self.copy };
         let recipe = match &self.recipe {

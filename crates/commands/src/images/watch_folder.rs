@@ -63,6 +63,8 @@ pub struct Appeared {
 }
 
 impl Command for Appeared {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let album_id = require_right_to_add(node, self.album).await?;
         let db = node.with(|node| node.db().clone()).await?;

@@ -14,6 +14,8 @@ pub struct Borrow {
 }
 
 impl Command for Borrow {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");
         let blob = BlobHash::from_hex(&self.hash).ok_or_else(no_hash)?;

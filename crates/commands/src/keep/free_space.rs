@@ -39,6 +39,7 @@ pub struct FreedSpace {
 }
 
 impl Command for FreeSpace {
+    const ACCESS: Access = Access::Paired;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -127,6 +127,7 @@ fn list(texts: impl Iterator<Item = String>) -> String {
 }
 
 impl Command for Holders {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

@@ -46,6 +46,7 @@ pub struct PinnedImages {
 }
 
 impl Command for Pin {
+    const ACCESS: Access = Access::Paired;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -160,6 +160,12 @@ pub struct MemberUse {
 }
 
 impl Command for Storage {
+    const ACCESS: Access = Access::Paired;
+
+    fn access(&self) -> Access {
+        if self.only_looks() { Access::Visitor } else { Self::ACCESS }
+    }
+
     fn only_looks(&self) -> bool {
         self.set.is_none()
     }

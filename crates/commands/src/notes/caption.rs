@@ -34,6 +34,7 @@ pub struct Caption {
 }
 
 impl Command for Caption {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -25,6 +25,7 @@ pub struct Comment {
 }
 
 impl Command for Comment {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -39,6 +39,8 @@ pub struct CommentList {
 }
 
 impl Command for Comments {
+    const ACCESS: Access = Access::Visitor;
+
     fn only_looks(&self) -> bool {
         self.remove.is_none()
     }
@@ -104,6 +106,10 @@ pub(crate) fn comment_lines(comments: &[CommentEntry], indent: &str, paint: Pain
 }
 
 impl Show for CommentList {
+    fn undo_id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.name, IMAGE_NAME_COLUMNS);
         if let Some(CommentEntry { user, text, .. }) = &self.removed {

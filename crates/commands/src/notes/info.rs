@@ -56,6 +56,7 @@ pub struct Exposure {
 }
 
 impl Command for Info {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

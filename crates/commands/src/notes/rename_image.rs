@@ -51,6 +51,7 @@ pub struct RenameImage {
 }
 
 impl Command for RenameImage {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

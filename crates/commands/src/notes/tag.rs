@@ -32,6 +32,7 @@ pub struct Tag {
 }
 
 impl Command for Tag {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -27,6 +27,7 @@ pub struct TagCount {
 }
 
 impl Command for Tags {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -56,6 +56,7 @@ pub struct Turn {
 }
 
 impl Command for Turn {
+    const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

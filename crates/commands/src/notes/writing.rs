@@ -144,6 +144,10 @@ fn refusal(what: &str, error: &NameError) -> Failure {
 }
 
 impl Show for NotedImages {
+    fn undo_id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let list = |names: &[String], why: &str| match names {
             [] => String::new(),

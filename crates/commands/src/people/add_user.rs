@@ -39,6 +39,8 @@ impl AddUser {
 }
 
 impl Command for AddUser {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let new_role = self.role.map_or(Role::Contributor, Role::from);
         let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };

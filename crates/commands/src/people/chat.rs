@@ -44,6 +44,7 @@ pub struct ChatLine {
 }
 
 impl Command for Chat {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

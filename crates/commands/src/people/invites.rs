@@ -50,6 +50,7 @@ pub struct InviteEntry {
 }
 
 impl Command for Invites {
+    const ACCESS: Access = Access::Paired;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

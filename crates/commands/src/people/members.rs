@@ -45,6 +45,7 @@ pub struct Member {
 }
 
 impl Command for Members {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

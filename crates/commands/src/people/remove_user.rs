@@ -26,6 +26,8 @@ impl RemoveUser {
 }
 
 impl Command for RemoveUser {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         change_role(node, self.album, self.user, Role::None).await
     }

@@ -40,6 +40,8 @@ impl Say {
 }
 
 impl Command for Say {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let bytes = self.text.len();
         if bytes > CHAT_BYTES_MAX {

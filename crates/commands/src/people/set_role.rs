@@ -21,6 +21,8 @@ pub struct SetRole {
 }
 
 impl Command for SetRole {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         change_role(node, self.album, self.user, self.role.into()).await
     }

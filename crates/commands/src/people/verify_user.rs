@@ -68,6 +68,8 @@ impl SafetyWords {
 }
 
 impl Command for VerifyUser {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let user_at_central = match central::wait_for_client(node, LOOKUP_WAIT).await {
             Ok(client) => client.lookup(&self.user).await.ok().map(|found| found.user),

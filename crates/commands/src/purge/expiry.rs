@@ -27,6 +27,8 @@ impl ExpireTrash {
 }
 
 impl Command for ExpireTrash {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let write = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

@@ -161,6 +161,8 @@ impl Purge {
 }
 
 impl Command for Purge {
+    const ACCESS: Access = Access::Paired;
+
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))
     }

@@ -102,6 +102,7 @@ impl DeviceState {
 }
 
 impl Command for Purges {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -126,6 +127,8 @@ impl Command for Purges {
 }
 
 impl Command for CallBack {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let write = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

@@ -113,6 +113,32 @@ macro_rules! commands {
                 )*}
             }
 
+            /// The least trusted who may send the request.
+            pub fn access(&self) -> Access {
+                match self {$(
+                    $(Self::$Ask(request) => request.access(),)*
+                    $(Self::$Change(request) => request.access(),)*
+                    $(Self::$Say => crate::$file::$Say {}.access(),)*
+                )*}
+            }
+
+            /// Whether Ctrl-C waits for the reply.
+            pub fn is_awaited_after_stop(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(_) => crate::$file::$Ask::IS_AWAITED_AFTER_STOP,)*
+                    $(Self::$Change(_) => crate::$file::$Change::IS_AWAITED_AFTER_STOP,)*
+                    $(Self::$Say => crate::$file::$Say::IS_AWAITED_AFTER_STOP,)*
+                )*}
+            }
+
+            fn pauses_background_work(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(_) => crate::$file::$Ask::PAUSES_BACKGROUND_WORK,)*
+                    $(Self::$Change(_) => crate::$file::$Change::PAUSES_BACKGROUND_WORK,)*
+                    $(Self::$Say => crate::$file::$Say::PAUSES_BACKGROUND_WORK,)*
+                )*}
+            }
+
             /// Whether the request changes an album. A process that runs a node for this request alone then gives other
             /// members time to receive the change, before it ends the node.
             pub fn changes(&self) -> bool {

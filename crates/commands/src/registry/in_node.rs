@@ -43,9 +43,7 @@ impl Requests for Request {
     }
 
     fn is_work(&self) -> bool {
-        // Background work pauses for commands, but not for these: the prompt asks for them before each line and while
-        // somebody types, and the gallery asks for the guest links every few seconds.
-        !matches!(self, Request::Prompt | Request::Names(_) | Request::GuestLinks(_))
+        self.pauses_background_work()
     }
 
     async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {

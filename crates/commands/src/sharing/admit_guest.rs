@@ -14,6 +14,7 @@ pub struct AdmitGuest {
 }
 
 impl Command for AdmitGuest {
+    const ACCESS: Access = Access::Guest;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

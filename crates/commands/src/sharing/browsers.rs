@@ -45,6 +45,12 @@ pub struct BrowserEntry {
 }
 
 impl Command for Browsers {
+    const ACCESS: Access = Access::Paired;
+
+    fn access(&self) -> Access {
+        if self.only_looks() { Access::Visitor } else { Self::ACCESS }
+    }
+
     fn only_looks(&self) -> bool {
         self.end.is_none()
     }

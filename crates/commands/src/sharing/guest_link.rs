@@ -131,6 +131,8 @@ impl GuestLinkEntry {
 }
 
 impl Command for MakeGuestLink {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let MakeGuestLink { album, seconds, bytes, originals, label, no_lan } = self;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {

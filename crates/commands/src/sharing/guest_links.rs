@@ -30,6 +30,9 @@ pub struct GuestLinkList {
 }
 
 impl Command for GuestLinks {
+    const ACCESS: Access = Access::Paired;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
     fn only_looks(&self) -> bool {
         self.end.is_none()
     }

@@ -33,6 +33,8 @@ pub struct ProxyState {
 }
 
 impl Command for GuestProxy {
+    const ACCESS: Access = Access::Terminal;
+
     fn only_looks(&self) -> bool {
         self.url.is_none() && !self.off
     }

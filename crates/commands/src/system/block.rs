@@ -16,6 +16,8 @@ pub struct Block {
 }
 
 impl Command for Block {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let peer = self.peer;
         blocked::block(node, &peer).await?;

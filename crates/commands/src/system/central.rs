@@ -112,6 +112,8 @@ pub struct TrustedCentral {
 }
 
 impl Command for TrustCentral {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let usage_failure = |message: String| {
             let hint =

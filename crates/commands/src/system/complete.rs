@@ -36,6 +36,9 @@ pub struct NameList {
 }
 
 impl Command for Names {
+    const ACCESS: Access = Access::Terminal;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let begin = self.begin.to_lowercase();
         let mut names = match self.kind {

@@ -18,6 +18,8 @@ pub struct Fsck {}
 pub struct CheckHome {}
 
 impl Command for CheckHome {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         node::fsck::check_running(node, progress_sender).await.map(Reply::Checked)
     }

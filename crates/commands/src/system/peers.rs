@@ -72,6 +72,7 @@ pub struct Lag {
 }
 
 impl Command for Peers {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

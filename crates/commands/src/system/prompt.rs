@@ -24,6 +24,9 @@ pub struct PromptFacts {
 }
 
 impl Command for Prompt {
+    const ACCESS: Access = Access::Terminal;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_facts = |node: &mut Node| {
             let album = node.current_album.and_then(|id| node.engine.album(&id));

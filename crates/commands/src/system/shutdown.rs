@@ -8,6 +8,8 @@ use crate::prelude::*;
 pub struct Shutdown {}
 
 impl Command for Shutdown {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // Replies that are under way, such as this one, are still sent before the node's process ends.
         node.send(Input::Stop);

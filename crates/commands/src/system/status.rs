@@ -89,6 +89,7 @@ pub struct NodeState {
 }
 
 impl Command for Status {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

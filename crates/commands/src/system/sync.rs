@@ -95,6 +95,8 @@ impl MemberBehind {
 }
 
 impl Command for Sync {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: album_label, timeout_ms, one_copy, quiet } = self;
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);

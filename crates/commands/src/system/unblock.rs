@@ -14,6 +14,8 @@ pub struct Unblock {
 }
 
 impl Command for Unblock {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         blocked::unblock(node, &self.peer).await?;
         reply_done(format!("{} can connect again", self.peer))

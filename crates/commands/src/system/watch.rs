@@ -65,6 +65,8 @@ impl Arguments {
 pub struct Watch {}
 
 impl Command for Watch {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))
     }

@@ -29,6 +29,8 @@ pub struct AddedUploads {
 }
 
 impl Command for AddUploads {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let AddUploads { album, paths, strip_gps, from_folder } = self;
         let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };

@@ -191,6 +191,8 @@ impl Show for GalleryPage {
 }
 
 impl Command for Details {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_details = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
@@ -232,6 +234,8 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
 }
 
 impl Command for PictureOf {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let recipe = match &self.recipe {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),

@@ -53,6 +53,8 @@ pub struct StoredFile {
 }
 
 impl Command for FindFiles {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let find = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
@@ -134,6 +136,8 @@ pub struct CheckedRange {
 }
 
 impl Command for ReadRange {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let ReadRange { album, hash, offset, len } = self;
         let find = move |node: &mut Node| {

@@ -152,6 +152,8 @@ pub struct FilterMany {
 }
 
 impl Command for Filter {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
@@ -176,6 +178,8 @@ impl Command for Filter {
 }
 
 impl Command for FilterAtLab {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;
         let id = require_right_to_add(node, album.clone()).await?;
@@ -231,6 +235,8 @@ pub(crate) async fn add_version(
 }
 
 impl Command for FilterMany {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -118,6 +118,8 @@ pub enum StageAct {
 }
 
 impl Command for Stage {
+    const ACCESS: Access = Access::Visitor;
+
     fn only_looks(&self) -> bool {
         self.act == StageAct::Look
     }

@@ -101,6 +101,7 @@ pub struct KeptGroup {
 }
 
 impl Command for KeepBest {
+    const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -138,6 +139,8 @@ impl Command for KeepBest {
 }
 
 impl Command for KeepCopies {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: label, groups } = self;
         let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
@@ -264,6 +267,10 @@ fn beneath(album: &Album, stacks: &Stacks, going: &[ImageView]) -> Vec<ImageView
 const GROUPS_SHOWN_MAX: usize = 20;
 
 impl Show for KeptBest {
+    fn undo_id(&self) -> Option<&str> {
+        self.id.as_deref()
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = self.compared.as_ref().map(unseen_note).unwrap_or_default();
         if !self.left.is_empty() {

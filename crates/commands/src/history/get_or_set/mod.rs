@@ -147,6 +147,7 @@ pub struct Cost {
 }
 
 impl Command for GetOrSet {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

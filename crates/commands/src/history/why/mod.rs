@@ -102,6 +102,7 @@ pub struct Dot {
 }
 
 impl Command for Why {
+    const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -81,6 +81,8 @@ impl AddClassic {
 }
 
 impl Command for AddClassic {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let image = self.checked_image()?;
         let id = require_right_to_add(node, self.album).await?;
@@ -93,6 +95,8 @@ impl Command for AddClassic {
 }
 
 impl Command for AddClassics {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album).await?;
         let edits = node.with(move |node| start_edits(node, id, &self.entries)).await?;

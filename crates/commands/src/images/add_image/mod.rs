@@ -101,6 +101,9 @@ pub struct AddImage {
 }
 
 impl Command for AddImage {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.add_files(FoundBy::User, node, progress_sender).await?.0.into_result()
     }

@@ -56,6 +56,8 @@ pub struct LeftOut {
 }
 
 impl Command for ExportWeb {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -119,6 +119,12 @@ pub struct HeldEntry {
 }
 
 impl Command for Held {
+    const ACCESS: Access = Access::Paired;
+
+    fn access(&self) -> Access {
+        if self.only_looks() { Access::Visitor } else { Self::ACCESS }
+    }
+
     fn changes(&self) -> bool {
         self.act == HeldAct::Accept
     }

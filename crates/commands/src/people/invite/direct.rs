@@ -49,6 +49,8 @@ pub(super) async fn invite_without_central(
 }
 
 impl Command for InviteBack {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = self.user.clone();
         let (member, albums) = node.with(move |node| find_member(node, &name)).await??;

@@ -125,6 +125,8 @@ pub struct InviteCode {
 }
 
 impl Command for Invite {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let role = Role::try_from(self.role)
             .map_err(|error| Failure::new(Code::Usage, error, "viewer, contributor or curator"))?;
@@ -297,6 +299,8 @@ fn devices_that_may_answer(
 }
 
 impl Command for CancelInvite {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // The newest one: an older code may have the same number at another central.
         let find_code = node.with(move |node| {

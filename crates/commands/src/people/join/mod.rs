@@ -127,6 +127,8 @@ pub struct NewAccount {
 }
 
 impl Command for Begin {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
@@ -143,6 +145,8 @@ impl Command for Begin {
 }
 
 impl Command for Join {
+    const ACCESS: Access = Access::Paired;
+
     fn changes(&self) -> bool {
         true
     }

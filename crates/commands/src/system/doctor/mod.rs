@@ -46,6 +46,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub struct Doctor {}
 
 impl Command for Doctor {
+    const ACCESS: Access = Access::Terminal;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let report_step = |doing: &str, steps_done| {
             let _ = progress_sender.try_send(Progress::new(doing, steps_done, 3, "steps"));

@@ -76,6 +76,8 @@ pub struct PeerFlows {
 type FlowByKind = BTreeMap<Kind, engine::Flow>;
 
 impl Command for Net {
+    const ACCESS: Access = Access::Terminal;
+
     fn only_looks(&self) -> bool {
         !self.reset
     }

@@ -71,6 +71,7 @@ pub struct InvitedAlbum {
 }
 
 impl Command for HomeAlbums {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

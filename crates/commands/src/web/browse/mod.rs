@@ -131,6 +131,7 @@ pub struct MonthCount {
 }
 
 impl Command for Months {
+    const ACCESS: Access = Access::Guest;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

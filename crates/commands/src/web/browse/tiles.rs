@@ -87,6 +87,7 @@ pub enum TileKind {
 }
 
 impl Command for Tiles {
+    const ACCESS: Access = Access::Guest;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -103,6 +103,8 @@ pub struct FailedImage {
 }
 
 impl Command for GalleryAct {
+    const ACCESS: Access = Access::Visitor;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.album;
         let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;

@@ -38,6 +38,8 @@ pub struct OriginalFile {
 }
 
 impl Command for Originals {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let list_files = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

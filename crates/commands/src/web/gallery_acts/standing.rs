@@ -21,6 +21,8 @@ pub struct MyStanding {
 }
 
 impl Command for Standing {
+    const ACCESS: Access = Access::Guest;
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let find_role = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;

@@ -14,14 +14,7 @@ pub fn page_answer(reply: &Reply) -> String {
     let Ok(Value::Object(mut answer)) = serde_json::from_str(&reply.json()) else {
         return reply.json();
     };
-    let command = match reply {
-        Reply::Noted(reply) => reply.id.as_ref(),
-        Reply::Comments(reply) => reply.id.as_ref(),
-        Reply::AlbumChanged(reply) => reply.id.as_ref(),
-        Reply::Copied(reply) => reply.id.as_ref(),
-        Reply::KeptBest(reply) => reply.id.as_ref(),
-        _ => None,
-    };
+    let command = reply.as_show().undo_id();
     answer.insert("commands".to_owned(), json!(Vec::from_iter(command)));
     if let (Reply::Log(history), Some(Value::Array(entries))) = (reply, answer.get_mut("entries")) {
         for (entry, shown) in history.entries.iter().zip(entries) {

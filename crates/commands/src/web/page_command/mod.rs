@@ -192,6 +192,8 @@ fn request_for(command: &str, page: &mut Input<'_>) -> Result<Request> {
 }
 
 impl Command for PageCommand {
+    const ACCESS: Access = Access::Paired;
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, command, fields, images } = self;
         let make_request = move |node: &mut Node| {

@@ -128,6 +128,7 @@ async fn covers(node: &Handle, id: AlbumId, files: Vec<BlobHash>) -> Result<Vec<
 }
 
 impl Command for MapPlaces {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -152,6 +153,7 @@ impl Command for MapPlaces {
 }
 
 impl Command for MapWindow {
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
