@@ -66,7 +66,7 @@ async fn exactly_two_connections_with_a_ticket_are_joined() {
     assert!(is_dropped(&mut other).await);
     drop(other);
     while !relay.lock().is_empty() {
-        tokio::task::yield_now().await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 

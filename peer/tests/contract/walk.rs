@@ -6,14 +6,13 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Instant;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::contract::calls::{CALLS, Call, Good, LINES};
 use crate::contract::redact::Redact;
-use crate::world::{Home, PATIENCE, Run, World, wait_for};
+use crate::world::{Home, Run, World, wait_for};
 
 /// Where the golden texts are, beside this file.
 const GOLDENS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/contract/goldens");
@@ -183,15 +182,9 @@ impl Story<'_> {
         });
         assert_eq!(value["pid"], child.id());
         kill_process(Pid::from_child(&child), Signal::TERM).unwrap();
-        let until = Instant::now() + PATIENCE;
-        while Instant::now() < until {
-            if let Some(status) = child.try_wait().unwrap() {
-                assert_eq!(status.code(), Some(0));
-                return Some(value);
-            }
-            std::thread::yield_now();
-        }
-        panic!("{} does not end", self.call.name);
+        let status = wait_for(&format!("the end of {}", self.call.name), || child.try_wait().unwrap());
+        assert_eq!(status.code(), Some(0));
+        Some(value)
     }
 }
 

@@ -9,7 +9,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::full_disk::{fill, photos, with_small_disk};
-use crate::world::{Home, Up, World, bmp, wait_for};
+use crate::world::{Home, Up, World, bmp, catch_moment, wait_for};
 
 fn blob(root: &Path, bytes: &[u8]) -> PathBuf {
     let hash = blake3::hash(bytes).to_hex();
@@ -109,7 +109,7 @@ fn a_backup_under_edits_has_all_that_was_acknowledged_before() {
         let names = (0..2000).take_while(|_| !is_done.load(Ordering::Relaxed));
         scope.spawn(|| names.for_each(|n| control.add(&format!("{n}.jpg")).unwrap()));
         // The next is added only when the one before was acknowledged.
-        wait_for("edits", || (control.names().len() > 6).then_some(()));
+        catch_moment("edits", || (control.names().len() > 6).then_some(()));
         let backed_up = ends_with(7, &world.home("alice"), &["backup", "stick"]);
         is_done.store(true, Ordering::Relaxed);
         backed_up
@@ -204,7 +204,7 @@ fn damage_in_a_backup_is_replaced_or_named() {
 /// Starts a command, and ends it by a signal while it writes a file in `tmp`.
 fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: Signal) {
     let mut process = Up::not_ready(home.command(args).stdout(Stdio::null()).spawn().unwrap());
-    wait_for("the large file", || {
+    catch_moment("the large file", || {
         assert!(process.is_alive(), "it came to its end");
         let is_large = |entry: fs::DirEntry| entry.metadata().is_ok_and(|about| about.len() > 1 << 20);
         fs::read_dir(world.path(tmp)).ok()?.flatten().any(is_large).then_some(())

@@ -10,7 +10,7 @@ use std::process::Stdio;
 use std::task::Poll;
 use std::time::Duration;
 
-use crate::world::{Run, World, bmp, wait_for};
+use crate::world::{Run, World, bmp, catch_moment, wait_for};
 use codec::{CodecError, Media, Metadata, decode, decode_small, encode_as};
 use commands::api::{Code, PictureFile, ShownImage};
 use commands::ui::{Ui, picture};
@@ -587,7 +587,7 @@ fn a_node_outlives_its_decoders() {
         let mut command = home.command(args);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
-    let decoder = || wait_for("a decoder", || find_child(peer.pid(), "__decode"));
+    let decoder = || catch_moment("a decoder", || find_child(peer.pid(), "__decode"));
     let adding = begin(&["add-image", "slow.jpg", "--json"]);
     kill_process(decoder(), Signal::KILL).unwrap();
     let output = adding.wait_with_output().unwrap();

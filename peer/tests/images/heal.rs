@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::world::{self, World, wait_for};
+use crate::world::{self, World, catch_moment, wait_for};
 use serde_json::Value;
 
 /// Flips in one run; the nightly run asks for more.
@@ -208,7 +208,7 @@ fn the_check_goes_on_where_it_was_before_a_restart() {
     files.sort();
     flip(&files[10], 0, 0);
     let up = bob.up_with(&[], &CHECK_AT_ONCE);
-    wait_for("the first to be found", || (!files[10].exists()).then_some(()));
+    catch_moment("the first to be found", || (!files[10].exists()).then_some(()));
     up.kill();
     flip(&files[0], 0, 0);
     flip(&files[159], 0, 0);

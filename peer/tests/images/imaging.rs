@@ -3,7 +3,7 @@
 use std::process::Stdio;
 
 use crate::world::terminal::Person;
-use crate::world::{self, Home, World, bitmap, wait_for};
+use crate::world::{self, Home, World, bitmap, catch_moment};
 use serde_json::Value;
 
 /// A home that is alice's, with the album `trip` and three pictures in it.
@@ -120,7 +120,7 @@ fn what_is_made_when_the_run_is_stopped_stays() {
     let slow = ["median:10"; 8].join("+");
     let child = home.command(&["filter", "--all", &slow, "--json"]).stdout(Stdio::piped()).spawn().unwrap();
     // Each has a preview, too.
-    wait_for("two versions", || (files(&blobs) >= before + 4).then_some(()));
+    catch_moment("two versions", || (files(&blobs) >= before + 4).then_some(()));
     let pid = rustix::process::Pid::from_child(&child);
     rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
     let output = child.wait_with_output().unwrap();

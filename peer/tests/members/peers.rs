@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use crate::world::{self, World, wait_for};
+use crate::world::{self, World, catch_moment, wait_for};
 
 const A_HASH: &str = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
 
@@ -116,7 +116,7 @@ fn a_transfer_goes_on_where_it_was_killed() {
     std::fs::write(world.path("large.bmp"), world::bitmap(4000, 4000)).unwrap();
     world.home("alice").ok(&["add-image", "large.bmp"]);
     let parts = world.path("bob/parts");
-    wait_for("the download to begin", || {
+    catch_moment("the download to begin", || {
         let mut files = std::fs::read_dir(&parts).unwrap().map(|entry| entry.unwrap().path());
         files.find(|path| path.extension().is_some_and(|ending| ending == "part"))
     });

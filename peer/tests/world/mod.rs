@@ -20,6 +20,9 @@ pub mod terminal;
 
 /// How long anything may take before the test gives up.
 pub const PATIENCE: Duration = Duration::from_secs(60);
+/// The pause between two looks at a condition doubles from the first to the longest, since many looks start a process.
+const FIRST_PAUSE: Duration = Duration::from_millis(5);
+const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The folder of one test.
 pub struct World {
@@ -280,21 +283,19 @@ impl Home<'_> {
         let file = self.world.path(&format!("{}.ready", self.name));
         let mut command = self.command(&["up", "--ready-file", file.to_str().unwrap()]);
         let mut child = command.args(args).envs(env.iter().copied()).spawn().unwrap();
-        let until = Instant::now() + PATIENCE;
-        let ready = loop {
+        let ready = poll("up to be ready", FIRST_PAUSE, || {
             // The ready file of an earlier process that was killed may still be there.
             if let Ok(text) = std::fs::read_to_string(&file)
                 && let ready = serde_json::from_str::<Value>(&text).unwrap()
                 && ready["pid"] == child.id()
             {
-                break ready;
+                return Some(ready);
             }
             if let Some(status) = child.try_wait().unwrap() {
                 panic!("up ended: {status}");
             }
-            assert!(Instant::now() < until, "up is not ready");
-            std::thread::yield_now();
-        };
+            None
+        });
         Up { child, ready }
     }
 }
@@ -368,14 +369,25 @@ impl Drop for Up {
 }
 
 /// Calls `look` until it returns something. Panics after [`PATIENCE`], with `what` in the message.
-pub fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+    poll(what, LONGEST_PAUSE, look)
+}
+
+/// Like [`wait_for`], for a state that soon passes, such as a file that is half written.
+pub fn catch_moment<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+    poll(what, Duration::from_millis(1), look)
+}
+
+fn poll<T>(what: &str, longest_pause: Duration, mut look: impl FnMut() -> Option<T>) -> T {
+    let mut pause = FIRST_PAUSE.min(longest_pause);
     let until = Instant::now() + PATIENCE;
     loop {
         if let Some(found) = look() {
             return found;
         }
         assert!(Instant::now() < until, "waited in vain for {what}");
-        std::thread::yield_now();
+        std::thread::sleep(pause);
+        pause = (pause * 2).min(longest_pause);
     }
 }
 

@@ -155,7 +155,7 @@ async fn wait_until<F: Future<Output = bool>>(what: &str, mut condition: impl Fn
     let deadline = tokio::time::Instant::now() + PATIENCE;
     while !condition().await {
         assert!(tokio::time::Instant::now() < deadline, "waited in vain for {what}");
-        tokio::task::yield_now().await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 

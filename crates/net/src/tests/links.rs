@@ -80,7 +80,7 @@ async fn a_lost_peer_is_found_again_at_its_address() {
         // The port is free a moment after the old listener is gone.
         match Node::start_at(2, times(), address).await {
             Ok(node) => break node,
-            Err(_) => tokio::task::yield_now().await,
+            Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,
         }
     };
     let start = Instant::now();
@@ -114,7 +114,7 @@ async fn a_peer_that_moved_is_found_at_its_new_address() {
     // Its old port is somebody else's now.
     let mut other = Node::start_at(3, times(), old).await;
     while other.is_err() {
-        tokio::task::yield_now().await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
         other = Node::start_at(3, times(), old).await;
     }
     until("the old address in vain", || a.counter("dial_failed") > 0).await;

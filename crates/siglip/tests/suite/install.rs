@@ -100,7 +100,7 @@ async fn one_download_runs_at_a_time_and_a_dropped_one_is_resumed() {
     let bench = Bench::new(Behaviour::StallAt(1000));
     let second = async {
         while bench.model.missing_bytes() != weights_bytes() - 1000 {
-            tokio::task::yield_now().await;
+            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
         }
         model_at(bench.hub.url(), bench.cache.path()).download(|_, _| {}).await
     };

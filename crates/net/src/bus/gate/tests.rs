@@ -136,7 +136,7 @@ async fn the_next_link_gets_the_connection_that_the_sub_made_again() {
     assert_eq!(next_payload(&mut events).await, b"first");
     let proven = &gate(&bus.sub_connector).proven;
     while proven.lock().await.is_empty() {
-        tokio::task::yield_now().await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
     let _link = link_that_sends(&bus, b"second").await;
     assert_eq!(next_payload(&mut events).await, b"second");
