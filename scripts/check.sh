@@ -2,6 +2,7 @@
 # The gate: what must hold before anything lands. CI calls it; so do you. One profile, dev.
 #
 #   scripts/check.sh               everything
+#   scripts/check.sh PART…         some of it: lints, tests, browser, networks
 #   scripts/check.sh quick [BASE]  format, lints, and the tests of what differs from BASE. That is HEAD, or the commit before it if
 #                                  nothing has changed since
 set -euo pipefail
@@ -17,8 +18,25 @@ background=""
 trap '[ -z "$background" ] || kill -- "-$background" 2>/dev/null || true; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
+steps=() starts=()
 step() {
   printf '\n== %s (%ss)\n' "$1" "$SECONDS"
+  steps+=("$1") starts+=("$SECONDS")
+}
+
+# Written by nextest (.config/nextest.toml).
+TEST_REPORT=target/nextest/default/junit.xml
+
+print_times() {
+  local at
+  printf '\n== times\n'
+  for at in "${!steps[@]}"; do
+    printf '%6d s  %s\n' "$((${starts[at + 1]:-$SECONDS} - starts[at]))" "${steps[at]}"
+  done
+  [ -s "$work/tests.xml" ] || return 0
+  printf '\n== the ten slowest tests\n'
+  sed -n 's/.*<testcase name="\([^"]*\)" classname="\([^"]*\)".* time="\([0-9]*\).*/\3 \2 \1/p' "$work/tests.xml" |
+    sort -rn | awk 'NR <= 10 { printf "%6d s  %s %s\n", $1, $2, $3 }'
 }
 
 # Always the whole workspace: a selection of packages has other features, and would build the dependencies anew.
@@ -62,40 +80,58 @@ quick() {
   cargo nextest run --workspace --locked -E "$(tests_of_changes "$base" | paste -sd '|')"
 }
 
-everything() {
-  export CARGO_INCREMENTAL=0
-  check_texts
-
-  step "build"
-  cargo build --workspace --locked --tests --example dht_nodes
-  local tests=(cargo test --workspace --locked --tests -- --test-threads 4)
-  if cargo nextest --version >/dev/null 2>&1; then
-    # It overlaps the test programs. Given their list, it does not wait for the build folder, which clippy holds.
-    cargo nextest list --workspace --locked --tests --list-type binaries-only --message-format json >"$work/programs.json"
-    tests=(cargo nextest run --binaries-metadata "$work/programs.json")
-  fi
-
-  step "examples in the documentation"
-  cargo test --workspace --locked --doc --quiet
-
-  # Tests and scripts mostly wait. Meanwhile clippy and rustdoc get the processor time that is left, in a process group of their own.
+# Tests and scripts mostly wait. Meanwhile clippy and rustdoc get the processor time that is left, in a process group of their own.
+start_lints() {
   set -m
   RUSTDOCFLAGS="-D warnings" nice -n 19 bash -c "$CLIPPY && cargo doc --workspace --no-deps --locked" >"$work/lints.log" 2>&1 &
   background=$!
   set +m
+}
 
+await_lints() {
+  step "lints, documentation"
+  wait "$background" || { cat "$work/lints.log"; exit 1; }
+}
+
+# With the tests for every part, since without them the dependencies have other features and are built anew.
+build() {
+  step "build"
+  cargo build --workspace --locked --tests --example dht_nodes
+}
+
+# All of the tests that needs the build folder, which clippy holds afterwards.
+prepare_tests() {
+  if cargo nextest --version >/dev/null 2>&1; then
+    cargo nextest list --workspace --locked --tests --list-type binaries-only --message-format json >"$work/programs.json"
+  fi
+  step "examples in the documentation"
+  cargo test --workspace --locked --doc --quiet
+}
+
+check_tests() {
   step "tests"
-  "${tests[@]}"
+  if [ -e "$work/programs.json" ]; then
+    # It overlaps the test programs.
+    cargo nextest run --binaries-metadata "$work/programs.json"
+    [ ! -e "$TEST_REPORT" ] || cp "$TEST_REPORT" "$work/tests.xml"
+  else
+    cargo test --workspace --locked --tests -- --test-threads 4
+  fi
 
-  step "packages, demos, the lab's page"
-  for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh scripts/e2e/lab_browser.sh; do
+  step "packages, demos"
+  for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh; do
     bash "$script"
   done
   bash scripts/e2e/library.sh 50
+}
 
-  step "the gallery in a browser"
+check_browser() {
+  step "the lab's page and the gallery in a browser"
+  bash scripts/e2e/lab_browser.sh
   bash scripts/e2e/gallery.sh
+}
 
+check_networks() {
   step "joining"
   # These allow a join only seconds, so no other test runs beside them.
   bash scripts/net/one_lan.sh
@@ -106,23 +142,37 @@ everything() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   printf '%s\n' stay_in_touch narrow_lines lost_machine friends odd_networks silent_dht relayed told_relay |
     xargs -P 3 -n 1 bash -c 'bash "scripts/net/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
-
-  step "lints, documentation"
-  wait "$background" || { cat "$work/lints.log"; exit 1; }
 }
 
-case "${1:-}" in
-  "") everything ;;
-  quick) quick "${2:-}" ;;
-  *)
-    sed -n '4,6s/^# \{0,3\}//p' "$0" >&2
-    exit 2
-    ;;
-esac
+wants() { [[ " $parts " == *" $1 "* ]]; }
 
+check_parts() {
+  export CARGO_INCREMENTAL=0
+  if wants lints; then check_texts; fi
+  if wants tests || wants browser || wants networks; then build; fi
+  if wants tests; then prepare_tests; fi
+  if wants lints; then start_lints; fi
+  if wants tests; then check_tests; fi
+  if wants browser; then check_browser; fi
+  if wants networks; then check_networks; fi
+  if wants lints; then await_lints; fi
+}
+
+if [ "${1:-}" = quick ]; then
+  quick "${2:-}"
+  set -- quick
+else
+  for part in "$@"; do
+    [[ "$part" =~ ^(lints|tests|browser|networks)$ ]] || { sed -n '4,7s/^# \{0,3\}//p' "$0" >&2; exit 2; }
+  done
+  parts="${*:-lints tests browser networks}"
+  check_parts
+fi
+
+print_times
 if [ -s "$CALOTYPE_SKIPS" ]; then
   printf '\nwhat ran has passed in %s s; %s skipped:\n' "$SECONDS" "$(sort -u "$CALOTYPE_SKIPS" | wc -l)"
   sort -u "$CALOTYPE_SKIPS" | sed 's/^/  /'
 else
-  printf '\n%s checks passed in %s s, nothing skipped\n' "${1:-all}" "$SECONDS"
+  printf '\n%s checks passed in %s s, nothing skipped\n' "${*:-all}" "$SECONDS"
 fi
