@@ -12,16 +12,34 @@ env:
   RUSTUP_TOOLCHAIN: "1.95"
 jobs:
   check:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: lints, parts: lints, cache: lints }
+          - { name: tests, parts: tests networks, cache: build }
+          - { name: browser, parts: browser, cache: build }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    env:
+      # The runner's Chromium plays no H.264, and apt's is a snap, which does not start in a user namespace.
+      CHROMIUM: google-chrome
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - uses: Swatinem/rust-cache@v2
+        with:
+          shared-key: ${{ matrix.cache }}
+          cache-on-failure: true
       - uses: mamba-org/setup-micromamba@v2
       # Within a test's user namespace, root has no special right to the files of other users.
       - run: sudo chmod o+x "$HOME" && sudo chown -R 0:0 .
       # As root, which installs the tools and mounts the small disks: in CI a skipped test fails.
-      - run: sudo --preserve-env env "PATH=$PATH" bash .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH" bash .ci/run ${{ matrix.parts }}
+      # The cache is pruned and saved by the runner's user.
+      - if: always()
+        run: sudo chown -R "$(id -u):$(id -g)" . "$HOME/.cargo"
 
   # The crates that call the system or must give the same bytes on each, and the program.
   native:
@@ -43,6 +61,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --no-self-update
+      - uses: Swatinem/rust-cache@v2
       - run: cargo clippy --locked -p calotype -- -D warnings
       - run: cargo build --locked -p calotype
       - run: bash scripts/e2e/any_system.sh "$PWD/target/debug/calotype"
