@@ -1,7 +1,6 @@
 //! How a Rust test says that it cannot run here. Test programs include this file by `#[path]`; `skip.sh` is the same for scripts.
 //!
-//! `cargo test` hides what a passing test prints. So the reason also goes into the file that `CALOTYPE_SKIPS` names, which
-//! `scripts/check.sh` lists at its end.
+//! The reason goes to standard error, and into the file that `CALOTYPE_SKIPS` names, which `scripts/check.sh` lists at its end.
 
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
@@ -17,7 +16,8 @@ pub fn skip(reason: &str) {
 pub fn skip_optional(reason: &str) {
     let thread = std::thread::current();
     let line = format!("{}: {}\n", thread.name().unwrap_or("a test"), reason.trim().replace('\n', " "));
-    print!("skipped: {line}");
+    // Not by `eprint!`, whose output `cargo test` hides if the test passes.
+    let _ = std::io::stderr().write_all(format!("skipped: {line}").as_bytes());
     if let Some(path) = std::env::var_os("CALOTYPE_SKIPS") {
         let file = std::fs::OpenOptions::new().append(true).create(true).open(path);
         file.and_then(|mut file| file.write_all(line.as_bytes())).expect("the list of skips can be written");
