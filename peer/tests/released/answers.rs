@@ -10,8 +10,9 @@ const TABLES: [&str; 6] = ["actors", "clock", "counters", "kinds", "refused", "r
 /// Keys of estimates, which may change.
 const ESTIMATES: [&str; 1] = ["sends"];
 /// What hangs on the moment. Invitations end by themselves: a stored home that is some days old has none. Who left is told with a label
-/// only where it was heard that the user has several devices.
-const PASSING: [(&str, &str); 2] = [("invites", ".invites[]"), ("watch peer-left", ".label")];
+/// only where it was heard that the user has several devices. A machine that is in no network has no addresses.
+const PASSING: [(&str, &str); 3] =
+    [("invites", ".invites[]"), ("watch peer-left", ".label"), ("invite", ".network.addresses[]")];
 /// Stands for a value that is not compared.
 const ANY: &str = "…";
 
