@@ -9,19 +9,42 @@ use crate::{Unreadable, Words, decode_text};
 
 /// The description becomes the caption, people become tags, and a favourite gets five stars.
 pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
-    if bytes.len() > JSON_BYTES_MAX {
-        return Err(Unreadable::TooLarge("JSON"));
-    }
-    let json: Value = serde_json::from_str(&decode_text(bytes)).map_err(|_| Unreadable::Damaged("JSON"))?;
-    let seconds = &json["photoTakenTime"]["timestamp"];
+    let json = parse(bytes)?;
     let people = json["people"].as_array().into_iter().flatten();
     Ok(Words {
         caption: json["description"].as_str().and_then(written_by_a_person),
         tags: people.filter_map(|person| person["name"].as_str()).map(str::to_owned).collect(),
         rating: (json["favorited"] == true).then_some(5.0),
-        // 0 stands for a time that is not known.
-        taken_utc: seconds.as_i64().or_else(|| seconds.as_str()?.trim().parse().ok()).filter(|it| *it != 0),
+        taken_utc: seconds(&json["photoTakenTime"]),
         is_withheld: json["trashed"] == true || json["inLockedFolder"] == true,
         ..Words::default()
     })
+}
+
+/// Whether the JSON has the time of the upload for the time taken, as where Google found no date in the file.
+pub fn is_dated_by_upload(bytes: &[u8]) -> bool {
+    let times = parse(bytes)
+        .ok()
+        .and_then(|json| seconds(&json["photoTakenTime"]).zip(seconds(&json["creationTime"])));
+    times.is_some_and(|(taken, uploaded)| taken.abs_diff(uploaded) < 60)
+}
+
+/// The title, if this is the JSON of an album and not of a photo.
+pub fn read_google_album(bytes: &[u8]) -> Option<String> {
+    let json = parse(bytes).ok().filter(|json| json["photoTakenTime"].is_null())?;
+    let title = json.get("albumData").unwrap_or(&json)["title"].as_str()?.trim();
+    (!title.is_empty()).then(|| title.to_owned())
+}
+
+fn parse(bytes: &[u8]) -> Result<Value, Unreadable> {
+    if bytes.len() > JSON_BYTES_MAX {
+        return Err(Unreadable::TooLarge("JSON"));
+    }
+    serde_json::from_str(&decode_text(bytes)).map_err(|_| Unreadable::Damaged("JSON"))
+}
+
+fn seconds(time: &Value) -> Option<i64> {
+    let seconds = &time["timestamp"];
+    // 0 stands for a time that is not known.
+    seconds.as_i64().or_else(|| seconds.as_str()?.trim().parse().ok()).filter(|it| *it != 0)
 }

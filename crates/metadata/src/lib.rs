@@ -4,12 +4,14 @@
 //! |---|---|
 //! | [`read_embedded`] | finds XMP and IPTC inside a photo or film, without reading the picture |
 //! | [`read_xmp`], [`read_google`] | read a *sidecar*, a file that lies beside the photo |
+//! | [`read_apple`] | reads a list of iCloud's export, the sidecar of a whole folder |
 //! | [`write_xmp`] | makes the sidecar of an export |
 //!
 //! The bytes may come from anywhere. Nothing here recurses by them, and time and memory are bounded by [`limits`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+mod apple;
 mod google;
 mod iptc;
 pub mod limits;
@@ -22,7 +24,8 @@ mod xmp;
 
 use std::io::{Read, Seek};
 
-pub use google::read_google;
+pub use apple::{AppleRow, is_apple_list, read_apple};
+pub use google::{is_dated_by_upload, read_google, read_google_album};
 pub use orientation::Orientation;
 pub use words::{Comment, Exported, Version, Words};
 pub use xmp::{read_xmp, write_xmp};
@@ -30,7 +33,7 @@ pub use xmp::{read_xmp, write_xmp};
 /// Why words cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
-    /// It is no XML, or no JSON.
+    /// It is not in its format.
     #[error("its {0} is damaged")]
     Damaged(&'static str),
     /// It is past one of the [`limits`].

@@ -4,6 +4,10 @@
 pub const XMP_BYTES_MAX: usize = 8 << 20;
 /// Largest JSON of Google's export, in bytes. Those of photos have less than a kilobyte, with comments some more.
 pub const JSON_BYTES_MAX: usize = 256 << 10;
+/// Largest list of Apple's export, in bytes. A row has about 150.
+pub const CSV_BYTES_MAX: usize = 32 << 20;
+/// Most rows of such a list.
+pub const CSV_ROWS_MAX: usize = 200_000;
 /// Deepest nesting of XML.
 pub const XML_DEPTH_MAX: usize = 64;
 /// Most elements and attributes in the properties that are read, and most keywords of IPTC.

@@ -8,6 +8,7 @@ use crate::{Seed, seed};
 
 pub fn run(data: &[u8]) {
     let embedded = read_embedded(Cursor::new(data)).words;
+    assert!(metadata::read_apple(data).is_err() || metadata::is_apple_list(data));
     for words in [Ok(embedded), read_xmp(data), read_google(data)].into_iter().flatten() {
         assert!(words.stars_of("alice").is_none_or(|stars| stars <= 5));
         // Whatever the texts are, they stay texts: the sidecar is XML, and has no further property.
