@@ -7,14 +7,16 @@ use codec::Moment;
 
 /// How the names begin that go on with a day and a time, in lower case. The empty one is for `20230102_030405` of Samsung's cameras
 /// and `2023-01-02 03.04.05` of Dropbox.
-const PREFIXES: [&str; 34] = [
+const PREFIXES: [&str; 39] = [
     "", "img", "vid", "pano", "mvimg", "pxl", "dji", "wp", "win", "photo", "video", "signal", "screenshot",
     "screenshot from", "screen shot", "screen recording", "screen_recording", "screenrecorder",
     "bildschirmfoto", "bildschirmfoto vom", "bildschirmaufnahme", "capture d’écran", "capture d'écran",
     "captura de pantalla", "captura de tela", "schermata", "schermafbeelding", "スクリーンショット",
     "снимок экрана", "whatsapp image", "whatsapp video", "whatsapp bild", "imagen de whatsapp",
-    "immagine whatsapp",
+    "immagine whatsapp", "gif", "sticker", "kakaotalk", "viber_image", "threema",
 ];
+/// How the names begin that go on with milliseconds since 1970: those of Facebook and WeChat.
+const MILLISECOND_PREFIXES: [&str; 4] = ["fb_img", "fb_vid", "mmexport", "wx_camera"];
 /// Words between the day and the time.
 const JOINERS: [&str; 9] = ["at ", "um ", "à ", "a las ", "a la(s) ", "às ", "alle ", "om ", "в "];
 const SEPARATORS: [char; 5] = [' ', '_', '-', '.', '\u{202f}'];
@@ -43,8 +45,15 @@ pub(super) fn by_name_or_change(path: &Path, changed: Option<Moment>) -> Option<
 fn date_in_name(name: &str) -> Option<Moment> {
     use unicode_normalization::UnicodeNormalization as _;
     let name = name.nfc().collect::<String>().to_lowercase();
+    let name = without_message_number(&name);
     let (prefix, mut rest) = name.split_at(name.find(|c: char| c.is_ascii_digit())?);
     let prefix = prefix.trim_end_matches(SEPARATORS);
+    if MILLISECOND_PREFIXES.contains(&prefix) {
+        let ms: i64 = rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()?;
+        // From 2001 until now. Any other number is an id.
+        let is_time = (1_000_000_000_000..=crate::run::clock_ms() as i64).contains(&ms);
+        return Moment::from_unix(ms / 1000).filter(|_| is_time).map(local_time);
+    }
     if !PREFIXES.contains(&prefix) {
         return None;
     }
@@ -72,6 +81,13 @@ fn date_in_name(name: &str) -> Option<Moment> {
     let time = Moment::read(format!("{day} {hour}:{minute}:{second}").as_bytes())?;
     // Google's phones name their files in UTC.
     Some(if prefix == "pxl" { local_time(time) } else { time })
+}
+
+/// An exported chat of WhatsApp numbers its files: `00000163-photo-2014-06-08-08-05-39`.
+fn without_message_number(name: &str) -> &str {
+    let rest = name.trim_start_matches(|c: char| c.is_ascii_digit()).strip_prefix('-');
+    rest.filter(|rest| ["photo-", "video-", "gif-", "sticker-"].iter().any(|kind| rest.starts_with(kind)))
+        .unwrap_or(name)
 }
 
 /// Takes a number from the beginning of a text, and the separators behind it.
