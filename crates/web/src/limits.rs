@@ -77,6 +77,8 @@ pub const UPLOAD_PIECE_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const UPLOAD_PIECES_AT_ONCE_MAX: usize = 16;
 /// Most files that one request of such an upload names.
 pub const UPLOAD_GROUP_FILES_MAX: usize = 64;
+/// Longest path of a file on the sender's device, in bytes.
+pub const UPLOAD_PATH_BYTES_MAX: usize = 4096;
 /// Largest file of such an upload, in bytes: the longest film that an album takes.
 pub const UPLOAD_FILE_BYTES_MAX: u64 = 64 * 1024 * 1024 * 1024;
 /// How long the pieces of a file wait for the rest.

@@ -1,6 +1,7 @@
 //! Adds files that the gallery's server has received from a browser, as one command, and says what became of each.
 
 use node::import::FailedFile;
+use node::library::SentFolders;
 
 use crate::add_image::{AddImage, FoundBy};
 use crate::prelude::*;
@@ -12,6 +13,8 @@ pub struct AddUploads {
     pub strip_gps: bool,
     /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
     pub from_folder: bool,
+    #[serde(default)]
+    pub folders: SentFolders,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -32,12 +35,13 @@ impl Command for AddUploads {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let AddUploads { album, paths, strip_gps, from_folder } = self;
+        let AddUploads { album, paths, strip_gps, from_folder, folders } = self;
         let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
         let (add, mut hashes) =
             (AddImage { album, paths, strip_gps, ..AddImage::default() }, BTreeMap::new());
         let (report, command) =
-            Box::pin(add.add_noting_hashes(found_by, node, progress_sender, &mut hashes)).await?;
+            Box::pin(add.add_noting_hashes(found_by, Some(folders), node, progress_sender, &mut hashes))
+                .await?;
         let mut failed = report.failed;
         let mut leave_out = |path, message, hint: &str| {
             failed.push(FailedFile { path, code: Code::Denied, message, hint: hint.to_owned() });

@@ -3,12 +3,12 @@
 //!
 //! | `POST api/uploads/…` | what it does |
 //! |---|---|
-//! | `check` | tells for some files whether the album has them, and how much of them has come |
+//! | `check` | tells for some files whether their owner hid them, whether the album has them, and how much of them has come |
 //! | `send?name=…&size=…&fingerprint=…&sampled=…&offset=…` | takes a piece of a file |
 //! | `add` | adds files that have come whole, as one command |
 //! | `drop` | deletes what has come of some files |
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -26,7 +26,9 @@ use super::inbox::Inbox;
 use super::{busy_failure, check_name, write_failure};
 use crate::changes::read_json;
 use crate::in_album::InAlbum;
-use crate::limits::{UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PIECE_BYTES_MAX};
+use crate::limits::{
+    UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PATH_BYTES_MAX, UPLOAD_PIECE_BYTES_MAX,
+};
 use crate::responses::{Answer, QUERY_HINT, or_failure, response};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
@@ -36,6 +38,7 @@ use commands::api::{
 use commands::host::run_blocking;
 use commands::sharing::Audience;
 use commands::ui::json;
+use node::library::{SentFolders, Surroundings, WordsReader};
 use terminal::human;
 
 /// Bytes of the disk that an upload leaves free, for the database.
@@ -58,6 +61,8 @@ struct Offer {
     fingerprint: String,
     /// Whether the fingerprint is made of samples.
     sampled: bool,
+    /// Where it lies there.
+    folder: Option<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -66,6 +71,16 @@ struct Offers {
     files: Vec<Offer>,
     #[serde(default)]
     from_folder: bool,
+    /// The texts of the sidecars that may belong to these files, by their paths on the sender's device.
+    #[serde(default)]
+    sidecars: BTreeMap<PathBuf, String>,
+}
+
+impl Offers {
+    fn take_folders(&mut self, inbox: &Inbox, album: &str) -> SentFolders {
+        let origins = self.files.iter().filter_map(|it| Some((it.path(inbox, album).ok()?, it.origin())));
+        SentFolders { origins: origins.collect(), sidecars: std::mem::take(&mut self.sidecars) }
+    }
 }
 
 /// What `check` tells of a file.
@@ -102,6 +117,10 @@ struct NotAdded {
 impl Offer {
     fn id(&self) -> String {
         format!("{}-{}", self.size, self.fingerprint)
+    }
+
+    fn origin(&self) -> PathBuf {
+        self.folder.clone().unwrap_or_default().join(&self.name)
     }
 
     /// Where the file is received. Fails if no album takes such a file.
@@ -168,7 +187,8 @@ impl Offer {
 
 async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
     let answer = async {
-        let (offers, inbox) = (read_offers(body).await?.files, gallery.uploads.inbox.clone());
+        let (mut offers, inbox) = (read_offers(body).await?, gallery.uploads.inbox.clone());
+        let (folders, offers) = (offers.take_folders(&inbox, &album), offers.files);
         let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
         let added = run_blocking(move || reader.added_hashes(&ids)).await?;
         let request = FindFiles {
@@ -181,7 +201,11 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
         let permit = gallery.change_permits.clone().acquire_owned().await;
         let judge = move || {
             let _permit = permit;
-            let standing = |offer: &Offer| offer.standing(&inbox, &album, &added[&offer.id()], &files);
+            let reader = WordsReader::within(Arc::default(), Surroundings::Sent(folders));
+            let standing = |offer: &Offer| match reader.withheld(&offer.origin()) {
+                Some(withheld) => Err(withheld.failure()),
+                None => offer.standing(&inbox, &album, &added[&offer.id()], &files),
+            };
             offers.iter().map(|offer| standing(offer).unwrap_or_else(Standing::Refused)).collect::<Vec<_>>()
         };
         Ok(json_answer(&HashMap::from([("files", run_blocking(judge).await?)])))
@@ -244,12 +268,10 @@ async fn add(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) 
 }
 
 /// Fails with `not_found` if a file is not here whole. Then none is added, so that a pair stays in one command.
-async fn add_files(
-    gallery: &Gallery,
-    album: String,
-    Offers { files, from_folder }: Offers,
-) -> Result<AddAnswer> {
+async fn add_files(gallery: &Gallery, album: String, mut offers: Offers) -> Result<AddAnswer> {
     let inbox = gallery.uploads.inbox.clone();
+    let mut folders = offers.take_folders(&inbox, &album);
+    let Offers { files, from_folder, .. } = offers;
     let paths = files.iter().map(|offer| offer.path(&inbox, &album)).collect::<Result<Vec<_>>>()?;
     let files: Arc<[(Offer, PathBuf)]> = files.into_iter().zip(paths.clone()).collect();
     let to_verify = files.clone();
@@ -257,7 +279,12 @@ async fn add_files(
     // What a member has removed stays out, as when a folder is added. A guest is not told who removed it.
     let is_guest = gallery.audience == Audience::Guests;
     let from_folder = from_folder || is_guest;
-    let request = AddUploads { album: Some(album), paths, strip_gps: gallery.strip_gps, from_folder };
+    if is_guest {
+        // They are not charged to the link.
+        folders.sidecars.clear();
+    }
+    let request =
+        AddUploads { album: Some(album), paths, strip_gps: gallery.strip_gps, from_folder, folders };
     let reply = gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await?;
     let mut report = AddedUploads::try_from(reply)?;
     for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {
@@ -330,6 +357,10 @@ async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Bo
 
 async fn read_offers(body: Body) -> Result<Offers> {
     let offers: Offers = read_json(body).await?;
+    let paths = offers.files.iter().map(Offer::origin).chain(offers.sidecars.keys().cloned());
+    if paths.map(|path| path.as_os_str().len()).any(|len| len > UPLOAD_PATH_BYTES_MAX) {
+        return Err(usage_failure(&format!("a path has at most {UPLOAD_PATH_BYTES_MAX} bytes")));
+    }
     match offers.files.len() {
         1..=UPLOAD_GROUP_FILES_MAX => Ok(offers),
         _ => Err(usage_failure(&format!("a request names 1 to {UPLOAD_GROUP_FILES_MAX} files"))),

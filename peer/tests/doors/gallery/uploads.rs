@@ -174,3 +174,23 @@ fn wrong_and_excessive_uploads_are_refused() {
     assert_eq!(browser.about_uploads("add", &[&file]).status, 404);
     assert_eq!((browser.check_upload(&file)["received"].take(), alice.names().len()), (0.into(), 0));
 }
+
+#[test]
+fn the_folder_of_an_upload_is_the_senders_and_not_one_of_this_disk() {
+    const PATH_BYTES_MAX: usize = 4096;
+    let world = World::new();
+    let alice = alone(&world);
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    std::fs::write(world.path("x.bmp.json"), r#"{"trashed": true}"#).unwrap();
+    let check = |folder: &str| {
+        let mut file = offer("x.bmp", &world::bmp(77), false);
+        file["folder"] = folder.into();
+        browser.about_uploads("check", &[&file]).json()
+    };
+    assert_eq!(check("/Takeout/Google Photos/Trash")["files"][0]["refused"]["code"], "denied");
+    assert_eq!(check(world.path("").to_str().unwrap())["files"][0]["received"], 0);
+    let longest = "f".repeat(PATH_BYTES_MAX - "/x.bmp".len());
+    assert_eq!(check(&longest)["files"][0]["received"], 0);
+    assert_eq!(check(&(longest + "f"))["error"]["code"], "usage");
+}

@@ -15,6 +15,7 @@ use std::ffi::OsString;
 
 use crdt::fact::Image;
 use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
+use node::library::SentFolders;
 
 use self::classic::parse_classic;
 pub use self::classic::{AddClassic, AddClassics};
@@ -36,7 +37,7 @@ use crate::prelude::*;
 ///
 /// Captions, keywords and stars come along, from the photo and from files beside it (x.jpg.xmp, x.xmp, or the JSON of
 /// Google's export), and so do dates. They never replace what a member wrote. A ZIP file is read like a folder; name all
-/// parts of Google's export in one command.
+/// parts of Google's or iCloud's export in one command. What was hidden or deleted there is named, and not added.
 ///
 /// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
 /// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
@@ -116,13 +117,14 @@ impl AddImage {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<(AddedImages, Option<CommandId>)> {
-        Box::pin(self.add_noting_hashes(found_by, node, progress_sender, &mut BTreeMap::new())).await
+        Box::pin(self.add_noting_hashes(found_by, None, node, progress_sender, &mut BTreeMap::new())).await
     }
 
-    /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album.
+    /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album. `sent` is given for the files of a browser.
     pub(crate) async fn add_noting_hashes(
         self,
         found_by: FoundBy,
+        sent: Option<SentFolders>,
         node: &Handle,
         progress_sender: &ProgressSender,
         hashes: &mut BTreeMap<String, String>,
@@ -131,7 +133,7 @@ impl AddImage {
         let id = require_right_to_add(node, self.album).await?;
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
         let home = node.with(|node| node.home.path().to_owned()).await?;
-        let (mut sources, mut report) = blocking(move || Sources::find(self.paths, &home)).await?;
+        let (mut sources, mut report) = blocking(move || Sources::find(self.paths, sent, &home)).await?;
         if name.is_some() && sources.file_count() != 1 {
             let message = format!("--as gives one name, but there are {} files", sources.file_count());
             let hint = "add them without --as, or one at a time";
@@ -179,24 +181,8 @@ impl AddImage {
 /// Finds the files to import at these paths, which may be folders. The report gets what cannot be imported.
 fn list_files(paths: &[PathBuf], report: &mut AddedImages) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut unsupported: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    import::find_files(paths, &mut |listed| match listed {
-        FoundPath::File(path) => files.push(path),
-        FoundPath::Failed(failure) => report.failed.push(failure),
-        FoundPath::Unsupported(path, kind) => {
-            unsupported.entry(kind).or_default().push(path.display().to_string())
-        }
-        FoundPath::PassedOver(path, reason) => {
-            report.passed_over.entry(reason.to_owned()).or_default().push(path.display().to_string());
-        }
-        FoundPath::OtherFile => report.skipped += 1,
-    });
-    for (kind, paths) in unsupported {
-        match report.left_out.iter_mut().find(|files| files.kind == kind) {
-            Some(files) => files.paths.extend(paths),
-            None => report.left_out.push(UnsupportedFiles { kind: kind.to_owned(), paths }),
-        }
-    }
+    import::find_files(paths, &mut |found| files.extend(report.note_found(found)));
+    report.left_out.sort_by(|one, other| one.kind.cmp(&other.kind));
     files
 }
 
@@ -233,6 +219,26 @@ fn sort_bursts(images: Vec<NewImage>) -> Vec<NewImage> {
 }
 
 impl AddedImages {
+    /// Returns a file that is to be imported, and notes anything else.
+    fn note_found(&mut self, found: FoundPath) -> Option<PathBuf> {
+        match found {
+            FoundPath::File(path) => return Some(path),
+            FoundPath::Failed(failure) => self.failed.push(failure),
+            FoundPath::Unsupported(path, kind) => {
+                let path = path.display().to_string();
+                match self.left_out.iter_mut().find(|files| files.kind == kind) {
+                    Some(files) => files.paths.push(path),
+                    None => self.left_out.push(UnsupportedFiles { kind: kind.to_owned(), paths: vec![path] }),
+                }
+            }
+            FoundPath::PassedOver(path, reason) => {
+                self.passed_over.entry(reason.to_owned()).or_default().push(path.display().to_string());
+            }
+            FoundPath::OtherFile => self.skipped += 1,
+        }
+        None
+    }
+
     /// Notes whether the GPS position was removed from a checked file, and returns its image.
     fn note_file(&mut self, file: CheckedFile) -> NewImage {
         let path = file.path.display().to_string();

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use node::import::{Import, ImportedFile, failed_file, name_as_text};
-use node::library::{Archives, FoundWords, WITHHELD, WordsReader, archives_at};
+use node::library::{Archives, FoundWords, SentFolders, Surroundings, Withheld, WordsReader, archives_at};
 
 use super::{AddedImages, list_files};
 use crate::images::importing::{Outcomes, import_part};
@@ -17,13 +17,18 @@ pub(super) struct Sources {
     files: Vec<PathBuf>,
     archive_paths: Vec<PathBuf>,
     archives: Arc<Archives>,
+    reader: Arc<WordsReader>,
     /// What they are unpacked into.
     _folder: Option<tempfile::TempDir>,
 }
 
 impl Sources {
     /// Searches the folders and opens the archives. What cannot be imported is in the report. It blocks.
-    pub(super) fn find(mut paths: Vec<PathBuf>, home: &Path) -> Result<(Sources, AddedImages)> {
+    pub(super) fn find(
+        mut paths: Vec<PathBuf>,
+        sent: Option<SentFolders>,
+        home: &Path,
+    ) -> Result<(Sources, AddedImages)> {
         let found: Vec<PathBuf> = paths.iter().flat_map(|path| archives_at(path)).collect();
         let in_folders: Vec<&Path> =
             found.iter().filter(|it| !paths.contains(it)).filter_map(|it| it.parent()).collect();
@@ -48,10 +53,16 @@ impl Sources {
             let failed;
             (archives, failed) = Archives::open(found.clone(), made.path().to_owned());
             report.failed.extend(failed);
+            for found in archives.take_not_unpacked() {
+                report.note_found(found);
+            }
             folder = Some(made);
         }
+        let on_disk = || Surroundings::Disk(paths.iter().filter(|path| path.is_dir()).cloned().collect());
+        let surroundings = sent.map_or_else(on_disk, Surroundings::Sent);
         let (named, archives) = (paths.into_iter().collect(), Arc::new(archives));
-        Ok((Sources { named, files, archive_paths: found, archives, _folder: folder }, report))
+        let reader = Arc::new(WordsReader::within(Arc::clone(&archives), surroundings));
+        Ok((Sources { named, files, archive_paths: found, archives, reader, _folder: folder }, report))
     }
 
     pub(super) fn file_count(&self) -> usize {
@@ -66,8 +77,7 @@ impl Sources {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> (Outcomes, FoundWords) {
-        let reader = Arc::new(WordsReader::new(Arc::clone(&self.archives)));
-        let import = Arc::new(import.reporting_to(progress_sender).with_words(Arc::clone(&reader)));
+        let import = Arc::new(import.reporting_to(progress_sender).with_words(Arc::clone(&self.reader)));
         let (total, loose_count) = (self.file_count(), self.files.len());
         let mut outcomes =
             import_part(&import, std::mem::take(&mut self.files), (0, total), progress_sender, node).await;
@@ -110,14 +120,14 @@ impl Sources {
                 hint,
             ));
         }
+        let found = self.reader.take();
+        self.leave_out_sidecars(&found.sidecars, &mut outcomes, report);
         let is_withheld = |outcome: &mut Result<_, node::import::FailedFile>| {
-            outcome.as_ref().is_err_and(|it| it.message == WITHHELD)
+            outcome.as_ref().is_err_and(|it| Withheld::is_wish(&it.message))
         };
         for failed in outcomes.extract_if(.., is_withheld).filter_map(Result::err) {
             report.passed_over.entry(failed.message).or_default().push(failed.path);
         }
-        let found = reader.take();
-        self.leave_out_sidecars(&found.sidecars, &mut outcomes, report);
         (outcomes, found)
     }
 
@@ -132,13 +142,19 @@ impl Sources {
             outcome.as_ref().is_err_and(|failed| sidecars.contains(Path::new(&failed.path)))
         };
         outcomes.retain(|outcome| !is_sidecar(outcome));
-        let was_counted =
-            |path: &&PathBuf| path.ancestors().skip(1).any(|folder| self.named.contains(folder));
+        let was_counted = |path: &&PathBuf| {
+            path.ancestors()
+                .skip(1)
+                .any(|it| self.named.contains(it) || self.archive_paths.iter().any(|zip| zip == it))
+        };
         report.skipped = report.skipped.saturating_sub(sidecars.iter().filter(was_counted).count() as u64);
     }
 
     /// The names of a file's folders, from the one that was named down. Of a file that was named itself, only its own folder.
     pub(super) fn folder_names(&self, file: &Path) -> Vec<String> {
+        if let Some(album) = self.reader.google_album(file) {
+            return vec![album];
+        }
         let folder = file.parent().unwrap_or(file);
         let below = match self.archives.origin(folder) {
             // `Takeout/Google Photos`, in any language, is above all of Google's export.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use messages::Code;
 
-use super::side_files::{CAMERA_COPY_ENDINGS, has_ending, reason_to_pass_over};
+use super::side_files::{CAMERA_COPY_ENDINGS, UNFINISHED, has_ending, is_unfinished, reason_to_pass_over};
 use super::{FailedFile, failed_file};
 
 /// File name endings of the supported photos and videos, without those that other files have too.
@@ -129,13 +129,23 @@ fn may_hold_pictures(path: &Path, depth_left: usize) -> bool {
             let mut paths = entries.flatten().map(|entry| entry.path()).filter(|path| !path.is_symlink());
             depth_left > 0 && paths.any(|path| may_hold_pictures(&path, depth_left - 1))
         }
-        Err(_) => {
-            // macOS writes the attributes of `a.jpg` into `._a.jpg`.
-            let is_attributes =
-                path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"));
-            !is_attributes && (has_ending(path, &IMAGE_ENDINGS) || has_ending(path, &CAMERA_COPY_ENDINGS))
-        }
+        Err(_) => is_named_as_picture(path),
     }
+}
+
+fn is_named_as_picture(path: &Path) -> bool {
+    // macOS writes the attributes of `a.jpg` into `._a.jpg`.
+    let is_attributes = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"));
+    !is_attributes && (has_ending(path, &IMAGE_ENDINGS) || has_ending(path, &CAMERA_COPY_ENDINGS))
+}
+
+/// What a file in an archive counts as, if a search would leave it or one of its folders out.
+pub(crate) fn judge_by_name(archive: &Path, inside: &Path) -> Option<FoundPath> {
+    let reason = inside.ancestors().find_map(|path| reason_to_pass_over(path, path != inside))?;
+    Some(match is_named_as_picture(inside) {
+        true => FoundPath::PassedOver(archive.join(inside), reason),
+        false => FoundPath::OtherFile,
+    })
 }
 
 /// What a file in a folder is, judged by its first bytes. A file that only its name calls an image is listed too: it fails
@@ -149,7 +159,11 @@ fn classify_file(path: PathBuf) -> FoundPath {
     // TypeScript has the ending `mts` too.
     let is_text = !head.is_empty() && !head.contains(&0);
     if has_image_head || has_ending(&path, &IMAGE_ENDINGS) && !(is_text && has_ending(&path, &["mts"])) {
-        return FoundPath::File(path);
+        return if is_unfinished(&path) {
+            FoundPath::PassedOver(path, UNFINISHED)
+        } else {
+            FoundPath::File(path)
+        };
     }
     match UNSUPPORTED_ENDINGS.iter().find(|(_, endings)| has_ending(&path, endings)) {
         Some((kind, _)) => FoundPath::Unsupported(path, kind),

@@ -34,6 +34,7 @@ use crate::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
+pub(crate) use finding::judge_by_name;
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
 pub use name_text::name_as_text;
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};

@@ -72,20 +72,10 @@ impl Import {
             let (mut results, mut group_bytes) = (Vec::new(), 0);
             for path in paths_to_read[first..].iter().take(GROUP_FILES) {
                 let state = FileState::of(path);
-                let mut result = import.read_file(path, state.clone());
-                if result.is_ok() {
-                    import.words.read(path);
-                }
-                if import.words.is_withheld(path) {
-                    let hint = "to share it all the same, add it without its JSON";
-                    result = Err(super::failed_file(
-                        path,
-                        Code::Denied,
-                        crate::library::WITHHELD.to_owned(),
-                        hint,
-                    )
-                    .into());
-                }
+                let result = match import.words.read(path) {
+                    Ok(()) => import.read_file(path, state.clone()),
+                    Err(withheld) => Err(file_failure(path, withheld.failure()).into()),
+                };
                 group_bytes += result.as_ref().map_or(0, |file| file.bytes.len());
                 results.push((state, result));
                 if group_bytes > GROUP_BYTES {

@@ -12,11 +12,21 @@ const STORAGE_FOLDERS: [&str; 8] = [
 pub(super) const CAMERA_COPY_ENDINGS: [&str; 3] = ["lrv", "lrf", "thm"];
 /// Those of Apple's Photos, iPhoto and Aperture. They have the files that were imported in the folder `originals` or `Masters`.
 const LIBRARY_ENDINGS: [&str; 4] = ["photoslibrary", "photolibrary", "migratedphotolibrary", "aplibrary"];
+/// Those that browsers and sync programs give a file until all of it has come.
+const UNFINISHED_ENDINGS: [&str; 12] = [
+    "tmp", "temp", "part", "partial", "filepart", "download", "crdownload", "crswap", "opdownload", "!sync",
+    "!qb", "!ut",
+];
+pub(super) const UNFINISHED: &str = "a temporary file, until it is renamed";
 const CAMERA_COPY: &str = "the camera's small copy";
 const PROGRAM_COPY: &str = "a photo program's own copies";
 
 pub(super) fn has_ending(path: &Path, endings: &[&str]) -> bool {
     path.extension().is_some_and(|found| endings.iter().any(|ending| found.eq_ignore_ascii_case(ending)))
+}
+
+pub(super) fn is_unfinished(file: &Path) -> bool {
+    has_ending(file, &UNFINISHED_ENDINGS)
 }
 
 /// Why a search leaves out this file or folder, if it does.
@@ -31,6 +41,8 @@ pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'stat
         // Sony's and Panasonic's.
         "thmbnl" | "avchdtn" => Some(CAMERA_COPY),
         "sub" if matches!(&parent[..], "m4root" | "xdroot") => Some(CAMERA_COPY),
+        // Safari keeps `a.jpg` in the folder `a.jpg.download`.
+        _ if name.ends_with(".download") => Some(UNFINISHED),
         _ if is_derived || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
         _ => STORAGE_FOLDERS.contains(&&name[..]).then_some("thumbnails or deleted files"),
     }

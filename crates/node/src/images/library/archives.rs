@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, ErrorKind, Read, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
 use messages::{Code, Progress};
 use platform::names::Style;
 use zip::ZipArchive;
 
-use super::lock;
-use super::sidecar_files::{Listing, is_sidecar};
+use super::sidecar_files::is_sidecar;
+use super::{exports, lock, zip_names};
 use crate::ProgressSender;
-use crate::import::{FailedFile, GROUP_FILES, failed_file};
+use crate::import::{FailedFile, FoundPath, GROUP_FILES, failed_file, judge_by_name};
 
 /// Bytes after which a batch takes no further entry.
 const BATCH_BYTES: u64 = 64 << 20;
@@ -27,7 +27,7 @@ const PIECE_BYTES: u64 = 1 << 20;
 /// The unpacking of a larger entry shows its own progress.
 const REPORTED_BYTES_MIN: u64 = 256 << 20;
 
-/// The archives that a path of `add-image` means: the ZIP file that it names, or the parts of Google's export in the folder that it names.
+/// The archives that a path of `add-image` means: the ZIP file that it names, or the parts of an export in the folder that it names.
 pub fn archives_at(path: &Path) -> Vec<PathBuf> {
     let is_zip =
         |path: &Path| path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip")) && path.is_file();
@@ -35,7 +35,7 @@ pub fn archives_at(path: &Path) -> Vec<PathBuf> {
         return vec![path.to_owned()];
     }
     let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-    let parts = entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"takeout-"));
+    let parts = entries.filter(|entry| exports::is_packed_part(&entry.file_name()));
     parts.map(|entry| entry.path()).filter(|path| is_zip(path)).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
@@ -55,10 +55,10 @@ pub struct Archives {
     zips: Vec<(PathBuf, Mutex<ZipArchive<BufReader<File>>>)>,
     /// All but the sidecars.
     entries: Vec<Entry>,
-    /// Several archives may have one under the same path.
-    sidecars: BTreeMap<PathBuf, Vec<Entry>>,
-    /// Of each folder in the archives, all taken together.
-    listings: BTreeMap<PathBuf, Arc<Listing>>,
+    /// By their paths below that of their archive.
+    sidecars: BTreeMap<PathBuf, Entry>,
+    /// One for each entry that is neither a folder nor in `entries`.
+    not_unpacked: Vec<FoundPath>,
 }
 
 /// Some entries of one archive, unpacked. They are deleted when it is dropped.
@@ -82,37 +82,66 @@ impl Archives {
     /// Reads their tables of contents. `folder` is an empty one to unpack into. Also returns those that cannot be opened.
     pub fn open(paths: Vec<PathBuf>, folder: PathBuf) -> (Archives, Vec<FailedFile>) {
         let (mut archives, mut failed) = (Archives { folder, ..Archives::default() }, Vec::new());
-        let mut listings = BTreeMap::<PathBuf, Listing>::new();
         for path in paths {
-            let zip = match File::open(&path).and_then(|file| Ok(ZipArchive::new(BufReader::new(file))?)) {
-                Ok(zip) => zip,
-                Err(error) => {
-                    let message = format!("it cannot be opened as a ZIP archive: {error}");
-                    failed.push(failed_file(
-                        &path,
-                        Code::Damaged,
-                        message,
-                        "see whether its download is complete",
-                    ));
-                    continue;
-                }
-            };
-            let mut entries: Vec<Entry> =
-                (0..zip.len()).filter_map(|index| entry(&zip, archives.zips.len(), index)).collect();
-            entries.sort_by(|one, other| one.path.cmp(&other.path));
-            for entry in entries {
-                let Some((folder, name)) = entry.path.parent().zip(entry.path.file_name()) else { continue };
-                listings.entry(folder.to_owned()).or_default().add(name);
-                match is_sidecar(name) {
-                    true => archives.sidecars.entry(entry.path.clone()).or_default().push(entry),
-                    false => archives.entries.push(entry),
-                }
+            if let Err(error) = archives.add(&path) {
+                let message = format!("it cannot be opened as a ZIP archive: {error}");
+                failed.push(failed_file(
+                    &path,
+                    Code::Damaged,
+                    message,
+                    "see whether its download is complete",
+                ));
             }
-            archives.zips.push((path, Mutex::new(zip)));
         }
-        archives.listings =
-            listings.into_iter().map(|(folder, listing)| (folder, Arc::new(listing))).collect();
         (archives, failed)
+    }
+
+    fn add(&mut self, archive: &Path) -> io::Result<()> {
+        let zip = ZipArchive::new(BufReader::new(File::open(archive)?))?;
+        let decode = zip_names::decoder(&Vec::from_iter(zip.file_names_raw()));
+        let listed = (0..zip.len()).map(|index| zip.by_index_data(index)).collect::<Result<Vec<_>, _>>()?;
+        for name in zip_names::shadowed(archive, &zip)?
+            .iter()
+            .map(|name| decode(name))
+            .filter(|name| !name.ends_with('/'))
+        {
+            let message = "the archive has several files of this name, and only the last is read".to_owned();
+            let hint = "unpack it with a program that keeps both, and add that folder";
+            self.not_unpacked.push(FoundPath::Failed(failed_file(
+                &archive.join(path_inside(&name)),
+                Code::Damaged,
+                message,
+                hint,
+            )));
+        }
+        let first = self.entries.len();
+        for (index, data) in listed.into_iter().enumerate() {
+            let name = decode(data.name_raw());
+            if name.ends_with('/') && data.size() == 0 {
+                continue;
+            }
+            let entry =
+                Entry { archive: self.zips.len(), index, path: path_inside(&name), size: data.size() };
+            let path = archive.join(&entry.path);
+            if data.is_symlink() {
+                self.not_unpacked.push(FoundPath::PassedOver(path, "a link in an archive"));
+            } else if let Some(found) = judge_by_name(archive, &entry.path) {
+                self.not_unpacked.push(found);
+            } else if is_sidecar(path.as_os_str()) {
+                self.not_unpacked.push(FoundPath::OtherFile);
+                self.sidecars.insert(path, entry);
+            } else {
+                self.entries.push(entry);
+            }
+        }
+        self.entries[first..].sort_by(|one, other| one.path.cmp(&other.path));
+        self.zips.push((archive.to_owned(), Mutex::new(zip)));
+        Ok(())
+    }
+
+    /// What a search of folders would say of the entries that are not to be unpacked.
+    pub fn take_not_unpacked(&mut self) -> Vec<FoundPath> {
+        std::mem::take(&mut self.not_unpacked)
     }
 
     /// How many entries are to be unpacked.
@@ -127,18 +156,14 @@ impl Archives {
         Some((&self.zips.get(number)?.0, parts.as_path()))
     }
 
-    /// `None` unless it is a folder of unpacked entries.
-    pub(super) fn listing(&self, folder: &Path) -> Option<Arc<Listing>> {
-        self.listings.get(self.origin(folder)?.1).cloned()
+    /// The path of each file, below that of its archive.
+    pub(super) fn paths(&self) -> impl Iterator<Item = PathBuf> {
+        self.entries.iter().chain(self.sidecars.values()).map(|it| self.zips[it.archive].0.join(&it.path))
     }
 
-    /// Reads a sidecar that would lie among unpacked entries. Also returns the path that it would have if its archive were unpacked.
-    pub(super) fn read_sidecar(&self, path: &Path, bytes_max: u64) -> Option<(PathBuf, io::Result<Vec<u8>>)> {
-        let (zip, inside) = self.origin(path)?;
-        let all = self.sidecars.get(inside)?;
-        // Only Google parts a photo from its sidecar. Elsewhere the same path in another archive is of another photo.
-        let of_other_part = all.first().filter(|_| inside.starts_with("Takeout"));
-        let entry = all.iter().find(|entry| self.zips[entry.archive].0 == zip).or(of_other_part)?;
+    /// `None` unless it is one of [`Archives::paths`].
+    pub(super) fn read_sidecar(&self, path: &Path, bytes_max: u64) -> Option<io::Result<Vec<u8>>> {
+        let entry = self.sidecars.get(path)?;
         let read = || {
             let mut bytes = Vec::new();
             lock(&self.zips[entry.archive].1)
@@ -147,7 +172,7 @@ impl Archives {
                 .read_to_end(&mut bytes)?;
             Ok(bytes)
         };
-        Some((self.unpacked_path(entry), read()))
+        Some(read())
     }
 
     fn unpacked_path(&self, entry: &Entry) -> PathBuf {
@@ -230,15 +255,10 @@ impl Archives {
     }
 }
 
-/// `None` for a folder or a link.
-fn entry(zip: &ZipArchive<BufReader<File>>, archive: usize, index: usize) -> Option<Entry> {
-    let data = zip.by_index_data(index).ok().filter(|data| data.is_file())?;
-    // Many programs write UTF-8 without saying so.
-    let name = std::str::from_utf8(data.name_raw()).map_or_else(|_| data.name(), |name| Ok(name.into()));
-    let name = name.unwrap_or_else(|_| String::from_utf8_lossy(data.name_raw())).replace('\\', "/");
+fn path_inside(name: &str) -> PathBuf {
     let parts = name.split('/').filter(|part| !matches!(*part, "" | "." | ".."));
-    let path = parts.map(|part| Style::HERE.file_name(part)).collect();
-    Some(Entry { archive, index, path, size: data.size() })
+    let path: PathBuf = parts.map(|part| Style::HERE.file_name(part)).collect();
+    if path.as_os_str().is_empty() { "unnamed".into() } else { path }
 }
 
 /// Deletes what was unpacked of an entry that failed, and says why.

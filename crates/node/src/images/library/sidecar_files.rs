@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -25,22 +26,23 @@ const PHOTO_ENDINGS: [&str; 5] = ["heic", "jpg", "jpeg", "heif", "png"];
 pub(super) fn is_sidecar(name: &OsStr) -> bool {
     Path::new(name)
         .extension()
-        .is_some_and(|it| it.eq_ignore_ascii_case("xmp") || it.eq_ignore_ascii_case("json"))
+        .is_some_and(|it| ["xmp", "json", "csv"].iter().any(|ending| it.eq_ignore_ascii_case(ending)))
 }
 
 /// The same for names that differ by letter case, or as macOS and other systems compose their accents.
-fn caseless(name: &OsStr) -> String {
+pub(super) fn caseless(name: &OsStr) -> String {
     let escaped = || name.as_encoded_bytes().escape_ascii().to_string();
     name.to_str().map_or_else(escaped, |name| name.nfc().collect()).to_lowercase()
 }
 
-fn split_ending(name: &str) -> (&str, &str) {
+pub(super) fn split_ending(name: &str) -> (&str, &str) {
     name.rsplit_once('.').unwrap_or((name, ""))
 }
 
 /// What has to be known of a folder to find sidecars in it.
 #[derive(Default)]
 pub(super) struct Listing {
+    folder: PathBuf,
     /// By their caseless names.
     sidecars: BTreeMap<String, Vec<OsString>>,
     /// How many other files have each caseless name without its ending.
@@ -55,14 +57,18 @@ pub(super) struct XmpSidecar<'a> {
 }
 
 impl Listing {
+    pub(super) fn empty(folder: &Path) -> Listing {
+        Listing { folder: folder.to_owned(), ..Listing::default() }
+    }
+
     pub(super) fn of_folder(folder: &Path) -> Listing {
-        let mut listing = Listing::default();
+        let mut listing = Listing::empty(folder);
         std::fs::read_dir(folder)
             .into_iter()
             .flatten()
             .flatten()
             .for_each(|entry| listing.add(&entry.file_name()));
-        if listing.sidecars.is_empty() { Listing::default() } else { listing }
+        if listing.sidecars.is_empty() { Listing::empty(folder) } else { listing }
     }
 
     pub(super) fn add(&mut self, name: &OsStr) {
@@ -70,6 +76,20 @@ impl Listing {
             true => self.sidecars.entry(caseless(name)).or_default().push(name.to_owned()),
             false => *self.stem_counts.entry(split_ending(&caseless(name)).0.to_owned()).or_default() += 1,
         }
+    }
+
+    pub(super) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Whether a file other than a sidecar has this caseless name before its ending.
+    pub(super) fn has_stem(&self, stem: &str) -> bool {
+        self.stem_counts.contains_key(stem)
+    }
+
+    pub(super) fn sidecars_ending(&self, ending: &'static str) -> impl Iterator<Item = PathBuf> {
+        let found = self.sidecars.iter().filter(move |(name, _)| name.ends_with(ending));
+        found.flat_map(|(_, names)| names).map(|name| self.folder.join(name))
     }
 
     /// Of names that differ only by letter case, the one that begins most like the photo's.
@@ -93,16 +113,18 @@ impl Listing {
             .chain(sidecar(stem, is_stem_shared).filter(|_| stem != name))
             .collect()
     }
+}
 
-    pub(super) fn google_sidecar(&self, photo: &OsStr) -> Option<&OsStr> {
-        if self.sidecars.is_empty() {
-            return None;
-        }
-        let find = |(original, number): &(String, String)| {
-            json_stems(original).iter().find_map(|stem| self.find(&format!("{stem}{number}.json"), photo))
-        };
-        google_originals(&caseless(photo)).iter().find_map(find)
+/// The JSON of a photo. `parts` has its folder in each part of the export.
+pub(super) fn google_sidecar(parts: &[Arc<Listing>], photo: &OsStr) -> Option<PathBuf> {
+    if parts.iter().all(|part| part.sidecars.is_empty()) {
+        return None;
     }
+    let find_named = |name: String| parts.iter().find_map(|it| Some(it.folder.join(it.find(&name, photo)?)));
+    let find = |(original, number): &(String, String)| {
+        json_stems(original).iter().find_map(|stem| find_named(format!("{stem}{number}.json")))
+    };
+    google_originals(&caseless(photo)).iter().find_map(find)
 }
 
 /// The names after which the JSON of a file may be named, the likeliest first, each with its number. Of two photos with one name the
