@@ -19,6 +19,7 @@ use commands::api::{Appeared, Reply, Result, WatchedFolder};
 use commands::control::Control;
 use commands::ui::Ui;
 use node::import::{self, FoundPath};
+use node::library::{is_in_export, lacks_apple_list};
 
 /// How often it looks into the folder.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -53,7 +54,10 @@ pub async fn run(
             let appeared = Appeared { album, paths, strip_gps: folder.strip_gps };
             match ask_with_progress(appeared.into(), control, ui, stop).await {
                 Ok(Reply::Added(added))
-                    if added.added.is_empty() && added.already.is_empty() && added.removed.is_empty() => {}
+                    if added.added.is_empty()
+                        && added.already.is_empty()
+                        && added.removed.is_empty()
+                        && added.passed_over.is_empty() => {}
                 Ok(reply) => ui.print_reply(&reply)?,
                 // Some files failed. The failure names each, and the others were added.
                 Err(failure) if failure.reply.is_some() => ui.print_failure(&failure)?,
@@ -93,21 +97,28 @@ impl KnownFiles {
     /// Remembers the present state of the files. Returns those that are complete now; each file is returned once for each state.
     fn take_complete(&mut self, files: Vec<(PathBuf, FileState)>, now: Instant) -> Vec<PathBuf> {
         let mut files_before = std::mem::take(&mut self.0);
-        let mut complete = Vec::new();
         for (path, state) in files {
             let known = files_before.remove(&path).filter(|known| known.state == state);
-            let mut file = known.unwrap_or_else(|| WatchedFile {
+            let file = known.unwrap_or_else(|| WatchedFile {
                 state,
                 since: now,
                 is_cut: is_cut(&path),
                 was_returned: false,
             });
+            self.0.insert(path, file);
+        }
+        // While an export is being unpacked, what says that a photo is hidden may be still to come.
+        let is_unpacking = self
+            .0
+            .iter()
+            .any(|(path, file)| now.duration_since(file.since) < UNCHANGED_TIME && is_in_export(path));
+        let mut complete = Vec::new();
+        for (path, file) in self.0.iter_mut().filter(|(_, file)| !file.was_returned) {
             let unchanged_time = if file.is_cut { UNCHANGED_TIME_CUT } else { UNCHANGED_TIME };
-            if !file.was_returned && now.duration_since(file.since) >= unchanged_time {
+            if now.duration_since(file.since) >= unchanged_time && !(is_unpacking && is_in_export(path)) {
                 file.was_returned = true;
                 complete.push(path.clone());
             }
-            self.0.insert(path, file);
         }
         complete
     }
@@ -133,6 +144,14 @@ fn list_pictures(dir: &Path) -> (Vec<(PathBuf, FileState)>, BTreeSet<String>) {
         }
         _ => {}
     });
+    let folders: BTreeSet<&Path> = pictures.iter().filter_map(|(path, _)| path.parent()).collect();
+    let waiting: Vec<PathBuf> =
+        folders.into_iter().filter(|it| lacks_apple_list(it)).map(Path::to_owned).collect();
+    for folder in waiting {
+        pictures.retain(|(path, _)| !path.starts_with(&folder));
+        left_out
+            .insert(format!("not added, until Photo Details.csv tells what is hidden: {}", folder.display()));
+    }
     (pictures, left_out)
 }
 
@@ -190,6 +209,16 @@ mod tests {
             from_ref(&jpeg),
             "another file under its name"
         );
+    }
+
+    #[test]
+    fn an_export_waits_until_it_is_unpacked() {
+        let (begin, mut known_files) = (Instant::now(), KnownFiles::default());
+        let paths = ["own.jpg", "Takeout/a.jpg", "Takeout 2/b.jpg"].map(PathBuf::from);
+        let files = paths.clone().map(|path| (path, FileState { len: 1, modified: SystemTime::UNIX_EPOCH }));
+        known_files.take_complete(files[..2].to_vec(), begin);
+        assert_eq!(known_files.take_complete(files.to_vec(), begin + UNCHANGED_TIME), paths[..1]);
+        assert_eq!(known_files.take_complete(files.to_vec(), begin + UNCHANGED_TIME * 2), paths[1..]);
     }
 
     #[test]
