@@ -1,5 +1,5 @@
 // Adding photos and films from the page: many at once, over a line that breaks, and by dropping them.
-import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { MARKUP, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot, test } from "./harness/index.js";
@@ -41,6 +41,19 @@ async function longFilm(mebibytes) {
   box.write("free", 4);
   appendFileSync(path, box);
   return path;
+}
+
+/** @type {(page: Page, folder: string) => Promise<void>} */
+async function drop(page, folder) {
+  const session = await page.context().newCDPSession(page);
+  const drag = (type) => session.send("Input.dispatchDragEvent", { type, x: 640, y: 400, data: { items: [], files: [folder], dragOperationsMask: 1 } });
+  await expect(async () => {
+    await drag("dragEnter");
+    await drag("dragOver");
+    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
+  }).toPass();
+  await shot(page, "upload-drop");
+  await drag("drop");
 }
 
 test("of 500 files only the new ones are sent, and a Live Photo stays a pair @phone", async ({ page, open, alice, newAlbum }) => {
@@ -129,15 +142,7 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   const names = async () => Object.keys(await album.hashes());
   await page.addInitScript(() => delete Crypto.prototype.subtle);
   await open(alice, `#/album/${album.id}`);
-  const session = await page.context().newCDPSession(page);
-  const drag = (type) => session.send("Input.dispatchDragEvent", { type, x: 640, y: 400, data: { items: [], files: [folder], dragOperationsMask: 1 } });
-  await expect(async () => {
-    await drag("dragEnter");
-    await drag("dragOver");
-    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
-  }).toPass();
-  await shot(page, "upload-drop");
-  await drag("drop");
+  await drop(page, folder);
   await says("Added 3 files");
   expect([pieces.length, (await names()).length]).toEqual([3, 4]);
   await shot(page, "upload-done");
@@ -153,4 +158,34 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   await says("Added 1 file");
   await expect(panel).toContainText("1 file was not sent");
   expect(await names()).toContain("quick.jpg");
+});
+
+test("of a dropped export, what was hidden or deleted is named and never sent @desktop", async ({ page, open, alice, newAlbum }) => {
+  const [album, folder] = [await newAlbum({ photos: 1 }), newFolder()];
+  const photos = (await makePhotos(Array(5).fill({ taken: null }))).map((path) => readFileSync(path));
+  const list = "\ufeffimgName;favorite;hidden;originalCreationDate\r\nLiked.jpg;yes;no;Friday October 06,2023 12:11 PM GMT\r\nhidden.jpg;no;yes;";
+  const files = {
+    "iCloud Photos Part 1 of 1/Photos/Liked.jpg": photos[0],
+    "iCloud Photos Part 1 of 1/Photos/hidden.jpg": photos[1],
+    "iCloud Photos Part 1 of 1/Photos/Photo Details.csv": Buffer.from(list, "utf16le"),
+    "iCloud Photos Part 1 of 1/Recently Deleted/deleted.jpg": photos[2],
+    "Takeout/Google Photos/2018/apples.jpg": photos[3],
+    "Takeout/Google Photos/2018/gone(1).jpg": photos[4],
+    "Takeout 2/Google Photos/2018/apples.jpg.json": '{"description": "Apples"}',
+    "Takeout 2/Google Photos/2018/gone.jpg(1).json": '{"trashed": true}',
+  };
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), bytes);
+  }
+  const { pieces, panel, says } = uploadsOf(page);
+  await open(alice, `#/album/${album.id}`);
+  await drop(page, folder);
+  await says("Added 2 files");
+  expect(pieces.map(({ name }) => name).sort()).toEqual(["Liked.jpg", "apples.jpg"]);
+  for (const name of ["hidden.jpg", "deleted.jpg", "gone(1).jpg"]) await expect(panel.getByRole("list", { name: "Not added" })).toContainText(name);
+  await shot(page, "upload-private");
+  const { images } = await album.run(alice, "get-images");
+  expect(images.find(({ name }) => name === "Liked.jpg")).toMatchObject({ taken: expect.stringMatching(/^2023-10/), rating: { mine: 5 } });
+  expect(images.find(({ name }) => name === "apples.jpg").caption).toBe("Apples");
 });

@@ -1,5 +1,7 @@
 // Which files are photos and films, which belong together, and what is in a folder that was dropped.
 
+import { Sidecars, isSidecar } from "./sidecars.js";
+
 const PHOTO_ENDINGS = "jpg jpeg png gif webp bmp tif tiff heic heif hif avif jxl dng cr2 cr3 crw nef nrw arw raf orf rw2 pef srw mrw x3f psd jp2";
 const FILM_ENDINGS = "mp4 m4v mov 3gp avi mkv webm mts m2ts mpg mpeg vob mod tod wmv flv dv mxf ogv";
 const ENDINGS = `${PHOTO_ENDINGS} ${FILM_ENDINGS}`.split(" ");
@@ -12,15 +14,28 @@ const endingOf = (/** @type {{name: string}} */ { name }) => name.slice(name.las
 /** @param {File} file */
 export const isFilm = (file) => FILM_ENDINGS.split(" ").includes(endingOf(file));
 
+/** Whether it is a part of Google's or iCloud's export. */
+const isPart = (/** @type {{name: string}} */ { name }) => /^(takeout-|icloud.?(photo|foto|bilder|фото|写真|照片|사진).*\d\D+\d).*\.zip$/i.test(name);
+
 /**
  * @typedef {object} Chosen
  * @property {File} file
  * @property {string} [folder] Set if the file was found in a dropped folder.
+ * @property {Sidecars} [sidecars] Those that came with it.
  */
 
 /**
+ * Takes the sidecars out, and gives them to the other files.
+ * @type {(all: Chosen[]) => Chosen[]}
+ */
+export function withSidecars(all) {
+  const sidecars = new Sidecars(all.filter(({ file }) => isSidecar(file)));
+  return all.filter(({ file }) => !isSidecar(file)).map((it) => ({ ...it, sidecars }));
+}
+
+/**
  * Puts together the files of one shot, such as the photo and the film of a Live Photo. Cameras give them one name with two endings.
- * Files for two albums, as after "Try again", are never one shot.
+ * Files for two albums, as after "Try again", are never one shot. The parts of an export are one: each may have the sidecars of another.
  * @template {Chosen & {api: {id: string | null}}} Item
  * @param {Item[]} items
  * @returns {Item[][]}
@@ -29,14 +44,14 @@ export function byShot(items) {
   /** @type {Map<string, Item[]>} */
   const shots = new Map();
   for (const item of items) {
-    const key = `${item.api.id}/${item.folder}/${item.file.name.replace(/\.[^.]*$/, "")}`;
+    const key = `${item.api.id}/${item.folder}/${isPart(item.file) ? "/" : item.file.name.replace(/\.[^.]*$/, "")}`;
     shots.set(key, [...(shots.get(key) ?? []), item]);
   }
   return [...shots.values()];
 }
 
 /**
- * The photos and films in a folder and below it. `unread` gets the names of those that the browser does not give.
+ * The photos, films and sidecars in a folder and below it. `unread` gets the names of those that the browser does not give.
  * @type {(folder: FileSystemDirectoryEntry, unread: string[]) => Promise<Chosen[]>}
  */
 async function search(folder, unread) {
@@ -52,7 +67,7 @@ async function search(folder, unread) {
     if (!entries?.length) return found.flat();
     for (const entry of entries.filter(({ name }) => !name.startsWith("."))) {
       if (entry.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
-      if (!entry.isFile || !ENDINGS.includes(endingOf(entry))) continue;
+      if (!entry.isFile || !(ENDINGS.includes(endingOf(entry)) || isSidecar(entry) || isPart(entry))) continue;
       /** @type {File | null} */
       const file = await attempt(entry, (resolve, reject) => /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject));
       if (file) found.push([{ file, folder: folder.fullPath }]);
@@ -75,5 +90,5 @@ export async function droppedFiles(transfer) {
     if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
     else if (file) found.push([{ file }]);
   }
-  return { chosen: found.flat(), unread };
+  return { chosen: withSidecars(found.flat()), unread };
 }

@@ -110,7 +110,7 @@ export class Sending extends EventTarget {
     const [first] = this.#queue[0];
     let [shots, files, bytes] = [0, 0, 0];
     for (const shot of this.#queue) {
-      const isAlike = shot[0].api.id === first.api.id && !shot[0].folder === !first.folder;
+      const isAlike = shot[0].api.id === first.api.id && !shot[0].folder === !first.folder && shot[0].sidecars === first.sidecars;
       if (!isAlike || files >= GROUP_FILES || bytes >= GROUP_BYTES) break;
       [shots, files, bytes] = [shots + 1, files + shot.length, shot.reduce((sum, item) => sum + item.file.size, bytes)];
     }
@@ -153,9 +153,10 @@ export class Sending extends EventTarget {
   }
 
   /** @type {(deed: string, items: Item[], signal?: AbortSignal) => Promise<any>} */
-  #post(deed, items, signal) {
-    const files = items.map(({ offer }) => offer);
-    return items[0].api.post(`api/uploads/${deed}`, { files, from_folder: Boolean(items[0].folder) }, { signal });
+  async #post(deed, items, signal) {
+    const files = items.map(({ offer, folder }) => ({ ...offer, folder }));
+    const sidecars = await items[0].sidecars?.about(items).catch(() => Promise.reject(new ApiError(UNREADABLE)));
+    return items[0].api.post(`api/uploads/${deed}`, { files, sidecars, from_folder: Boolean(items[0].folder) }, { signal });
   }
 
   async #check() {

@@ -3,7 +3,7 @@
 import { h, icon, isTyping, useStyle } from "../core/dom.js";
 import { showError, toast } from "../core/feedback.js";
 import { recall, remember } from "../core/memory.js";
-import { ACCEPTED, droppedFiles } from "./files.js";
+import { ACCEPTED, droppedFiles, withSidecars } from "./files.js";
 import { showBrokenOff, showProgress, showSummary } from "./panel.js";
 import { Sending } from "./sending.js";
 
@@ -43,6 +43,13 @@ async function send(wishes, unread = []) {
   });
 }
 
+/** @type {(files: FileList | null | undefined, api: Target["api"]) => Promise<void>} */
+function sendFiles(files, api) {
+  const chosen = withSidecars(Array.from(files ?? [], (file) => ({ file })));
+  if (files?.length && !chosen.length) toast("There is no photo or film in it");
+  return send(chosen.map((it) => ({ ...it, api })));
+}
+
 /** @type {(sending: Sending, key: string) => void} */
 function keepNote(sending, key) {
   let noted = -1;
@@ -73,7 +80,7 @@ function stayOpen(signal) {
  */
 export function chooseFiles({ api }) {
   const input = h("input", { type: "file", class: "upload-input", multiple: true, accept: ACCEPTED, hidden: true });
-  input.addEventListener("change", () => send(Array.from(input.files ?? [], (file) => ({ file, api }))));
+  input.addEventListener("change", () => sendFiles(input.files, api));
   // Safari forgets the choice of an input that is not in the page.
   document.querySelector(".upload-input")?.remove();
   document.body.append(input);
@@ -121,6 +128,6 @@ export function acceptDrops(element, { api, me, signal }) {
   addEventListener("dragleave", (event) => event.relatedTarget || hint.remove(), { signal });
   addEventListener("dragstart", () => (isOwnDrag = true), { signal });
   addEventListener("dragend", () => (isOwnDrag = false), { signal });
-  addEventListener("paste", (event) => isTyping(event) || send(Array.from(event.clipboardData?.files ?? [], (file) => ({ file, api }))), { signal });
+  addEventListener("paste", (event) => isTyping(event) || sendFiles(event.clipboardData?.files, api), { signal });
   offerToResume({ api, me, signal });
 }
