@@ -57,6 +57,7 @@ pub async fn list_images(
         limit: Some(limit),
         offset: query.offset,
         stacks: query.stacks,
+        twins: query.stacks,
         ..SelectFlags::default()
     };
     let album = Some(album);

@@ -6,6 +6,7 @@
 
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::images::twins;
 use crate::prelude::*;
 
 /// How long to wait for the album's history, and for the news that this user was let in.
@@ -51,6 +52,9 @@ pub struct EnteredAlbum {
     pub role: String,
     pub members: u64,
     pub images: u64,
+    /// The number of images if one file under one name counts once, where that is less.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub distinct: Option<u64>,
     /// Whether the album was made just now.
     pub created: bool,
     /// Whether its owner has deleted it.
@@ -71,6 +75,7 @@ impl EnteredAlbum {
             role: node.my_role(album).to_string(),
             members: members.count() as u64,
             images: album.image_count() as u64,
+            distinct: twins::count_if_fewer(album),
             created: false,
             deleted: album.is_deleted(),
         })
@@ -127,7 +132,7 @@ impl Show for EnteredAlbum {
             return page_with_next(out, "/addImage PATH; /invite makes a code that others /join with");
         }
         let (owner, role) = (clean(&self.owner), clean(&self.role));
-        let images = human::count(self.images, "image", "images");
+        let images = human::count(self.distinct.unwrap_or(self.images), "image", "images");
         let members = human::count(self.members, "member", "members");
         let out = format!("entered {name} of {owner}: {images}, {members}, you are {role}");
         if self.deleted {

@@ -5,6 +5,7 @@ use node::view::{NamedAlbum, pick_album_here};
 
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
+use crate::images::twins;
 use crate::prelude::*;
 
 /// List the albums you may enter
@@ -37,6 +38,9 @@ pub struct AlbumEntry {
     pub current: bool,
     /// `null` if the album is not here.
     pub images: Option<u64>,
+    /// The number of images if one file under one name counts once, where that is less.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub distinct: Option<u64>,
     /// Empty if the album is not here.
     #[serde(flatten)]
     pub about: AboutAlbum,
@@ -51,7 +55,12 @@ impl Command for List {
         refresh_album_list(node).await?;
         let read = |node: &mut Node| {
             let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
-            Reply::Albums(Albums { albums: known_albums(node), quitting })
+            let mut albums = known_albums(node);
+            for entry in albums.iter_mut().filter(|entry| entry.here) {
+                entry.distinct = AlbumId::from_hex(&entry.album_id)
+                    .and_then(|id| twins::count_if_fewer(node.engine.album(&id)?));
+            }
+            Reply::Albums(Albums { albums, quitting })
         };
         node.with(read).await
     }
@@ -79,6 +88,7 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
             here: false,
             current: node.current_album == Some(listed.album),
             images: None,
+            distinct: None,
             about: AboutAlbum::default(),
         };
         (listed.album, entry)
@@ -97,6 +107,7 @@ pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
             here: true,
             current: node.current_album == Some(album.id()),
             images: Some(album.image_count() as u64),
+            distinct: None,
             about: AboutAlbum::of(album),
         };
         (album.id(), entry)
@@ -124,7 +135,7 @@ impl Show for Albums {
         }
         let row = |album: &AlbumEntry| {
             let name = left(shorten(&album.name, 48));
-            let images = match album.images {
+            let images = match album.distinct.or(album.images) {
                 Some(count) => human::count(count, "image", "images"),
                 // It may have been entered, but its history has not arrived yet.
                 None => "not entered".to_owned(),

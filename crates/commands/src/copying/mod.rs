@@ -14,7 +14,7 @@ use node::stacks::Reach;
 
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::remove_image::{RemovedEntry, find_beneath, require_right_to_remove};
+use crate::remove_image::{Removal, RemovedEntry, left_note, require_right_to_remove};
 use crate::select::{NoStacksFlag, SelectFlags};
 use crate::transfers;
 
@@ -62,6 +62,9 @@ pub struct CopiedImages {
     pub copied: Vec<RemovedEntry>,
     /// Those whose files it had already. They got the words and dates that they lacked.
     pub already: Vec<RemovedEntry>,
+    /// Names of moved images that also stay where they were, because the user may not remove them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left: Vec<String>,
 }
 
 /// What is to be copied, and where.
@@ -71,6 +74,7 @@ struct Plan {
     views: Vec<ImageView>,
     /// Those that a move removes: not the versions of others in their stacks, unless the user is a curator.
     removed: Vec<ImageView>,
+    left: Vec<String>,
 }
 
 impl Plan {
@@ -86,18 +90,15 @@ impl Plan {
             ..failure
         })?;
         let chosen = which.find_chosen(node, from)?;
-        let mut removed = Vec::new();
-        if is_move {
-            require_right_to_remove(node, from, &chosen)?;
-            let is_curator = rights::require_role(node, from, Role::Curator).is_ok();
-            removed = find_beneath(node, from, &which.select, &chosen);
-            removed.retain(|view| is_curator || Some(view.user) == node.user());
-            removed.extend(chosen.iter().cloned());
-        }
+        let Removal { views: removed, left } = match is_move {
+            true => Removal::plan(node, from, &which.select, chosen.clone())?,
+            false => Removal { views: Vec::new(), left: Vec::new() },
+        };
+        let left = left.into_iter().map(|view| view.name).collect();
         let mut views = which.select.add_stacked(node, from, chosen, Reach::Beneath);
         // In the order in which they were added, which puts originals before their versions.
         views.sort_by_key(|view| (view.lamport, view.id.seq));
-        Ok(Self { from: from.id(), to: to.id(), views, removed })
+        Ok(Self { from: from.id(), to: to.id(), views, removed, left })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -133,7 +134,19 @@ impl Plan {
         let (album, to) = (from.name().to_owned(), to.name().to_owned());
         let edit = write_edit(node, self.to, draft.facts, draft.removes)?;
         let id = edit.as_ref().map(|edit| edit.command.hex());
-        Ok((CopiedImages { album, to, to_id: self.to.hex(), moved: false, id, copied, already }, edit))
+        Ok((
+            CopiedImages {
+                album,
+                to,
+                to_id: self.to.hex(),
+                moved: false,
+                id,
+                copied,
+                already,
+                left: self.left.clone(),
+            },
+            edit,
+        ))
     }
 
     /// Removes those of the images that are still in their album.
@@ -229,6 +242,6 @@ impl Show for CopiedImages {
             (false, Some(_)) => format!("/getImages {other_album}, /undo {other_album}"),
             (false, None) => format!("/getImages {other_album}"),
         };
-        Page { out, notes, next: Some(next) }
+        Page { out, notes: notes + &left_note(&self.left), next: Some(next) }
     }
 }

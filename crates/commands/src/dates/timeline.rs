@@ -1,6 +1,7 @@
 //! `timeline`: counts an album's images by the year and the month in which they were taken.
 
 use crate::images::entries::heads;
+use crate::images::twins::glances_once;
 use crate::prelude::*;
 use crate::select::{SelectFlags, StackFlags};
 
@@ -69,8 +70,11 @@ impl Command for Timeline {
                     .for_each(|view| counts.add(view.image.taken.as_deref()));
             } else {
                 let stacks = self.select.stacks_that_count(node, album);
-                album
-                    .glances()
+                let glances: &mut dyn Iterator<Item = _> = match self.select.twins {
+                    true => &mut glances_once(album),
+                    false => &mut album.glances(),
+                };
+                glances
                     .filter(|image| !stacks.is_beneath(&image.file))
                     .for_each(|image| counts.add(image.taken.as_deref()));
             }

@@ -48,7 +48,7 @@ pub(super) async fn select_page(
         let page_files: Vec<BlobHash> = selected.views.iter().map(|view| view.image.hash).collect();
         let only_count = SelectFlags { limit: Some(0), sort: None, ..select.clone() };
         let weaker = only_count.find_ranked(node, album, &weaker_files)?.total;
-        Ok::<_, Failure>((Images::of(node, album, selected, select.stacks), page_files, weaker))
+        Ok::<_, Failure>((Images::of(node, album, selected, &select), page_files, weaker))
     };
     let (list, page_files, weaker) = node.with(read_page).await??;
     let on_page: BTreeSet<&BlobHash> = page_files.iter().collect();

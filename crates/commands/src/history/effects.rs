@@ -185,7 +185,11 @@ fn effect_text(effect: &Effect) -> String {
 
 /// `added a.jpg`, `added 300 images: a.jpg, b.jpg and 298 more`.
 fn image_names_text(verb: &str, names: &ImageNames) -> String {
-    names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
+    // Twins can be told only where all entries are named.
+    let (is_cut, mut seen) = (names.count > names.images.len() as u64, BTreeSet::new());
+    let shown = names.images.iter().filter(|image| is_cut || seen.insert((&image.name, &image.hash)));
+    let shown: Vec<String> = shown.map(|image| image.name.clone()).collect();
+    names_text(verb, &shown, if is_cut { names.count } else { shown.len() as u64 })
 }
 
 fn purged_names_text(verb: &str, names: &PurgedNames) -> String {

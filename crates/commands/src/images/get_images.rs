@@ -58,15 +58,20 @@ pub struct Images<Entry = ImageEntry> {
 }
 
 impl Images {
-    pub(crate) fn of(node: &Node, album: &Album, mut selected: SelectedImages, is_stacked: bool) -> Self {
-        let count_stacked = || album.image_count() - node::stacks::current(node, album).entries_beneath();
+    pub(crate) fn of(node: &Node, album: &Album, mut selected: SelectedImages, select: &SelectFlags) -> Self {
+        let hidden = select.hidden_twins(album);
+        let count_stacked = || {
+            let stacks = node::stacks::current(node, album);
+            let twin_count = hidden.views().filter(|view| !stacks.is_beneath(&view.image.hash)).count();
+            album.image_count() - stacks.entries_beneath() - twin_count
+        };
         Images {
             album: album.name().to_owned(),
             images: selected.take_entries(node, album),
             total: selected.total,
             offset: selected.offset,
-            in_album: album.image_count() as u64,
-            stacked: is_stacked.then(|| count_stacked() as u64),
+            in_album: (album.image_count() - hidden.count()) as u64,
+            stacked: select.stacks.then(|| count_stacked() as u64),
             held: album.held_images(),
         }
     }
@@ -96,7 +101,7 @@ impl Command for GetImages {
         let read_images = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let selected = self.select.find(node, album)?;
-            Ok(Reply::Images(Images::of(node, album, selected, self.select.stacks)))
+            Ok(Reply::Images(Images::of(node, album, selected, &self.select)))
         };
         node.with(read_images).await?
     }

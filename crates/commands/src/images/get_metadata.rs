@@ -106,7 +106,7 @@ impl Command for GetMetadata {
                 images: Vec::new(),
                 total: selected.total,
                 offset: selected.offset,
-                in_album: album.image_count() as u64,
+                in_album: self.select.count_in(album),
                 held: album.held_images(),
             };
             Ok::<_, Failure>((metadata, album.id(), images))

@@ -17,5 +17,6 @@ pub(crate) mod remove_image;
 pub(crate) mod save;
 pub(crate) mod select;
 pub(crate) mod show;
+pub(crate) mod twins;
 pub(crate) mod watch_folder;
 pub(crate) mod writing;

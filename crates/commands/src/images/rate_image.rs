@@ -199,7 +199,14 @@ impl Show for RatedImage {
 
 impl Show for RatedImages {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let names: Vec<String> = self.rated.iter().map(|image| image.name.clone()).collect();
+        // Twins differ only by the digits behind their name.
+        let mut seen = BTreeSet::new();
+        let names: Vec<String> = self
+            .rated
+            .iter()
+            .filter(|it| seen.insert((&it.hash, it.name.split('~').next())))
+            .map(|image| image.name.clone())
+            .collect();
         let count = human::count(names.len() as u64, "image", "images");
         let (names, album) = (human::list_names(&names, 5), clean(&self.album));
         let change_text = match self.stars {

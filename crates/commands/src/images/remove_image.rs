@@ -6,6 +6,7 @@ use crdt::{Found, ImageView};
 use node::stacks::{self, Reach, Stacks};
 
 use crate::image_choice::{ImageChoice, means_one_image, removed_image_named, view_of_removed};
+use crate::images::twins;
 use crate::prelude::*;
 use crate::select::{SelectFlags, StackFlags};
 
@@ -38,7 +39,9 @@ impl Arguments {
         let (stacks, which) =
             (self.stacks.in_action(context), which.refuse_if_empty("/removeImage sunset.jpg")?);
         Ok(DoorTask::Ask(match which.single_name() {
-            Some(name) => RemoveImage { album, name: name.to_owned(), stacks }.into(),
+            Some(name) => {
+                RemoveImage { album, name: name.to_owned(), stacks, twins: !context.flags.json }.into()
+            }
             None => RemoveImages { album, which: which.with_stacks(stacks) }.into(),
         }))
     }
@@ -53,6 +56,9 @@ pub struct RemoveImage {
     /// Whether what lies beneath it in its stack goes too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
+    /// Whether other entries with the same file and name go too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub twins: bool,
 }
 
 /// The request for any other choice of images. The reply is always a list.
@@ -79,7 +85,7 @@ pub struct RemovedImage {
 pub struct RemovedImages {
     pub album: String,
     pub removed: Vec<RemovedEntry>,
-    /// Names of the files of their stacks that stay, because the user may not remove them.
+    /// Names of their twins and of the files of their stacks that stay, because the user may not remove them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
 }
@@ -95,7 +101,8 @@ impl Command for RemoveImage {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
-        let which = ImageChoice::from_names(vec![self.name.clone()]).with_stacks(self.stacks);
+        let select = SelectFlags { stacks: self.stacks, twins: self.twins, ..SelectFlags::default() };
+        let which = ImageChoice { names: vec![self.name.clone()], select };
         let removal = match remove_images(node, self.album.clone(), which).await {
             Err(failure) if failure.code == Code::NotFound && self.stacks => {
                 node.with(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
@@ -150,14 +157,13 @@ pub(crate) async fn remove_images(
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
         rights::require_role(node, album, Role::Viewer)?;
-        let mut views = which.find_chosen(node, album)?;
-        require_right_to_remove(node, album, &views)?;
-        let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
-        let (taken_along, left): (Vec<_>, Vec<_>) = find_beneath(node, album, &which.select, &views)
-            .into_iter()
-            .partition(|view| is_curator || Some(view.user) == node.user());
-        views.extend(taken_along);
+        let Removal { mut views, mut left } =
+            Removal::plan(node, album, &which.select, which.find_chosen(node, album)?)?;
         let ids = views.iter().map(|view| view.id).collect();
+        if which.select.twins {
+            twins::keep_one(&mut views);
+            twins::keep_one(&mut left);
+        }
         let removed_entries =
             views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
         let left = left.into_iter().map(|view| view.name).collect();
@@ -170,13 +176,41 @@ pub(crate) async fn remove_images(
     Ok((removal, stored_command(edit).await?))
 }
 
+/// What goes out of the album for some chosen images.
+pub(crate) struct Removal {
+    pub(crate) views: Vec<ImageView>,
+    /// Their twins and the files of their stacks that the user may not remove.
+    pub(crate) left: Vec<ImageView>,
+}
+
+impl Removal {
+    /// Errors: `denied` if the user may remove no entry of one of the images.
+    pub(crate) fn plan(
+        node: &Node,
+        album: &Album,
+        select: &SelectFlags,
+        chosen: Vec<ImageView>,
+    ) -> Result<Self> {
+        let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
+        let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
+        let (mut views, mut left) = (Vec::new(), Vec::new());
+        for view in chosen {
+            let mut twins = select.unfold_twins(album, view);
+            if twins.iter().any(may_remove) {
+                left.extend(twins.extract_if(.., |twin| !may_remove(twin)));
+            }
+            views.append(&mut twins);
+        }
+        require_right_to_remove(node, album, &views)?;
+        for view in find_beneath(node, album, select, &views) {
+            if may_remove(&view) { &mut views } else { &mut left }.push(view);
+        }
+        Ok(Self { views, left })
+    }
+}
+
 /// What lies beneath the chosen images, if stacks count. A file that stays in the album under another name keeps its stack.
-pub(crate) fn find_beneath(
-    node: &Node,
-    album: &Album,
-    select: &SelectFlags,
-    chosen: &[ImageView],
-) -> Vec<ImageView> {
+fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[ImageView]) -> Vec<ImageView> {
     if !select.stacks {
         return Vec::new();
     }
@@ -218,6 +252,14 @@ pub(crate) fn require_right_to_remove(node: &Node, album: &Album, views: &[Image
 
 impl Show for RemovedImage {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        if self.left.contains(&self.name) {
+            let (name, album) = (clean(&self.name), clean(&self.album));
+            let out = format!("took back your {name}, but it stays in {album}: another member added it too");
+            return page_with_next(
+                out,
+                format!("/why {} tells who; they and curators can remove it", as_argument(&self.name)),
+            );
+        }
         let out = format!("removed {} from {}", clean(&self.name), clean(&self.album));
         let names: Vec<String> = self.with.iter().map(|image| image.name.clone()).collect();
         let page = match names.is_empty() {
@@ -241,7 +283,7 @@ impl Show for RemovedImages {
     }
 }
 
-fn left_note(names: &[String]) -> String {
+pub(crate) fn left_note(names: &[String]) -> String {
     match names {
         [] => String::new(),
         _ => format!("of other members, so not removed: {}\n", human::list_names(names, 5)),

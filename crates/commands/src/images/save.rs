@@ -123,7 +123,8 @@ impl Command for Save {
             false => node.with(move |node| request.find_stack(node)).await??,
         };
         if is_pattern || (self.is_into_folder() && !left.is_empty()) {
-            let which = ImageChoice::from_names(vec![self.name]).with_stacks(self.stacks);
+            let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
+            let which = ImageChoice { names: vec![self.name], select };
             let request = SaveImages { album: self.album, which, dir: self.path, force: self.force };
             return request.run(node, progress_sender).await;
         }

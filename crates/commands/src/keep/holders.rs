@@ -166,7 +166,7 @@ impl Command for Holders {
                 images: selected.views.into_iter().map(describe).collect(),
                 total: selected.total,
                 offset: selected.offset,
-                in_album: album.image_count() as u64,
+                in_album: self.select.count_in(album),
             }))
         };
         node.with(read).await?

@@ -1,6 +1,7 @@
 //! `tags`: lists the tags of an album.
 
 use crate::images::entries::heads;
+use crate::images::twins::glances_once;
 use crate::prelude::*;
 
 /// List the tags, and how many images have each
@@ -42,7 +43,7 @@ impl Command for Tags {
 /// The tags of the album's images, A to Z. Spellings that differ in letter case count as one.
 pub(crate) fn count_tags(album: &Album) -> Vec<TagCount> {
     let mut counts: BTreeMap<String, TagCount> = BTreeMap::new();
-    for image in album.glances() {
+    for image in glances_once(album) {
         let tags: BTreeMap<String, &str> =
             album.tags(&image.file).map(|tag| (tag.to_lowercase(), tag)).collect();
         for (lowercase, tag) in tags {

@@ -55,7 +55,7 @@ macro_rules! commands {
             /// What the typed command leads to. Paths are made absolute, and everything is checked that can be checked
             /// without the node.
             pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-                match self {$(
+                let task = match self {$(
                     $(Self::$Typed(arguments) => arguments.into_task(context),)?
                     $(Self::$Plain(request) => Ok(DoorTask::Ask(request.into())),)?
                     $(Self::$InAlbum(mut request) => {
@@ -67,7 +67,8 @@ macro_rules! commands {
                         request.limit = request.limit.or(context.lines_per_page());
                         Ok(DoorTask::Ask(request.into()))
                     })?
-                )*}
+                )*};
+                task.map(|task| task.with_twins_for(context))
             }
         }
 

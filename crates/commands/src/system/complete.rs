@@ -1,6 +1,7 @@
 //! Tab completion: the names of images, albums and members that begin with what was typed. The prompt asks for them
 //! when somebody presses Tab.
 
+use crate::images::twins::LaterTwins;
 use crate::list::known_albums;
 use crate::prelude::*;
 
@@ -55,7 +56,10 @@ impl Names {
     fn album_names(&self, node: &Node) -> Result<Vec<String>> {
         let album = || node.album(self.album.as_deref());
         Ok(match self.kind {
-            NameKind::Image => album()?.images().map(|image| image.name).collect(),
+            NameKind::Image => {
+                let hidden = LaterTwins::of(album()?);
+                album()?.images().filter(|image| !hidden.has(image)).map(|image| image.name).collect()
+            }
             NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),
             NameKind::Tag => crate::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect(),

@@ -12,6 +12,7 @@ use node::view::describe;
 use crate::editing::versions::read_recipe;
 use crate::get_images::image_table;
 use crate::image_choice::view_of_removed;
+use crate::images::twins;
 use crate::prelude::*;
 use crate::select::placed_entries;
 use crate::settings::Settings;
@@ -207,7 +208,8 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
     let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
     let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
     let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
-    let stack = stacks::current(node, album).extend(album, vec![view.clone()], Reach::Whole);
+    let mut stack = stacks::current(node, album).extend(album, vec![view.clone()], Reach::Whole);
+    twins::keep_one(&mut stack);
     let (mut versions, mut others): (Vec<_>, Vec<_>) =
         stack.into_iter().skip(1).partition(is_version_of_this);
     others.retain(|other| Some(other.image.hash) != source_of(view));

@@ -29,7 +29,7 @@ pub async fn part_and_meet(world: &mut World, report: &mut Report) -> Result<()>
 
     let remove = |name: &str| {
         let (album, name) = (None, name.into());
-        Request::from(RemoveImage { album, name, stacks: false })
+        Request::from(RemoveImage { album, name, stacks: false, twins: false })
     };
     carol.ask(remove("harbour.jpg")).await?;
     carol.ask(remove("pier.jpg")).await?;

@@ -489,3 +489,22 @@ fn a_purged_picture_is_not_served_from_the_cache() {
     alice.ok(&["purge", "1.bmp", "--yes"]);
     assert_eq!(browser.get(&path).status, 404);
 }
+
+#[test]
+fn a_tile_stands_for_its_twins() {
+    let world = World::new();
+    let alice = alone(&world);
+    world.image("x.bmp", 77);
+    let before = alice.names();
+    for _ in 0..2 {
+        alice.ok(&["add-image", "x.bmp", "--as", "x.bmp"]);
+    }
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    assert_eq!(browser.get("api/images?stacks=true&name=x*").json()["total"], 1);
+    let removed = browser.act(&json!({"do": "remove", "images": these(&alice, &["x.bmp"])}));
+    assert_eq!(
+        (&removed["done"], &removed["did"], alice.names()),
+        (&json!(1), &json!("removed x.bmp"), before)
+    );
+}

@@ -14,6 +14,7 @@ use node::pattern::Pattern;
 use node::stacks::Stacks;
 
 use super::{FilterChoice, SelectFlags, Sort};
+use crate::images::twins::LaterTwins;
 use crate::prelude::*;
 
 /// The images that the flags select.
@@ -36,10 +37,17 @@ impl SelectFlags {
     /// Finds the images of an album that these flags select.
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
-        let SelectFlags { reverse, limit, offset, stacks, .. } = *self;
+        let SelectFlags { reverse, limit, offset, stacks, twins, .. } = *self;
         let (taken, tags) = (self.taken.clone(), self.tags.clone());
         let asks_only_glances =
-            *self == (Self { reverse, limit, offset, stacks, taken, tags, ..Self::default() });
+            *self == (Self { reverse, limit, offset, stacks, twins, taken, tags, ..Self::default() });
+        let hidden = self.hidden_twins(album);
+        if hidden.count() > 0 {
+            return match asks_only_glances && !self.asks_date_or_tags() {
+                true => Ok(self.page_without(album, &self.stacks_that_count(node, album), &hidden)),
+                false => self.select_from(node, album, self.possible_images(album)),
+            };
+        }
         if stacks && asks_only_glances {
             let stacks = node::stacks::current(node, album);
             if stacks.entries_beneath() > 0 {
@@ -88,9 +96,34 @@ impl SelectFlags {
         if reverse {
             shown.reverse();
         }
-        let total = shown.iter().map(|file| album.glances_of(file).count() as u64).sum();
-        let views = shown.into_iter().flat_map(views_of).skip(offset).take(limit).collect();
+        let hidden = self.hidden_twins(album);
+        let twin_count = hidden
+            .views()
+            .map(|it| &it.image.hash)
+            .filter(|file| ranks.contains_key(file) && is_shown(file))
+            .count();
+        let total =
+            (shown.iter().map(|file| album.glances_of(file).count()).sum::<usize>() - twin_count) as u64;
+        let views = shown
+            .into_iter()
+            .flat_map(views_of)
+            .filter(|view| !hidden.has(view))
+            .skip(offset)
+            .take(limit)
+            .collect();
         Ok(SelectedImages { views, total, offset: offset as u64 })
+    }
+
+    /// The page of all images, without what lies beneath a top and without these twins.
+    fn page_without(&self, album: &Album, stacks: &Stacks, hidden: &LaterTwins) -> SelectedImages {
+        let twin_count = hidden.views().filter(|view| !stacks.is_beneath(&view.image.hash)).count();
+        let limit = self.limit.unwrap_or(usize::MAX);
+        let end = self.offset.saturating_add(limit).saturating_add(twin_count);
+        let (views, total) =
+            album.images_where(&|image| !stacks.is_beneath(&image.file), self.reverse, 0, end);
+        let views =
+            views.into_iter().filter(|view| !hidden.has(view)).skip(self.offset).take(limit).collect();
+        SelectedImages { views, total: (total - twin_count) as u64, offset: self.offset as u64 }
     }
 
     /// The page of the images with the date and the tags, without those whose top has them too.
@@ -176,6 +209,7 @@ impl SelectFlags {
                 && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
         };
         let mut views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();
+        self.fold_twins(album, &mut views);
         if self.stacks {
             Self::keep_tops(node, album, &mut views);
         }

@@ -71,6 +71,10 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stacks: bool,
+    /// Whether entries with one file and one name count as one image; see `images/twins.rs`.
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub twins: bool,
     /// Selects only these entries, each by the hash of its file and its id in the album. The gallery's requests set it,
     /// within the node. It never travels over the socket: a node that did not know the field would take all images.
     #[arg(skip)]
@@ -127,7 +131,7 @@ impl SelectFlags {
     /// The flags that select just these entries.
     pub(crate) fn of_entries(views: Vec<crdt::ImageView>) -> Self {
         let ids = views.into_iter().map(|view| (view.image.hash, view.id)).collect();
-        Self { ids: Some(ids), ..Self::default() }
+        Self { ids: Some(ids), twins: true, ..Self::default() }
     }
 
     /// The flags for the next page, after a page with `shown_count` of `total` images; `None` after the last one.
@@ -138,7 +142,14 @@ impl SelectFlags {
 
     /// Whether images are left out, and not only put in order.
     pub fn narrows(&self) -> bool {
-        *self != Self { sort: self.sort, reverse: self.reverse, stacks: self.stacks, ..Self::default() }
+        *self
+            != Self {
+                sort: self.sort,
+                reverse: self.reverse,
+                stacks: self.stacks,
+                twins: self.twins,
+                ..Self::default()
+            }
     }
 }
 

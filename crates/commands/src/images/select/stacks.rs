@@ -69,7 +69,9 @@ impl SelectFlags {
         views: Vec<ImageView>,
         reach: Reach,
     ) -> Vec<ImageView> {
-        self.stacks_that_count(node, album).extend(album, views, self.limit_reach(reach))
+        let mut views = self.stacks_that_count(node, album).extend(album, views, self.limit_reach(reach));
+        self.fold_twins(album, &mut views);
+        views
     }
 
     /// `--filter` says by itself which versions are meant.

@@ -46,6 +46,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             id: Some(OTHER_HASH.into()),
             copied: image("sunset.jpg"),
             already: image(HOSTILE_TEXT),
+            left: Vec::new(),
         })
     };
     vec![

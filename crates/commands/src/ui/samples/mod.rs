@@ -119,6 +119,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             role: if created { "owner" } else { "contributor" }.into(),
             members: 3,
             images: 12,
+            distinct: None,
             created,
             deleted: false,
         })
@@ -187,6 +188,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: true,
                 current: true,
                 images: Some(12),
+                distinct: None,
                 about: albums::about(),
             },
             AlbumEntry {
@@ -197,6 +199,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: false,
                 current: false,
                 images: None,
+                distinct: None,
                 about: AboutAlbum::default(),
             },
         ],

@@ -121,6 +121,14 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
     let name = &name.nfc().collect::<String>();
     match album.image_named(name) {
         Found::One(image) => Ok(image),
+        // One file under one name is one image.
+        Found::Ambiguous(mut images)
+            if images.windows(2).all(|two| {
+                two[0].image.hash == two[1].image.hash && two[0].image.name == two[1].image.name
+            }) =>
+        {
+            Ok(images.swap_remove(0))
+        }
         Found::Ambiguous(images) => {
             Err(ambiguous_name_failure(name, images.into_iter().map(|view| view.name).collect()))
         }
