@@ -13,20 +13,20 @@ use crate::world::{Home, World, bmp};
 /// 2016-05-06T12:08:09 in UTC.
 const TAKEN: u64 = 1_462_536_489;
 
-fn album(world: &World) -> Home<'_> {
+pub(super) fn album(world: &World) -> Home<'_> {
     let home = world.home("alice");
     home.ok(&["register", "alice", "--password-file", "pw"]);
     home.ok(&["create-album", "trip"]);
     home
 }
 
-fn put(world: &World, name: &str, bytes: impl AsRef<[u8]>) {
+pub(super) fn put(world: &World, name: &str, bytes: impl AsRef<[u8]>) {
     let path = world.path(name);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, bytes).unwrap();
 }
 
-fn sample(name: &str) -> Vec<u8> {
+pub(super) fn sample(name: &str) -> Vec<u8> {
     std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media").join(name))
         .unwrap()
 }
@@ -35,7 +35,7 @@ fn exiftool(world: &World, words: &[&str]) -> Vec<u8> {
     output_of(Command::new("exiftool").current_dir(world.path("")).arg("-q").args(words))
 }
 
-fn xmp(properties: &str) -> String {
+pub(super) fn xmp(properties: &str) -> String {
     format!(
         "<x:xmpmeta xmlns:x='adobe:ns:meta/'><rdf:RDF xmlns:rdf='http://www.w3.org/1999/02/22-rdf-syntax-ns#'>\
          <rdf:Description xmlns:dc='http://purl.org/dc/elements/1.1/' xmlns:xmp='http://ns.adobe.com/xap/1.0/' \
@@ -44,12 +44,12 @@ fn xmp(properties: &str) -> String {
     )
 }
 
-fn google(description: &str) -> Vec<u8> {
+pub(super) fn google(description: &str) -> Vec<u8> {
     json!({"description": description, "photoTakenTime": {"timestamp": TAKEN.to_string()}}).to_string().into()
 }
 
 /// These keys of each image, by its name. `stars` are this user's.
-fn known(home: &Home<'_>, keys: &[&str]) -> BTreeMap<String, Value> {
+pub(super) fn known(home: &Home<'_>, keys: &[&str]) -> BTreeMap<String, Value> {
     let all = home.json(&["get-metadata"]);
     let values = |image: &Value| {
         let value = |key: &&str| if *key == "stars" { &image["rating"]["mine"] } else { &image[key] }.clone();
@@ -58,7 +58,7 @@ fn known(home: &Home<'_>, keys: &[&str]) -> BTreeMap<String, Value> {
     all["images"].as_array().unwrap().iter().map(values).collect()
 }
 
-fn zip(world: &World, name: &str, entries: &[(&str, Vec<u8>)]) {
+pub(super) fn zip(world: &World, name: &str, entries: &[(&str, Vec<u8>)]) {
     let mut zip = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
     let options =
         zip::write::SimpleFileOptions::default().compression_method(zip::CompressionMethod::Deflated);

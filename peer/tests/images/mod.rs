@@ -8,6 +8,7 @@ mod decoder;
 #[cfg(target_os = "linux")]
 pub mod exfat;
 mod export_web;
+mod exports;
 pub mod films;
 mod finding;
 mod formats;
@@ -23,4 +24,5 @@ pub mod read_back;
 mod restoring;
 pub mod stacks;
 mod stage;
+mod twins;
 mod verify;
