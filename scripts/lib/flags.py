@@ -12,7 +12,7 @@ import tempfile
 
 PROGRAM = sys.argv[1]
 # Tried in this order where a flag does not list its values.
-VALUES = ["1", "30s", "today", "any", "127.0.0.1:7400"]
+VALUES = ["1", "30s", "today", "any", "127.0.0.1:7400", "2024-07-14", "+1h", "1GB"]
 
 
 def run(words, script=""):
@@ -59,7 +59,7 @@ def lines(words, page):
                 yield [*words, *words_before, each]
             words_before.append(listed[0] if listed else "x")
             continue
-        values = listed or [each for each in VALUES if value and takes([*words, names[-1], each])]
+        values = listed or next(([each] for each in VALUES if value and takes([*words, names[-1], each])), [])
         assert bool(values) == bool(value), f"no value fits {words} {names}"
         # Every command takes --color; its values are listed without a command.
         for each in values[1:] if listed and not (words and "--color" in names) else []:

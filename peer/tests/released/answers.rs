@@ -171,7 +171,9 @@ fn add_missing(path: &str, was: &Value, now: &Value, gone: &mut Vec<String>) {
             }
         }
         // Settings, which may be joined by others.
-        (Value::Array(was), Value::Array(now)) if was.iter().any(|item| item["key"].is_string()) => {
+        (Value::Array(was), Value::Array(now))
+            if path.contains("config show") && was.iter().any(|item| item["key"].is_string()) =>
+        {
             for was in was {
                 let now = now.iter().find(|now| now["key"] == was["key"]);
                 add_missing(&format!("{path} {}", was["key"]), was, now.unwrap_or(&Value::Null), gone);

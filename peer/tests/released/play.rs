@@ -9,6 +9,8 @@
 //! alice shows chat                             as `runs`; the whole answer counts, not its keys alone
 //! alice ends up                                asks the process to end (SIGTERM)
 //! alice awaits approve-device                  waits until it ends by itself
+//! alice opens {alice.url}                      a browser follows this link, and keeps its cookie
+//! alice revisits {alice.url}                   it asks that server for its page with the cookie alone
 //! ```
 //! `NAME=value` words in front set the environment; `'…'` is one word. `{here}` is the folder of all homes.
 
@@ -22,6 +24,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::released::answers::Answers;
+use crate::released::browser;
 use crate::released::stage::{Run, Stage, run};
 
 /// How long anything may take before the test gives up.
@@ -83,6 +86,8 @@ impl Player<'_> {
                 self.heard(home, typed.split(' ').next().unwrap_or_default(), &said);
                 outcome(&run, &said)
             }
+            "opens" => browser::open(self.stage, &typed),
+            "revisits" => browser::revisit(self.stage, &typed),
             "begins" => return self.begin(home, &split(&typed)),
             "ends" | "awaits" => self.end(home, &typed, verb == "ends").to_string(),
             other => panic!("{line}: nobody {other}"),

@@ -11,7 +11,9 @@ const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 5] = ["alice", "bob", "laptop", "central", "exported"];
+const KEPT: [&str; 7] = ["alice", "bob", "laptop", "central", "exported", "stick", "browser"];
+/// The beginning of 2100, in milliseconds since 1970.
+const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
 
 /// What a process left.
 #[derive(Debug)]
@@ -55,11 +57,12 @@ impl Stage {
     /// Keeps the homes, the central's data and the exported images of this machine.
     pub fn keep(&self, homes: &Path) {
         let _ = fs::remove_dir_all(homes);
-        for name in KEPT {
+        for name in KEPT.into_iter().filter(|name| self.path(name).exists()) {
             copy(&self.path(name), &homes.join(name));
         }
         // As after a crash: this home's albums are read from their ops.
         fs::remove_dir_all(homes.join("laptop/checkpoints")).unwrap();
+        prolong_links(&homes.join("alice/gallery/record.json"));
     }
 
     /// The program, for the home of that name.
@@ -85,6 +88,18 @@ impl Stage {
             .stderr(Stdio::piped());
         command
     }
+}
+
+/// Pairings and guest links end after a year or so, and a recording has to last longer.
+fn prolong_links(file: &Path) {
+    let Ok(text) = fs::read(file) else { return };
+    let mut record: serde_json::Value = serde_json::from_slice(&text).unwrap();
+    for (list, time) in [("browsers", "last_seen"), ("guests", "until")] {
+        for item in record[list].as_array_mut().unwrap() {
+            item[time] = FAR_AHEAD_MS.into();
+        }
+    }
+    fs::write(file, record.to_string()).unwrap();
 }
 
 /// Runs a command to its end, with this on its standard input.
