@@ -6,17 +6,7 @@
 # COMMIT is the release, by default the newest. PROGRAM is its calotype; without it one is built, in target/released.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-commit="${1:-24355c52}"
-released="${2:-}"
-if [ -z "$released" ]; then
-  tree="${CARGO_TARGET_DIR:-target}/released/$commit"
-  if [ ! -e "$tree/Cargo.toml" ]; then
-    mkdir -p "$tree"
-    git archive "$commit" | tar -x -C "$tree"
-  fi
-  cargo build --locked --manifest-path "$tree/Cargo.toml" --target-dir "$tree/target" --bin calotype
-  released="$tree/target/debug/calotype"
-fi
+released="${2:-$(bash scripts/lib/build_release.sh "${1:-}")}"
 released="$(realpath "$released")"
 source scripts/lib/peers.sh
 today="$CALOTYPE"
@@ -46,7 +36,8 @@ notes() {
   new does "$1" comment sea.bmp "Who took this?"
   new does "$1" comment sea.bmp "Never mind"
   new does "$1" undo
-  old does "$2" rate-image blue.bmp 3
+  # A release that knows notes may have the new name by now.
+  old as "$2" rate-image blue.bmp 3 >/dev/null || old does "$2" rate-image sea.bmp 3
   meet new "$1" old "$2"
   old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
   new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
