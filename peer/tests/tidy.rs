@@ -168,6 +168,25 @@ fn node_does_not_grow() {
     assert_eq!(counts, (31, 37, 157), "public fields, `impl` blocks and methods of Node");
 }
 
+/// A feature's logic is methods of its own type, which get what they need. Lower these ceilings when the counts fall.
+#[test]
+fn no_further_function_takes_the_whole_node() {
+    const TAKING_MAX: usize = 189;
+    const CHANGING_MAX: usize = 81;
+    let code = shipped_code();
+    let of_node = code.iter().filter(|(path, _)| path.starts_with("crates/node/"));
+    let functions = of_node.flat_map(|(_, code)| code.split("fn ").skip(1));
+    let heads: Vec<&str> = functions.filter_map(|rest| rest.split('{').next()).collect();
+    let count = |kind: &str| {
+        let takes_it = |head: &str| head.split(kind).skip(1).any(|rest| rest.starts_with([',', ')']));
+        heads.iter().filter(|head| takes_it(&head.replace("&'a ", "&"))).count()
+    };
+    let changing = count(": &mut Node");
+    let taking = count(": &Node") + changing;
+    assert!((1..=CHANGING_MAX).contains(&changing), "{changing} functions take `&mut Node`");
+    assert!(taking <= TAKING_MAX, "{taking} functions take the whole `Node`");
+}
+
 /// The fields are public because they were released so. Only `node` writes them.
 #[test]
 fn commands_do_not_write_the_fields_of_node() {
