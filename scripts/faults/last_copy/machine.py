@@ -1,0 +1,115 @@
+"""A home with its running calotype, seen from outside: by commands with --json, by signals, and by the files on its disk."""
+
+import json
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+Json = dict[str, Any]
+
+# Each seed has a network of its own, so ports can be fixed, and copied homes find each other where they were.
+CENTRAL = "127.0.0.1:7440"
+PATIENCE_S = 90
+
+
+class Failed(Exception):
+    """A promise was broken, or the seed cannot go on."""
+
+
+def until_none(complaint: Callable[[], str | None], seconds: float = PATIENCE_S) -> None:
+    """Waits until there is nothing to complain of, and fails with the last complaint."""
+    deadline, pause = time.monotonic() + seconds, 0.02
+    while text := complaint():
+        if time.monotonic() > deadline:
+            raise Failed(text)
+        time.sleep(pause)
+        pause = min(pause * 1.5, 1)
+
+
+def reply_of(command: subprocess.Popen[bytes]) -> Json:
+    """The last object that a command prints. It is empty if the command was killed before that."""
+    try:
+        lines = command.communicate(timeout=PATIENCE_S)[0].splitlines()
+    except subprocess.TimeoutExpired as error:
+        raise Failed(str(error)) from error
+    if not lines and command.returncode != -signal.SIGKILL:
+        raise Failed(f"{command.args!r} ended with {command.returncode} and no reply")
+    return json.loads(lines[-1]) if lines else {}
+
+
+class Machine:
+    def __init__(self, folder: Path, name: str, program: Path, address: str) -> None:
+        self.folder, self.name, self.program, self.address = folder, name, program, address
+        self.home = folder / name
+        self.node: subprocess.Popen[bytes] | None = None
+
+    def begin(self, *words: str, has_reply: bool = True) -> subprocess.Popen[bytes]:
+        environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(self.folder),
+            "XDG_RUNTIME_DIR": str(self.folder / "run"),
+            "CALOTYPE_HOME": str(self.home),
+            "CALOTYPE_CENTRAL": CENTRAL,
+            "CALOTYPE_DEVICE_NAME": self.name,
+        }
+        with open(self.folder / f"{self.name}.log", "ab") as log:
+            return subprocess.Popen(
+                [str(self.program), *words, *(["--json", "--no-sync", "--yes"] if has_reply else [])],
+                cwd=self.folder,
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE if has_reply else log,
+                stderr=log,
+            )
+
+    def ask(self, *words: str) -> Json:
+        return reply_of(self.begin(*words))
+
+    def must(self, *words: str) -> Json:
+        reply = self.ask(*words)
+        if "error" in reply:
+            raise Failed(f"{self.name}: {' '.join(words)}: {reply['error']['message']}")
+        return reply
+
+    def start(self, *words: str) -> None:
+        """Starts `up`, or the server that the words name."""
+        ready = self.folder / f"{self.name}.ready"
+        ready.unlink(missing_ok=True)
+        self.node = self.begin(*(words or ["up"]), "--listen", self.address, "--ready-file", str(ready), has_reply=False)
+
+        def complaint() -> str | None:
+            self.check_alive()
+            return None if ready.exists() else f"{self.name} does not start"
+
+        until_none(complaint)
+
+    def check_alive(self) -> None:
+        if self.node and self.node.poll() is not None:
+            raise Failed(f"{self.name} ended by itself with {self.node.returncode}")
+
+    def send(self, number: signal.Signals) -> None:
+        assert self.node
+        self.node.send_signal(number)
+
+    def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
+        assert self.node
+        self.send(number)
+        self.node.wait(PATIENCE_S)
+        self.node = None
+
+    def stored(self, blob: str) -> bytes | None:
+        return read_if_there(self.home / "blobs" / blob[:2] / blob)
+
+    def set_aside(self) -> list[bytes | None]:
+        return [read_if_there(Path(folder, name)) for folder, _, names in os.walk(self.home / "set-aside") for name in names]
+
+
+def read_if_there(file: Path) -> bytes | None:
+    try:
+        return file.read_bytes()
+    except FileNotFoundError:
+        return None
