@@ -61,6 +61,8 @@ part machines 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts
 part narrow 40 "skipped|kB were|whole" \
   "cargo build -p calotype && bash scripts/net/narrow_lines.sh 12 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
 part released 60 "ok:|all held" "cargo build -p calotype && bash scripts/e2e/with_release.sh"
+part last-copy 60 "seeds, .* failed|^SEED" \
+  'cargo build -p calotype && python3 scripts/faults/last_copy target/debug/calotype "$(bash scripts/lib/build_release.sh)" --seeds 30'
 part ports 120 "not run|all held|^ports:" "bash scripts/ports.sh"
 part fuzz 130 "^[a-z_]+ +[0-9]" "bash scripts/fuzz.sh 600"
 part mutants 120 "mutants, .* caught|^SURVIVED" "bash scripts/mutants.sh kept"
