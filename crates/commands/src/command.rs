@@ -4,7 +4,7 @@
 
 use std::future::Future;
 
-use messages::Failure;
+use messages::{Code, Failure};
 
 use crate::api::Result;
 use node::ProgressSender;
@@ -27,6 +27,23 @@ pub enum Access {
     Paired,
     /// The shell, the prompt and scripts; no browser.
     Terminal,
+}
+
+impl Access {
+    /// Errors: `denied` if this sender is trusted less than `needed`.
+    pub fn require(self, needed: Access) -> Result<()> {
+        let (why, hint) = match self {
+            _ if self >= needed => return Ok(()),
+            Access::Guest => ("this link does not let you do that", "ask whoever sent it"),
+            Access::Visitor => (
+                "this phone is paired for a limited time: it cannot delete for good or manage people and storage, and \
+                 cannot start the model",
+                "do it on the machine itself",
+            ),
+            Access::Paired | Access::Terminal => ("a browser cannot do that", "do it in a terminal"),
+        };
+        Err(Failure::new(Code::Denied, why, hint))
+    }
 }
 
 /// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.

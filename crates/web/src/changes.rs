@@ -1,21 +1,24 @@
-//! `POST api/act` of the gallery's web server: the changes that the page can make to the album, such as rating or removing images.
-//! [`Change`] lists them all; any other request is refused before it reaches the node (the running peer).
+//! `POST api/act`: another spelling of seven commands, which pages of released programs use. It is translated into `api/command`,
+//! and gets no new ones.
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::extract::State;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::json;
 use tokio::time::timeout;
-use tokio_util::sync::CancellationToken;
 
 use super::Gallery;
+use super::command::SentCommand;
 use super::in_album::InAlbum;
 use super::limits::{CHANGE_BYTES_MAX, CHANGE_WAIT};
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, json_response};
-use commands::api::{Code, Failure, GalleryAct, GalleryChange, PageImage, Reply, Result, Stage, StageAct};
+use commands::api::{Code, Failure, PageImage, Reply, Result, StageAct};
+use commands::sharing::Browser;
 
 /// A change that the page asks for, as it sends it.
 #[derive(Deserialize)]
@@ -56,6 +59,7 @@ enum Change {
 
 pub async fn handle_change(
     State(gallery): State<Arc<Gallery>>,
+    Extension(browser): Extension<Browser>,
     InAlbum(album): InAlbum,
     body: Body,
 ) -> Answer {
@@ -66,13 +70,13 @@ pub async fn handle_change(
             "wait for some of it",
         )));
     };
-    let change = match read_json(body).await {
+    let change: Change = match read_json(body).await {
         Ok(change) => change,
         Err(failure) => return json_response(Err(failure)),
     };
     let work = |reporter: Reporter| async move {
         let _permit = permit;
-        make_change(&gallery, album, change, &reporter).await
+        SentCommand::from(change).run(&gallery, &browser, Some(album), &reporter).await
     };
     answer_with_progress(work, Reply::json).await
 }
@@ -92,26 +96,24 @@ pub async fn read_json<T: DeserializeOwned>(body: Body) -> Result<T> {
     serde_json::from_slice(&bytes).map_err(|error| invalid_request(error.to_string()))
 }
 
-async fn make_change(gallery: &Gallery, album: String, change: Change, reporter: &Reporter) -> Result<Reply> {
-    let mut uploaded_files = Vec::new();
-    let deed = match change {
-        Change::Rate { images, stars } => GalleryChange::Rate { images, stars },
-        Change::Remove { images, stacks } => GalleryChange::Remove { images, stacks },
-        Change::Restore { images, stacks } => GalleryChange::Restore { images, stacks },
-        Change::Filter { images, recipe } => GalleryChange::Filter { images, recipe },
-        Change::Undo { commands } => GalleryChange::Undo { commands },
-        Change::Stage { act } => {
-            let request = Stage { album: Some(album), act };
-            return gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await;
+impl From<Change> for SentCommand {
+    fn from(change: Change) -> Self {
+        let (command, fields, images, uploads) = match change {
+            Change::Rate { images, stars } => ("rate", json!({"stars": stars}), Some(images), None),
+            Change::Remove { images, stacks } => ("remove", json!({"stacks": stacks}), Some(images), None),
+            Change::Restore { images, stacks } => ("restore", json!({"stacks": stacks}), Some(images), None),
+            Change::Filter { images, recipe } => ("filter", json!({"recipe": recipe}), Some(images), None),
+            Change::Add { uploads, from_folder } => {
+                ("add", json!({"from_folder": from_folder}), None, Some(uploads))
+            }
+            Change::Undo { commands } => ("undo", json!({"commands": commands}), None, None),
+            Change::Stage { act } => ("stage", json!({"act": act}), None, None),
+        };
+        SentCommand {
+            command: command.to_owned(),
+            fields: serde_json::from_value(fields).ok(),
+            images,
+            uploads,
         }
-        Change::Add { uploads, from_folder } => {
-            uploaded_files = gallery.uploads.take(&uploads)?;
-            let paths = uploaded_files.iter().map(|file| file.path.clone()).collect();
-            GalleryChange::Add { paths, strip_gps: gallery.strip_gps, from_folder }
-        }
-    };
-    let answer = reporter.ask(&gallery.node, GalleryAct { album: Some(album), deed }.into()).await;
-    // The node has read the uploaded files, so they can be deleted.
-    drop(uploaded_files);
-    answer
+    }
 }

@@ -1,26 +1,27 @@
 //! `POST api/command`: the page gives one of the program's own commands. The node has the closed list of these, and checks their
-//! fields (`crates/commands/src/web/page_command`).
+//! fields and who may send them (`crates/commands/src/web/page_command`).
 
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use serde::Deserialize;
 
-use super::GalleryState;
 use super::changes::read_json;
 use super::in_album::InAlbum;
-use super::pairing::require_lasting;
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, json_response};
-use commands::api::{Code, Failure, PageCommand, PageFields, PageImage, page_answer};
+use super::{Gallery, GalleryState};
+use commands::api::{PageCommand, PageFields, PageImage, PageUploads, Reply, Result, page_answer};
 use commands::sharing::Browser;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct SentCommand {
-    command: String,
-    fields: Option<PageFields>,
-    images: Option<Vec<PageImage>>,
+pub struct SentCommand {
+    pub command: String,
+    pub fields: Option<PageFields>,
+    pub images: Option<Vec<PageImage>>,
+    /// Files that were sent to `api/upload` before, by their numbers.
+    pub uploads: Option<Vec<u64>>,
 }
 
 pub async fn handle_command(
@@ -31,24 +32,35 @@ pub async fn handle_command(
 ) -> Answer {
     // It waits and is not refused: most commands only look, and a page sends several of them at once.
     let permit = gallery.change_permits.clone().acquire_owned().await;
-    let SentCommand { command, fields, images } = match read_json(body).await {
+    let sent: SentCommand = match read_json(body).await {
         Ok(sent) => sent,
         Err(failure) => return json_response(Err(failure)),
     };
-    if matches!(command.as_str(), "invite" | "invites" | "set-role")
-        && let Err(failure) = require_lasting(&browser)
-    {
-        return json_response(Err(failure));
-    }
-    if command == "index" && browser.until.is_some() {
-        let why = "this phone is paired for a limited time, so it cannot start the model";
-        return json_response(Err(Failure::new(Code::Denied, why, "do it on the machine itself")));
-    }
     let album = album.ok().map(|InAlbum(id)| id);
-    let request = PageCommand { album, command, fields: fields.unwrap_or_default(), images };
     let work = |reporter: Reporter| async move {
         let _permit = permit;
-        reporter.ask(&gallery.node, request.into()).await
+        sent.run(&gallery, &browser, album, &reporter).await
     };
     answer_with_progress(work, page_answer).await
+}
+
+impl SentCommand {
+    pub(super) async fn run(
+        self,
+        gallery: &Gallery,
+        browser: &Browser,
+        album: Option<String>,
+        reporter: &Reporter,
+    ) -> Result<Reply> {
+        let SentCommand { command, fields, images, uploads } = self;
+        // Dropping them deletes them, so they are held until the node has answered.
+        let files = uploads.map(|numbers| gallery.uploads.take(&numbers)).transpose()?;
+        let uploads = files.as_ref().map(|files| PageUploads {
+            paths: files.iter().map(|file| file.path.clone()).collect(),
+            strip_gps: gallery.strip_gps,
+        });
+        let command = PageCommand { album, command, fields: fields.unwrap_or_default(), images, uploads };
+        let sender = browser.access();
+        reporter.ask(&gallery.node.for_sender(sender), command.sent_by(sender)).await
+    }
 }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 
 use clips::Clips;
+use commands::api::Access;
 use commands::settings::Settings;
 use commands::sharing::{Audience, Record};
 use downloads::Downloads;
@@ -53,7 +54,8 @@ mod uploads;
 
 /// What the handlers of all requests share. Guests have one of their own, so that they use up nothing of the user's.
 struct Gallery {
-    node: Arc<NodeConnection>,
+    /// Has the access of the least trusted in the audience. A handler that needs more passes its browser's to `for_sender`.
+    node: NodeConnection,
     guard: Guard,
     pictures: Pictures,
     clips: Clips,
@@ -75,7 +77,7 @@ impl Gallery {
     fn new(
         settings: &Settings,
         audience: Audience,
-        node: &Arc<NodeConnection>,
+        node: &NodeConnection,
         records: &Arc<Records>,
         record: &Record,
     ) -> Arc<Self> {
@@ -85,7 +87,10 @@ impl Gallery {
             Audience::Guests => records.folder.path(""),
         };
         Arc::new(Gallery {
-            node: node.clone(),
+            node: node.for_sender(match audience {
+                Audience::User => Access::Visitor,
+                Audience::Guests => Access::Guest,
+            }),
             guard: Guard::new(records.clone(), record),
             pictures: Pictures::new(),
             clips: Clips::new(),

@@ -3,18 +3,24 @@
 //! The node runs in this process or in another one, such as a prompt. That other process may end while the gallery goes on. Then
 //! the first request that fails connects to a new node or starts one, and is sent again.
 
-use std::sync::PoisonError;
+use std::sync::{Arc, PoisonError};
 
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use commands::api::{Code, Failure, Progress, Reply, Request, Result};
+use commands::api::{Access, Code, Failure, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
 use commands::host::Host;
 use commands::settings::Settings;
 use commands::ui::Ui;
 
 pub struct NodeConnection {
+    shared: Arc<Shared>,
+    /// Who asks. Requests that need more are refused.
+    sender: Access,
+}
+
+struct Shared {
     settings: Settings,
     /// Sends requests to the present node. It is a copy of that in `host`, so that requests need not wait for that lock.
     control: std::sync::RwLock<Control>,
@@ -30,38 +36,43 @@ impl NodeConnection {
     /// Connects to the running node, or starts one.
     pub async fn open(settings: Settings) -> Result<Self> {
         let host = Host::open(&settings).await?;
-        Ok(NodeConnection {
-            settings,
-            control: std::sync::RwLock::new(host.control.clone()),
-            host: RwLock::new(Some(host)),
-            replacement: Mutex::new(()),
-            node_changed: Notify::new(),
-        })
+        Ok(Self::new(host.control.clone(), Some(host), settings))
     }
 
     /// Uses whichever node the home has, and never starts one.
     pub fn follow(settings: Settings) -> Self {
-        NodeConnection {
-            control: std::sync::RwLock::new(Control::for_home(&settings.home.value)),
+        Self::new(Control::for_home(&settings.home.value), None, settings)
+    }
+
+    fn new(control: Control, host: Option<Host>, settings: Settings) -> Self {
+        let shared = Shared {
             settings,
-            host: RwLock::new(None),
+            control: std::sync::RwLock::new(control),
+            host: RwLock::new(host),
             replacement: Mutex::new(()),
             node_changed: Notify::new(),
-        }
+        };
+        NodeConnection { shared: Arc::new(shared), sender: Access::Terminal }
+    }
+
+    /// The same connection, for the requests of another sender.
+    pub fn for_sender(&self, sender: Access) -> Self {
+        NodeConnection { shared: self.shared.clone(), sender }
     }
 
     pub fn settings(&self) -> &Settings {
-        &self.settings
+        &self.shared.settings
     }
 
     pub fn control(&self) -> Control {
-        self.control.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.shared.control.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Sends a request that the node answers at once. If the node has ended, the request goes to its successor.
     ///
     /// Fails with the node's failure, or like [`Host::open`] if there is no node.
     pub async fn ask(&self, request: Request) -> Result<Reply> {
+        self.sender.require(request.access())?;
         let answer = self.control().ask_at_once(request.clone()).await;
         let is_lost = matches!(&answer, Err(failure) if failure.code == Code::Unreachable);
         if is_lost && self.replace_lost_node().await? {
@@ -80,6 +91,7 @@ impl NodeConnection {
         stop: &CancellationToken,
         mut progress: impl FnMut(&Progress),
     ) -> Result<Reply> {
+        self.sender.require(request.access())?;
         let answer = self.control().ask_until(request.clone(), stop, &mut progress).await;
         let is_lost = matches!(&answer, Err(failure) if was_ending(failure));
         if is_lost && self.replace_lost_node().await? {
@@ -90,37 +102,37 @@ impl NodeConnection {
 
     /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.
     pub async fn replace_lost_node(&self) -> Result<bool> {
-        let _lock = self.replacement.lock().await;
+        let _lock = self.shared.replacement.lock().await;
         if self.control().is_reachable().await {
             return Ok(false);
         }
         // A node in this process is not replaced: if it ends, the gallery ends too.
-        if self.host.read().await.as_ref().is_none_or(Host::is_own) {
+        if self.shared.host.read().await.as_ref().is_none_or(Host::is_own) {
             return Err(Failure::new(Code::Unreachable, "no calotype runs here now", "start it again"));
         }
-        let new_host = Host::open(&self.settings).await?;
-        *self.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();
-        *self.host.write().await = Some(new_host);
-        self.node_changed.notify_one();
+        let new_host = Host::open(&self.shared.settings).await?;
+        *self.shared.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();
+        *self.shared.host.write().await = Some(new_host);
+        self.shared.node_changed.notify_one();
         Ok(true)
     }
 
     /// Completes when a node in this process has ended. The end of other nodes does not count.
     pub async fn ended(&self) -> Result<()> {
         loop {
-            let host = self.host.read().await;
+            let host = self.shared.host.read().await;
             match host.as_ref() {
                 // The lock can stay held here, because a node in this process is never replaced.
                 Some(own_host) if own_host.is_own() => return own_host.ended().await,
                 _ => drop(host),
             }
-            self.node_changed.notified().await;
+            self.shared.node_changed.notified().await;
         }
     }
 
     /// Disconnects from the node. A node in this process finishes its work and ends.
     pub async fn close(&self, ui: &Ui) {
-        if let Some(host) = self.host.write().await.take() {
+        if let Some(host) = self.shared.host.write().await.take() {
             host.leave(ui).await;
         }
     }

@@ -129,6 +129,10 @@ impl Entrance {
 }
 
 impl Browser {
+    pub fn access(&self) -> Access {
+        if self.until.is_some() { Access::Visitor } else { Access::Paired }
+    }
+
     pub fn entrance(&self) -> Entrance {
         Entrance { audience: Audience::User, address: self.address }
     }

@@ -18,7 +18,7 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 
 pub use self::link::{NewLink, make_link, show_link};
-pub use self::routes::{require_lasting, routes};
+pub use self::routes::routes;
 use crate::GalleryState;
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Guard, Site, single_value, text_response};

@@ -26,7 +26,7 @@ use crate::in_album::InAlbum;
 use crate::responses::{Answer, json_response, or_failure, refuse_query, response};
 use crate::{Gallery, GalleryState};
 use commands::api::{
-    BrowserList, Browsers, Code, Failure, GUEST_BYTES_DEFAULT, GuestLinks, MakeGuestLink, Result,
+    Access, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinks, MakeGuestLink, Result,
 };
 use commands::gallery::LinkWish;
 use commands::host::run_blocking;
@@ -53,12 +53,6 @@ struct Which {
     id: String,
 }
 
-/// A phone that was let in for a while must not give itself or others a way in that lasts longer.
-pub fn require_lasting(browser: &Browser) -> Result<()> {
-    let why = "this phone is paired for a limited time, so it cannot change who may come in";
-    browser.until.map_or(Ok(()), |_| Err(Failure::new(Code::Denied, why, "do it on the machine itself")))
-}
-
 async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
     let answer = async {
         let list: BrowserList = gallery.node.ask(Browsers::default().into()).await?.try_into()?;
@@ -70,7 +64,8 @@ async fn list_browsers(State(gallery): GalleryState, Extension(browser): Extensi
 
 async fn pair_phone(State(gallery): GalleryState, Extension(browser): Extension<Browser>) -> Answer {
     let answer = async {
-        require_lasting(&browser)?;
+        // The server makes the link itself, so there is no request to check.
+        browser.access().require(Access::Paired)?;
         let (wish, folder) =
             (LinkWish::for_phone(gallery.node.settings()), gallery.guard.records.folder.clone());
         let make = move || {
@@ -92,10 +87,9 @@ async fn end_browser(
 ) -> Answer {
     let answer = async {
         let Which { id } = read_json(body).await?;
-        if id != browser.id {
-            require_lasting(&browser)?;
-        }
-        gallery.node.ask(Browsers { end: Some(id) }.into()).await
+        // Any browser may end its own pairing.
+        let sender = if id == browser.id { Access::Paired } else { browser.access() };
+        gallery.node.for_sender(sender).ask(Browsers { end: Some(id) }.into()).await
     };
     json_response(answer.await)
 }
@@ -105,11 +99,8 @@ async fn list_guest_links(
     Extension(browser): Extension<Browser>,
     InAlbum(album): InAlbum,
 ) -> Answer {
-    let answer = async {
-        require_lasting(&browser)?;
-        gallery.node.ask(GuestLinks { album: Some(album), end: None }.into()).await
-    };
-    json_response(answer.await)
+    let node = gallery.node.for_sender(browser.access());
+    json_response(node.ask(GuestLinks { album: Some(album), end: None }.into()).await)
 }
 
 async fn make_guest_link(
@@ -127,14 +118,11 @@ async fn make_guest_link(
         label: Option<String>,
     }
     let answer = async {
-        require_lasting(&browser)?;
+        let node = gallery.node.for_sender(browser.access());
         let Wish { seconds, add, originals, label } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
-        gallery
-            .node
-            .ask(MakeGuestLink { album: Some(album), seconds, bytes, originals, label, no_lan }.into())
-            .await
+        node.ask(MakeGuestLink { album: Some(album), seconds, bytes, originals, label, no_lan }.into()).await
     };
     json_response(answer.await)
 }
@@ -146,9 +134,9 @@ async fn end_guest_link(
     body: Body,
 ) -> Answer {
     let answer = async {
-        require_lasting(&browser)?;
+        let node = gallery.node.for_sender(browser.access());
         let Which { id } = read_json(body).await?;
-        gallery.node.ask(GuestLinks { album: Some(album), end: Some(id) }.into()).await
+        node.ask(GuestLinks { album: Some(album), end: Some(id) }.into()).await
     };
     json_response(answer.await)
 }

@@ -1,5 +1,5 @@
-//! The changes that the gallery, an album's page in a browser, can make: rate, remove, restore, filter, add and undo. The
-//! page can ask for nothing but a [`GalleryChange`], and names images by the hash of their bytes.
+//! Rates, removes, restores, filters, adds and undoes for the gallery, an album's page in a browser. Unlike the typed commands, these
+//! name images by the hash of their bytes, and have one form of reply.
 //!
 //! [`GalleryAct`] carries out a change in three steps:
 //! 1. It finds the album's entries for the images that the page names.
@@ -12,6 +12,7 @@ mod originals;
 mod standing;
 
 use crdt::ImageView;
+use crdt::note::Field;
 use platform::names::Style;
 
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
@@ -41,7 +42,7 @@ pub struct GalleryAct {
     pub deed: GalleryChange,
 }
 
-/// What the page can ask for. Each change becomes one command of the user, except `Undo`, which takes back several.
+/// Each change becomes one command of the user, except `Undo`, which takes back several.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum GalleryChange {
@@ -75,6 +76,9 @@ pub enum GalleryChange {
     /// Ids of commands, the last one first.
     Undo {
         commands: Vec<String>,
+        /// Refuses commands that [`Access::Visitor`] could not have given.
+        #[serde(default)]
+        by_visitor: bool,
     },
 }
 
@@ -103,7 +107,17 @@ pub struct FailedImage {
 }
 
 impl Command for GalleryAct {
-    const ACCESS: Access = Access::Visitor;
+    const ACCESS: Access = Access::Paired;
+
+    fn access(&self) -> Access {
+        use GalleryChange::{Add, Filter, Rate, Remove, Restore, Undo};
+        match self.deed {
+            Undo { by_visitor: false, .. } => Self::ACCESS,
+            Undo { .. } | Rate { .. } | Remove { .. } | Restore { .. } | Filter { .. } | Add { .. } => {
+                Access::Visitor
+            }
+        }
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.album;
@@ -111,8 +125,8 @@ impl Command for GalleryAct {
         let album = Some(id.hex());
         let mut report = ChangeReport::default();
         let (result, command) = match self.deed {
-            GalleryChange::Undo { commands } => {
-                return report.undo(node, progress_sender, id, commands).await;
+            GalleryChange::Undo { commands, by_visitor } => {
+                return report.undo(node, progress_sender, id, commands, by_visitor).await;
             }
             GalleryChange::Add { paths, strip_gps, from_folder } => {
                 let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
@@ -257,14 +271,19 @@ impl ChangeReport {
         progress_sender: &ProgressSender,
         id: AlbumId,
         commands: Vec<String>,
+        by_visitor: bool,
     ) -> Result<Reply> {
         for command in commands {
-            let undo = move |node: &mut Node| Undo {
-                album: Some(album_with_command(node, id, &command).hex()),
-                command: Some(command),
+            let find = move |node: &mut Node| {
+                let album = Some(album_with_command(node, id, &command).hex());
+                let undo = Undo { album, command: Some(command) };
+                if by_visitor {
+                    Access::Visitor.require(access_to_undo(node, &undo)?)?;
+                }
+                Ok::<_, Failure>(undo)
             };
-            let undo = node.with(undo).await?;
-            let undone = match undo.run(node, progress_sender).await {
+            let undo = async { node.with(find).await??.run(node, progress_sender).await };
+            let undone = match undo.await {
                 Ok(Reply::Undone(undone)) => undone,
                 Ok(_) => return Err(crate::control::unexpected_reply()),
                 Err(failure) if self.commands.is_empty() => return Err(failure),
@@ -282,6 +301,20 @@ impl ChangeReport {
         }
         Ok(Reply::Acted(self))
     }
+}
+
+/// An undo can call a purge back, and the undo of an undo can delete the album again.
+fn access_to_undo(node: &Node, undo: &Undo) -> Result<Access> {
+    let (album, plan) = undo.plan(node)?;
+    let access_to = |id| match album.fact(id).map(|element| element.fact) {
+        Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. } | Fact::Album { .. }) => {
+            Access::Visitor
+        }
+        Some(Fact::Note(note)) if note.field != Field::Deleted => Access::Visitor,
+        _ => Access::Paired,
+    };
+    let facts = plan.revision.again.iter().chain(&plan.revision.removes);
+    Ok(facts.map(access_to).max().unwrap_or(Access::Visitor))
 }
 
 fn page_images<'a>(images: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<PageImage> {

@@ -15,7 +15,7 @@ pub fn page_answer(reply: &Reply) -> String {
         return reply.json();
     };
     let command = reply.as_show().undo_id();
-    answer.insert("commands".to_owned(), json!(Vec::from_iter(command)));
+    answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
     if let (Reply::Log(history), Some(Value::Array(entries))) = (reply, answer.get_mut("entries")) {
         for (entry, shown) in history.entries.iter().zip(entries) {
             shown["text"] = json!(entry_text(entry));

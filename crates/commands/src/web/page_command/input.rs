@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::api::{ImageChoice, PageImage, Register, SelectFlags};
+use crate::api::{ImageChoice, PageImage, PageUploads, Register, SelectFlags};
 use crate::image_choice::view_of_removed;
 use crate::prelude::*;
 use crate::web::gallery_acts::entries_with_hashes;
@@ -29,6 +29,7 @@ pub(super) struct Input<'a> {
     album: Option<String>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
+    uploads: Option<PageUploads>,
 }
 
 pub(super) fn refusal(why: String) -> Failure {
@@ -41,8 +42,9 @@ impl<'a> Input<'a> {
         album: Option<String>,
         fields: PageFields,
         images: Option<Vec<PageImage>>,
+        uploads: Option<PageUploads>,
     ) -> Self {
-        Self { node, album, fields, images }
+        Self { node, album, fields, images, uploads }
     }
 
     /// Errors: `usage` if the page has sent something that was not read.
@@ -50,6 +52,7 @@ impl<'a> Input<'a> {
         match self.fields.0.keys().next() {
             Some(name) => Err(refusal(format!("a page cannot set the field {:?}", shorten(name, 40)))),
             None if self.images.is_some() => Err(refusal("this command takes no images".to_owned())),
+            None if self.uploads.is_some() => Err(refusal("this command takes no files".to_owned())),
             None => Ok(()),
         }
     }
@@ -79,7 +82,7 @@ impl<'a> Input<'a> {
 
     /// The fields within a field.
     pub fn within(&mut self, name: &str) -> Result<Self> {
-        Ok(Self::new(self.node, None, self.get(name)?, None))
+        Ok(Self::new(self.node, None, self.get(name)?, None, None))
     }
 
     pub fn limit(&mut self, default: usize) -> Result<Option<usize>> {
@@ -124,6 +127,15 @@ impl<'a> Input<'a> {
         let user = check::new_user_name(self.get::<String>("user")?.trim())?;
         let password = Secret(self.get::<Secret>("password")?.0.nfc().collect());
         self.finish().map(|()| Register { user, password })
+    }
+
+    pub fn uploads(&mut self) -> Result<PageUploads> {
+        self.uploads.take().ok_or_else(|| refusal("this command needs files".to_owned()))
+    }
+
+    /// The images as the page names them, for a request that reports those which are gone.
+    pub fn images(&mut self) -> Result<Vec<PageImage>> {
+        self.images.take().ok_or_else(|| refusal("this command needs images".to_owned()))
     }
 
     /// Reads the images by `read`, if the page has chosen some.

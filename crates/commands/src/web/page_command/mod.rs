@@ -1,5 +1,6 @@
 //! The commands that the gallery's page may give. [`request_for`] is the closed list: an arm makes a command's own request of the
 //! fields that the page has sent. What an arm does not read is refused, so no path, pattern or server comes from a page.
+//! Which browsers may send the request is said by the request itself ([`Access`]).
 //!
 //! `input` reads fields and images, and `answer` adds to a reply what only a page needs.
 
@@ -25,13 +26,46 @@ pub struct PageCommand {
     pub command: String,
     pub fields: PageFields,
     pub images: Option<Vec<PageImage>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uploads: Option<PageUploads>,
 }
 
+/// Files that the gallery's server has received. The server fills this in, never the page.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PageUploads {
+    pub paths: Vec<PathBuf>,
+    pub strip_gps: bool,
+}
+
+/// The command of a phone that is paired for a limited time. It is a request of its own, because an older node refuses that, and
+/// would ignore a field.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct VisitorCommand(pub PageCommand);
+
 /// The request for a command of the page.
-fn request_for(command: &str, page: &mut Input<'_>) -> Result<Request> {
+fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Request> {
+    let act = |album, deed| Request::from(GalleryAct { album, deed });
     let (names, stacks) = Default::default();
     Ok(match command {
         // Images.
+        "add" => {
+            let PageUploads { paths, strip_gps } = page.uploads()?;
+            act(page.album()?, GalleryChange::Add { paths, strip_gps, from_folder: page.get("from_folder")? })
+        }
+        "rate" => {
+            act(page.album()?, GalleryChange::Rate { images: page.images()?, stars: page.get("stars")? })
+        }
+        "remove" => {
+            act(page.album()?, GalleryChange::Remove { images: page.images()?, stacks: page.get("stacks")? })
+        }
+        "restore" => {
+            act(page.album()?, GalleryChange::Restore { images: page.images()?, stacks: page.get("stacks")? })
+        }
+        "filter" => act(
+            page.album()?,
+            GalleryChange::Filter { images: page.images()?, recipe: page.required("recipe")? },
+        ),
+        "stage" => Stage { album: page.album()?, act: page.required("act")? }.into(),
         "info" => Info { album: page.album()?, name: page.one_image()? }.into(),
         "verify" => Verify { album: page.album()?, name: page.one_image()? }.into(),
         "tags" => Tags { album: page.album()? }.into(),
@@ -96,6 +130,10 @@ fn request_for(command: &str, page: &mut Input<'_>) -> Result<Request> {
         "keep-best" => KeepCopies { album: page.album()?, groups: page.get("groups")? }.into(),
 
         // Chat and history.
+        "undo" => {
+            let by_visitor = sender < Access::Paired;
+            act(page.album()?, GalleryChange::Undo { commands: page.required("commands")?, by_visitor })
+        }
         "say" => Say { album: page.album()?, text: page.get("text")? }.into(),
         "chat" => Chat { album: page.album()?, limit: page.limit(200)?, since: page.get("since")? }.into(),
         "log" => Log {
@@ -195,10 +233,30 @@ impl Command for PageCommand {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, command, fields, images } = self;
+        self.run_for(Self::ACCESS, node, progress_sender).await
+    }
+}
+
+impl Command for VisitorCommand {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.0.run_for(Self::ACCESS, node, progress_sender).await
+    }
+}
+
+impl PageCommand {
+    /// The request that carries this command with no more than its sender's access.
+    pub fn sent_by(self, sender: Access) -> Request {
+        if sender >= Self::ACCESS { self.into() } else { VisitorCommand(self).into() }
+    }
+
+    async fn run_for(self, sender: Access, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { album, command, fields, images, uploads } = self;
         let make_request = move |node: &mut Node| {
-            let mut page = Input::new(node, album, fields, images);
-            let request = request_for(&command, &mut page)?;
+            let mut page = Input::new(node, album, fields, images, uploads);
+            let request = request_for(&command, &mut page, sender)?;
+            sender.require(request.access())?;
             page.finish().map(|()| request)
         };
         let request = node.with(make_request).await??;
