@@ -62,6 +62,24 @@ impl Curl {
         )
     }
 
+    /// Asks for many routes by one process: by POST if there is a body of JSON. Returns the text of each answer.
+    pub fn ask_all(&self, page: &str, requests: &[(String, Option<String>)]) -> Vec<String> {
+        const END: &str = "<end of the answer>";
+        let me = self.get(&format!("{page}api/me")).json();
+        let (origin, word) =
+            (format!("Origin: {}", origin_of(page)), format!("Calotype-Word: {}", text(&me, "word")));
+        let mut curl = Command::new("curl");
+        for (index, (route, body)) in requests.iter().enumerate() {
+            curl.arg(if index == 0 { "-q" } else { "--next" });
+            curl.args(["-sk", "--noproxy", "*", "--max-time", "60", "-w", END, "-b"]).arg(&self.jar);
+            curl.args(["-H", &origin, "-H", &word, "-H", "Content-Type: application/json"]);
+            curl.args(body.iter().flat_map(|body| ["--data-binary", body.as_str()]))
+                .arg(format!("{page}{route}"));
+        }
+        let output = curl.output().unwrap().stdout;
+        String::from_utf8_lossy(&output).split_terminator(END).map(str::to_owned).collect()
+    }
+
     /// Opens a link and the page that it forwards to. Returns the page's address.
     pub fn pair(&self, link: &str) -> String {
         let answer = self.get(link);

@@ -8,6 +8,7 @@ use crate::world::{self, Home, PATIENCE, World, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
+mod access;
 mod acts;
 mod curl;
 mod downloads;

@@ -21,7 +21,7 @@ const IPHONE: &str = "Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) App
 pub(super) const WRONG_LINKS_MAX: usize = 20;
 
 /// The reply of `/gallery` in a script.
-fn link_of(home: &Home<'_>, flags: &str) -> Value {
+pub(super) fn link_of(home: &Home<'_>, flags: &str) -> Value {
     let run = home.run(&[], &format!("/gallery --json {flags}\n"));
     assert_eq!((run.code, run.err.as_str()), (0, ""), "{run:?}");
     serde_json::from_str(&run.out).unwrap()

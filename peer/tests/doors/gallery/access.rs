@@ -1,0 +1,247 @@
+//! Who may do what: every command and route, against every kind of browser.
+
+use serde_json::{Value, json};
+
+use super::acts::{alone, these};
+use super::curl::{Curl, text};
+use super::pairing::link_of;
+use crate::readers::are_installed;
+use crate::world::{Home, World};
+
+/// Each may do all that those before it may. `guest+` may add and download, and `visitor` was paired with `--for`.
+const KINDS: [&str; 5] = ["guest", "guest+", "visitor", "phone", "desktop"];
+
+/// The first kind that may; a route, or a command of `api/command`; its body or fields. A command with `*` gets an image. The others
+/// go to an album that does not exist, so that no row changes what the next one finds.
+const TABLE: &str = r#"
+guest   api/me
+guest   api/months
+guest   api/tiles
+guest   api/position/{hash}
+guest   api/image/{hash}
+guest   small/{hash}
+guest   large/{hash}
+guest   film/{hash}
+guest+  original/{hash}
+guest+  api/uploads/check {"files":[]}
+guest+  api/uploads/send {}
+guest+  api/uploads/add {"files":[]}
+guest+  api/uploads/drop {"files":[]}
+visitor api/home
+visitor api/images
+visitor api/members
+visitor api/status
+visitor api/stage
+visitor api/trash
+visitor api/filters
+visitor api/qr
+visitor api/browsers
+visitor api/upload?name=b.bmp {}
+visitor api/download {"images":[]}
+visitor download/{number}
+visitor filtered/{hash}?recipe=invert
+visitor made/{hash}/{first}
+visitor api/act {"do":"stage","act":"look"}
+visitor api/command {"command":"add","uploads":[7]}
+phone   api/browsers/pair {}
+phone   api/browsers/end {"id":"none"}
+phone   api/guest-links
+phone   api/guest-links/make {"seconds":60,"add":false,"originals":false}
+phone   api/guest-links/end {"id":"none"}
+visitor info*
+visitor verify*
+visitor rate* {"stars":3}
+visitor remove*
+visitor restore*
+visitor filter* {"recipe":"none-such"}
+visitor tag* {"word":"sea"}
+visitor untag* {"word":"sea"}
+visitor caption* {"words":["sea"]}
+visitor comment* {"words":["sea"]}
+visitor comments*
+visitor set-date* {"clear":true}
+visitor rename-image* {"new_name":"a.bmp"}
+visitor turn* {"quarters":1}
+visitor copy-image* {"to":"none"}
+visitor move-image* {"to":"none"}
+visitor stage {"act":"close"}
+visitor undo {"commands":[]}
+visitor tags
+visitor find
+visitor tiles
+visitor map-places
+visitor map-window
+visitor duplicates
+visitor keep-best
+visitor say {"text":"hello"}
+visitor chat
+visitor log
+visitor held
+visitor devices
+visitor list
+visitor create-album {"name":"trip"}
+visitor enter-album
+visitor rename-album {"name":"tour"}
+visitor describe-album
+visitor set-cover
+visitor storage
+visitor holders
+visitor purges
+phone   index
+phone   held {"act":"accept","all":true}
+phone   held {"act":"drop","all":true}
+phone   register {"user":"mia","password":"a long secret"}
+phone   login {"user":"mia","password":"a long secret"}
+phone   begin {"code":"7-carpet-monkey-lamp","account":{"user":"mia","password":"a long secret"}}
+phone   join {"code":"7-carpet-monkey-lamp"}
+phone   delete-album
+phone   quit-album
+phone   invite
+phone   invites
+phone   cancel-invite {"number":7}
+phone   set-role {"user":"bob","role":"viewer"}
+phone   remove-user {"user":"bob"}
+phone   storage {"set":{"keep":"previews"}}
+phone   pin* {"pinned":false}
+phone   free-space
+phone   purge {"consent":"all"}
+phone   purge*
+phone   call-back {"digits":"000000"}
+"#;
+
+const REFUSALS: [&str; 5] =
+    ["no such page", "link does not let you", "limited time", "a browser cannot", "cannot give the command"];
+
+fn rows() -> impl Iterator<Item = (&'static str, &'static str, Option<&'static str>)> {
+    TABLE.trim().lines().map(|line| {
+        let (kind, rest) = line.split_once(' ').unwrap();
+        let mut words = rest.trim_start().splitn(2, ' ');
+        (kind, words.next().unwrap(), words.next())
+    })
+}
+
+fn has_row(name: &str) -> bool {
+    rows().any(|(_, row, _)| row.split(['*', '?']).next() == Some(name))
+}
+
+/// A browser of this kind, and the address of its page.
+fn browser(world: &World, home: &Home<'_>, kind: &'static str) -> (Curl, String) {
+    let curl = Curl::new(world, kind, kind);
+    let pair = |flags| curl.pair(text(&link_of(home, flags), "url"));
+    let page = match kind {
+        "guest" => text(&home.json(&["guest-link"]), "url").to_owned(),
+        "guest+" => text(&home.json(&["guest-link", "--add", "--originals"]), "url").to_owned(),
+        "visitor" => pair("--phone --for 2h"),
+        "phone" => pair("--phone"),
+        _ => pair(""),
+    };
+    (curl, page)
+}
+
+#[test]
+fn the_table_has_every_command_and_route() {
+    let list = include_str!("../../../../crates/commands/src/web/page_command/mod.rs");
+    let commands =
+        list.lines().filter_map(|line| Some(line.trim().strip_prefix('"')?.split_once("\" =>")?.0));
+    let routers = [
+        include_str!("../../../../crates/web/src/routes.rs"),
+        include_str!("../../../../crates/web/src/guests/routes.rs"),
+        include_str!("../../../../crates/web/src/pairing/routes.rs"),
+        include_str!("../../../../crates/web/src/uploads/in_pieces.rs"),
+    ];
+    let routes = routers.iter().flat_map(|code| code.split(".route(").skip(1));
+    let routes = routes.map(|rest| rest.split('"').nth(1).unwrap().trim_start_matches('/'));
+    let without_row: Vec<&str> = commands.chain(routes).filter(|name| !has_row(name)).collect();
+    // `add` is in the row of `api/command`. The news has no end; `guests.rs` asks for it.
+    assert_eq!(without_row, ["add", "api/events"]);
+}
+
+#[test]
+fn each_kind_of_browser_may_do_what_the_table_says_and_no_more() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world).in_lan();
+    let _up = alice.up(&[]);
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    let images = these(&alice, &["a.bmp"]);
+
+    // serde's complaint lists all requests. Those without a row are for nobody.
+    let complaint = serde_json::from_str::<commands::api::Request>("\"?\"").unwrap_err().to_string();
+    let others = complaint.split('`').skip(3).step_by(2).filter(|name| !has_row(name));
+    let mut rows: Vec<(&str, &str, Option<&str>)> = rows().collect();
+    rows.extend(others.map(|name| ("nobody", name, None)));
+    assert!(rows.contains(&("nobody", "shutdown", None)));
+
+    let browsers = KINDS.map(|kind| browser(&world, &alice, kind));
+    let mut faults = Vec::new();
+    for (rank, (curl, page)) in browsers.iter().enumerate() {
+        let request = |(_, name, body): &(&str, &str, Option<&str>)| {
+            if name.contains('/') {
+                let route = name.replace("{hash}", text(&images[0], "hash"));
+                return (route.replace("{number}", "0").replace("{first}", "0"), body.map(str::to_owned));
+            }
+            let fields: Value = serde_json::from_str(body.unwrap_or("{}")).unwrap();
+            let images = name.ends_with('*').then_some(&images);
+            let has_own_album = images.is_some() || KINDS[rank].starts_with("guest");
+            let album = if has_own_album { String::new() } else { format!("albums/{}/", "0".repeat(64)) };
+            let sent = json!({"command": name.trim_end_matches('*'), "fields": fields, "images": images});
+            (format!("{album}api/command"), Some(sent.to_string()))
+        };
+        let answers = curl.ask_all(page, &rows.iter().map(request).collect::<Vec<_>>());
+        assert_eq!(answers.len(), rows.len());
+        for ((first, name, _), answer) in rows.iter().zip(answers) {
+            let is_refused = REFUSALS.iter().any(|words| answer.contains(words));
+            // Such a request has not come as far as the check.
+            let is_malformed = answer.is_empty() || (!is_refused && answer.contains("load the page again"));
+            if is_malformed || is_refused == KINDS[..=rank].contains(first) {
+                faults.push(format!("{} {name}: {answer}", KINDS[rank]));
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn a_visitor_undoes_only_what_it_could_do() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world).in_lan();
+    let _up = alice.up(&[]);
+    let [visitor, phone] = ["visitor", "phone"].map(|kind| browser(&world, &alice, kind));
+    let post = |(curl, page): &(Curl, String), route: &str, body: &str| -> Value {
+        serde_json::from_str(curl.post(page, route, body).text().lines().last().unwrap()).unwrap()
+    };
+    let undo = |ids: &Value| json!({"command": "undo", "fields": {"commands": ids}}).to_string();
+
+    world.image("a.bmp", 1);
+    let sent = post(&visitor, "api/upload?name=a.bmp", &format!("@{}", world.path("a.bmp").display()));
+    let added =
+        post(&visitor, "api/command", &json!({"command": "add", "uploads": [sent["upload"]]}).to_string());
+    let undone = post(&visitor, "api/command", &undo(&added["commands"]));
+    assert!(alice.names().is_empty(), "{undone}");
+    post(&visitor, "api/command", &undo(&undone["commands"]));
+    assert_eq!(alice.names(), ["a.bmp"]);
+
+    let assert_refused = |ids: &Value| {
+        let (digest, act) = (alice.digest(), json!({"do": "undo", "commands": ids}).to_string());
+        for answer in [post(&visitor, "api/command", &undo(ids)), post(&visitor, "api/act", &act)] {
+            assert!(answer.to_string().contains("limited time"), "{answer}");
+        }
+        assert_eq!(alice.digest(), digest);
+    };
+    let last_command = || json!([alice.json(&["log", "--limit", "1"])["entries"][0]["id"]]);
+    for command in
+        [["trash", "--expire", "30d"], ["purge", "a.bmp", "--yes"], ["delete-album", "trip", "--yes"]]
+    {
+        alice.ok(&command);
+        assert_refused(&last_command());
+    }
+    let undone = post(&phone, "api/command", &undo(&last_command()));
+    // This would delete the album again.
+    assert_refused(&undone["commands"]);
+}
