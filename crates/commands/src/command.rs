@@ -139,6 +139,11 @@ pub trait Show {
         None
     }
 
+    /// The lines of the page's notes that go to stderr even with `--json`.
+    fn warning(&self) -> Option<String> {
+        None
+    }
+
     /// The id of the command that was written, for the gallery's Undo.
     fn undo_id(&self) -> Option<&str> {
         None
@@ -152,6 +157,10 @@ impl<T: Show> Show for Box<T> {
 
     fn shortfall(&self) -> Option<Failure> {
         (**self).shortfall()
+    }
+
+    fn warning(&self) -> Option<String> {
+        (**self).warning()
     }
 
     fn undo_id(&self) -> Option<&str> {

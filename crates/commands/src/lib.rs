@@ -71,7 +71,10 @@ use images::{
 };
 use keep::{borrow, free_space, holders, pin, storage, unpin};
 use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};
-use people::{add_user, chat, held, invite, invites, join, members, remove_user, say, set_role, verify_user};
+use people::{
+    add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,
+    verify_user,
+};
 use purge::{empty_trash, expiry, purge_images, purges};
 use sharing::{admit_guest, browsers, guest_link, guest_links, guest_proxy};
 use system::{

@@ -32,6 +32,7 @@ use perform::CommandError;
 
 mod apply;
 mod compare;
+mod cut_off;
 mod demo;
 mod encoding;
 mod folder;

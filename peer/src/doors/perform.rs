@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
 use super::preview::{self, PreviewOptions};
-use super::{compare, folder, join, password, repeat};
+use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Index, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
@@ -113,6 +113,14 @@ async fn run_door_task(
         DoorTask::Ask(Request::Index(index)) => confirm_and_index(index, control, ui, stop).await?,
         DoorTask::Ask(Request::QuitAlbum(quit)) => confirm_and_quit(quit, control, ui, stop).await?,
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
+        DoorTask::CutOff { who, request } => {
+            if cut_off::secure_last_copies(who, control, ui, stop).await? {
+                ask_and_print(request, control, ui, stop).await?;
+            } else {
+                ui.print_message("nobody was shut out\n");
+                stop.cancel();
+            }
+        }
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
             if let Reply::Saved(saved) = &reply {

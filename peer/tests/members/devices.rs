@@ -41,7 +41,7 @@ impl Approval {
 }
 
 /// The 24 words of the account in this home, in a file.
-fn words(world: &World, home: &Home<'_>) -> String {
+pub(super) fn words(world: &World, home: &Home<'_>) -> String {
     let shown = home.json(&["recovery-words", "--password-file", "pw"]);
     let words = shown["recovery_words"].as_str().unwrap().to_owned();
     assert_eq!(words.split(' ').count(), 24);
@@ -50,7 +50,7 @@ fn words(world: &World, home: &Home<'_>) -> String {
 }
 
 /// Makes a home another device of alice.
-fn recover<'a>(world: &'a World, name: &str) -> Home<'a> {
+pub(super) fn recover<'a>(world: &'a World, name: &str) -> Home<'a> {
     let home = world.home(name);
     let recovered = home.json(&["recover", "alice", "--words-file", "words", "--password-file", "pw"]);
     assert_eq!(recovered["label"], name);

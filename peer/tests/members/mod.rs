@@ -2,6 +2,7 @@
 
 mod albums;
 mod copying;
+mod cutting_off;
 mod delivery;
 mod devices;
 mod invite;

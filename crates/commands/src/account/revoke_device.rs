@@ -9,13 +9,14 @@ use rand::RngCore as _;
 
 use crate::account::{CENTRAL_WAIT, own_account, unseal_root_key, with_password};
 use crate::devices::LIST_WAIT;
+use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 
 /// Shut a lost or stolen machine out of your account for good
 ///
 /// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
 /// is on its disk cannot be taken back. Asks whether you are sure, and for the password. Type it again for the same
-/// device to tell albums that you joined since.
+/// device to tell albums that you joined since. Images that only it has are named; on a terminal you can fetch these first.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype revoke-device laptop --yes
@@ -49,6 +50,9 @@ pub struct RevokedDevice {
     pub albums: Vec<String>,
     /// Whether the central knows of it. If not, it is told as soon as it can be reached.
     pub announced: bool,
+    /// The names of the images, also in the trash, that no other machine is known to have.
+    #[serde(default)]
+    pub last_copies: Vec<String>,
 }
 
 impl Command for RevokeDevice {
@@ -71,6 +75,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
     let revocation = Revocation::issue(&root, &device);
     let revocation_for_albums = revocation.clone();
     let tell_albums = move |node: &mut Node| {
+        let last_copies = LastCopy::of_device(node, device);
         // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
         // signs in there next.
         node.learn_revocation(&revocation_for_albums);
@@ -85,9 +90,10 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
             let token = node.engine.revoke_device(now, album, &author, device, clock_ms());
             written_ops.push(node.durable(token.map_err(edit_failure)?));
         }
-        Ok::<_, Failure>(written_ops)
+        Ok::<_, Failure>((written_ops, last_copies))
     };
-    for durable in node.with(tell_albums).await?? {
+    let (written_ops, last_copies) = node.with(tell_albums).await??;
+    for durable in written_ops {
         wait_until_stored(durable).await?;
     }
     let announced = match central::wait_for_client(node, CENTRAL_WAIT).await {
@@ -103,13 +109,14 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
             device: device.hex(),
             albums: aware_albums.map(|album| album.name().to_owned()).collect(),
             announced,
+            last_copies: last_copies.into_iter().map(|it| it.name).collect(),
         })
     };
     node.with(build_reply).await
 }
 
 /// Finds the other device of this account that a label, or the first digits of a key, mean. It may be revoked already.
-fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKey> {
+pub(crate) fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKey> {
     let digits = label_or_digits.to_ascii_lowercase();
     let is_match = |device: &PublicKey, label: Option<&str>| {
         label == Some(label_or_digits) || (digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits))
@@ -150,6 +157,11 @@ fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKey> {
 }
 
 impl Show for RevokedDevice {
+    fn warning(&self) -> Option<String> {
+        let way_back = "if you still have the machine, /export the images there and add the files here";
+        last_copies_warning(self.label.as_deref().unwrap_or("the machine"), &self.last_copies, way_back)
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(self.label.as_deref().unwrap_or("the machine"), DEVICE_NAME_COLUMNS);
         let mut out = format!("{name} ({}) is no longer your device", human::short_id(&self.device));
@@ -159,6 +171,6 @@ impl Show for RevokedDevice {
         if !self.announced {
             out.push_str("; the central server is told when it can be reached");
         }
-        page_with_next(out, "/devices")
+        Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "/devices") }
     }
 }

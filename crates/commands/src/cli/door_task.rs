@@ -7,7 +7,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::api::{Begin, Code, Failure, Request, Result, WatchedFolder};
+use crate::api::{Begin, Code, CutOff, Failure, Request, Result, WatchedFolder};
 use crate::settings::{Setting, Settings};
 
 /// What a door has to do for a typed command. The requests in `Open`, `Show`, `Preview` and `Compare` ask the node for
@@ -21,6 +21,8 @@ pub enum DoorTask {
     /// Make an account, then enter an album with a code. This is what [`PasswordCommand::Join`] becomes once name and
     /// password are known.
     Join(Newcomer),
+    /// Offer to fetch what only `who` has, then send the request that cuts them off.
+    CutOff { who: CutOff, request: Request },
     /// Show news until stopped.
     Watch,
     /// Add what appears in a folder until stopped.

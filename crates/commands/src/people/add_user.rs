@@ -60,7 +60,14 @@ impl Command for AddUser {
                 return Err(Failure::new(Code::Exists, message, hint));
             }
             // They are a member already, and nothing is written.
-            Ok(RoleChange { album: id, user, was: old_role, role: old_role, durable: None })
+            Ok(RoleChange {
+                album: id,
+                user,
+                was: old_role,
+                role: old_role,
+                durable: None,
+                last_copies: None,
+            })
         };
         node.with(write_grant).await??.finish(node).await
     }

@@ -8,6 +8,7 @@ use std::cmp::Ordering;
 use clap::ValueEnum;
 use crdt::MemberView;
 
+use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 
 /// A role that can be given to a member. Nobody can be made owner.
@@ -41,6 +42,9 @@ pub struct Membership {
     pub was: String,
     /// Whether the central knows of the change. If not, it is told later.
     pub announced: bool,
+    /// After a removal: the names of the images, also in the trash, that no other member's machine is known to have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_copies: Option<Vec<String>>,
 }
 
 /// A change of somebody's role that was written into the album.
@@ -52,6 +56,7 @@ pub struct RoleChange {
     pub role: Role,
     /// `None` if nothing was written, because the user has the role already.
     pub durable: Option<Durable>,
+    pub(super) last_copies: Option<Vec<String>>,
 }
 
 impl RoleChange {
@@ -61,6 +66,9 @@ impl RoleChange {
         let album = album_here(node, album_id)?;
         let was = album.role_of(&user);
         rights::require_role_for_change(node, album, was, role)?;
+        // Before the edit, after which the user's machines no longer count as holders.
+        let last_copies = (role == Role::None)
+            .then(|| LastCopy::of_member(node, album, user).into_iter().map(|it| it.name).collect());
         let now = clock_ms();
         // A `Fact::Role` also draws a line through the user's edits. Those that this device has not seen yet lose their effect if
         // the new role forbids them; those that it has seen are safe from a later revocation. A higher role should do neither,
@@ -77,7 +85,7 @@ impl RoleChange {
         };
         let (facts, removes) = (fact.into_iter().collect(), Vec::new());
         let durable = edit(node, album_id, facts, removes)?;
-        Ok(Self { album: album_id, user, was, role, durable })
+        Ok(Self { album: album_id, user, was, role, durable, last_copies })
     }
 
     /// Waits until the change is on disk, and tells the central.
@@ -90,6 +98,7 @@ impl RoleChange {
             role: self.role.to_string(),
             was: self.was.to_string(),
             announced,
+            last_copies: self.last_copies,
         };
         Ok(Reply::Membership(node.with(build_reply).await?))
     }
@@ -114,7 +123,7 @@ pub async fn change_role(
 
 /// Finds a member by the name that is shown, by the name that was stated when they were let in, or by the first digits
 /// of the id.
-fn find_member(node: &Node, album: &Album, name: &str) -> Result<MemberView> {
+pub(super) fn find_member(node: &Node, album: &Album, name: &str) -> Result<MemberView> {
     let members: Vec<MemberView> = album.members().filter(|member| member.role > Role::None).collect();
     let mut matching: Vec<&MemberView> =
         members.iter().filter(|member| node.name_of(&member.user) == name).collect();
@@ -143,6 +152,11 @@ fn find_member(node: &Node, album: &Album, name: &str) -> Result<MemberView> {
 }
 
 impl Show for Membership {
+    fn warning(&self) -> Option<String> {
+        let way_back = "to get the files, let them in again, /pin the images and /sync; /restore those in the trash first";
+        last_copies_warning(&self.user, self.last_copies.as_ref()?, way_back)
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (user, album) = (clean(&self.user), clean(&self.album));
         let (role, was) = (clean(&self.role), clean(&self.was));
@@ -171,6 +185,7 @@ impl Show for Membership {
             page.notes
                 .push_str("the central server does not know it yet and is told again later; members who are online know at once\n");
         }
+        page.notes.extend(self.warning());
         page
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod held;
 pub(crate) mod invite;
 pub(crate) mod invites;
 pub(crate) mod join;
+pub(crate) mod last_copies;
 pub(crate) mod members;
 pub(crate) mod membership;
 pub(crate) mod remove_user;

@@ -1,12 +1,13 @@
 //! `remove-user`: removes a member from an album.
 
+use crate::last_copies::CutOff;
 use crate::people::membership::change_role;
 use crate::prelude::*;
 
 /// Remove somebody from the album
 ///
 /// What they added so far stays, if it has arrived here; what they add from now on does not count. They keep their own
-/// copies.
+/// copies. Images that only they have are named; on a terminal you can fetch these first.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype remove-user bob
@@ -22,6 +23,15 @@ impl RemoveUser {
     /// Removes a member from the current album.
     pub fn new(user: impl Into<String>) -> Self {
         Self { album: None, user: user.into() }
+    }
+
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = context.album();
+        if context.flags.yes || !context.can_ask() {
+            return Ok(DoorTask::Ask(self.into()));
+        }
+        let who = CutOff::Member { album: self.album.clone(), user: self.user.clone() };
+        Ok(DoorTask::CutOff { who, request: self.into() })
     }
 }
 

@@ -151,7 +151,7 @@ commands! {
     // Members and chat.
     add_user: typed AddUser(AddUser) changes AddUser;
     set_role: in_album SetRole changes SetRole;
-    remove_user: in_album RemoveUser changes RemoveUser;
+    remove_user: typed RemoveUser(RemoveUser) changes RemoveUser;
     held: typed Held(Arguments) asks Held answers Held(HeldList);
     verify_user: typed VerifyUser(VerifyUser) asks VerifyUser answers SafetyWords(SafetyWords);
     invite: typed Invite(Arguments) asks CancelInvite asks Invite asks InviteBack answers Invite(InviteCode);
@@ -183,6 +183,7 @@ commands! {
     page_command: asks PageCommand asks VisitorCommand;
     page_find: asks FindHits asks MapPlaces asks MapWindow answers Hits(HitList) answers MapPlaces(PlaceOverview) answers MapWindow(MapMarks);
     at_place: asks AtPlace;
+    last_copies: asks LastCopies answers LastCopies(LastCopyList);
     admit_guest: asks AdmitGuest;
     borrow: asks Borrow;
     stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);

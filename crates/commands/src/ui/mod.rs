@@ -58,6 +58,9 @@ impl Ui {
     /// Prints a reply of the node.
     pub fn print_reply(&self, reply: &Reply) -> io::Result<()> {
         if self.json {
+            if let Some(warning) = reply.as_show().warning() {
+                self.print_message(&names::respell(&warning, self.spelling));
+            }
             return write_out(&reply.json());
         }
         self.print_page(&render_reply(reply, self.out, screen_columns()))

@@ -18,8 +18,8 @@ use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{
-    ApproveDevice, Begin, ChangePassword, Code, EscrowOn, Failure, Login, Recover, RecoveryWords, Register,
-    Result, RevokeDevice, RootKeySource, Secret,
+    ApproveDevice, Begin, ChangePassword, Code, CutOff, EscrowOn, Failure, Login, Recover, RecoveryWords,
+    Register, Result, RevokeDevice, RootKeySource, Secret,
 };
 use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
 
@@ -92,6 +92,10 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         PasswordCommand::RecoveryWords => RecoveryWords { password }.into(),
         PasswordCommand::EscrowOn => EscrowOn { password }.into(),
         PasswordCommand::ApproveDevice => ApproveDevice { password }.into(),
+        PasswordCommand::RevokeDevice { device, is_confirmed: false } => {
+            let who = CutOff::Device(device.clone());
+            return Ok(DoorTask::CutOff { who, request: RevokeDevice { device, password }.into() });
+        }
         PasswordCommand::RevokeDevice { device, .. } => RevokeDevice { device, password }.into(),
     }))
 }
@@ -126,6 +130,13 @@ pub fn ask_other_name(why: &str) -> Option<String> {
 pub fn is_confirmed(text: &str, question: &str) -> bool {
     text.lines().for_each(print_line);
     ask_line(question, Echo::On).is_ok_and(|answer| ["yes", "y"].contains(&&*answer.0.trim().to_lowercase()))
+}
+
+/// As [`is_confirmed`], for something harmless: Enter alone is a yes. `None` after Ctrl-C or Ctrl-D.
+pub(super) fn offer(text: &str, question: &str) -> Option<bool> {
+    text.lines().for_each(print_line);
+    let answer = ask_line(question, Echo::On).ok()?;
+    Some(["yes", "y", ""].contains(&&*answer.0.trim().to_lowercase()))
 }
 
 fn confirm_revocation(device: &str) -> Result<(), NoPassword> {

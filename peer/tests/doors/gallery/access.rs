@@ -100,6 +100,7 @@ phone   invite
 phone   invites
 phone   cancel-invite {"number":7}
 phone   set-role {"user":"bob","role":"viewer"}
+phone   last-copies {"user":"bob"}
 phone   remove-user {"user":"bob"}
 phone   storage {"set":{"keep":"previews"}}
 phone   pin* {"pinned":false}

@@ -77,6 +77,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             device: OTHER_HASH.into(),
             albums: albums.iter().map(|name| (*name).to_owned()).collect(),
             announced,
+            last_copies: albums.iter().map(|album| format!("{album}.jpg")).collect(),
         })
     };
     let was_opened = true;

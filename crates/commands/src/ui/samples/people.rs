@@ -1,7 +1,9 @@
 //! Sample replies and news about people: who is a member, who became one, whose role changed.
 
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH};
-use crate::api::{HeldAct, HeldEntry, HeldList, Member, MemberList, Membership, News, Reply, SafetyWords};
+use crate::api::{
+    HeldAct, HeldEntry, HeldList, LastCopyList, Member, MemberList, Membership, News, Reply, SafetyWords,
+};
 
 fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
     Reply::Membership(Membership {
@@ -10,6 +12,7 @@ fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
         role: role.into(),
         was: was.into(),
         announced,
+        last_copies: (role == "none").then(|| vec!["lake.jpg".into()]),
     })
 }
 
@@ -71,6 +74,16 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         ("member", membership("bob", "none", "contributor", true)),
         ("member, no central", membership("bob", "none", "contributor", false)),
+        (
+            "last copies",
+            Reply::LastCopies(LastCopyList {
+                holder: "bob".into(),
+                last_copies: ["a.jpg", "b.jpg", "c.jpg"].map(str::to_owned).to_vec(),
+                in_trash: vec!["c.jpg".into()],
+                within_reach: 1,
+                bytes: 2_400_000,
+            }),
+        ),
         ("member already", membership("bob", "contributor", "contributor", true)),
         ("raised", membership("bob", "viewer", "curator", true)),
         ("lowered", membership("bob", "curator", "viewer", false)),

@@ -187,6 +187,10 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         "set-role" => {
             SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? }.into()
         }
+        "last-copies" => {
+            let of = CutOff::Member { album: page.album()?, user: page.get("user")? };
+            LastCopies { of, fetch: page.get("fetch")? }.into()
+        }
         "remove-user" => RemoveUser { album: page.album()?, user: page.get("user")? }.into(),
 
         // What this machine keeps.
