@@ -77,8 +77,8 @@ async function openView(root, { folder, albumId, parts }, signal) {
   const api = albumId ? albumApi(albumId) : home;
   const [view, me] = await Promise.all([loadView(folder), api.get(albumId ? "api/me" : "api/home", {}, signal)]);
   if (signal.aborted) return;
-  document.title = albumId ? `${clean(me.album)} · calotype` : "calotype";
-  if (albumId) {
+  document.title = "album" in me ? `${clean(me.album)} · calotype` : "calotype";
+  if (albumId && "album" in me) {
     remember("album", albumId);
     followAlbum({ api, me, signal });
   }

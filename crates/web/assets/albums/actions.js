@@ -31,7 +31,7 @@ export async function joinAlbum() {
     yes: "Join",
     submit: (values, options) => home.run("join", values, null, options),
   });
-  if (joined?.album_id) go(`#/album/${joined.album_id}`);
+  if (joined && "album_id" in joined) go(`#/album/${joined.album_id}`);
 }
 
 /** @param {Target} target */

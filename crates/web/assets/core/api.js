@@ -1,5 +1,6 @@
 // Requests to the program that serves the page.
 
+/** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
 /** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal}} PostOptions */
 
@@ -119,12 +120,25 @@ export class Api {
   }
 
   /**
-   * @param {string} path
+   * @template {keyof Routes} Path
+   * @param {Path} path
    * @param {Query} [query]
    * @param {AbortSignal} [signal]
+   * @returns {Promise<Routes[Path]>}
    */
   get(path, query, signal) {
     return getJson(this.url(path, query), signal);
+  }
+
+  /**
+   * @template {keyof Routes} Path
+   * @param {Path} path
+   * @param {unknown} json
+   * @param {PostOptions} [options]
+   * @returns {Promise<Routes[Path]>}
+   */
+  post(path, json, options) {
+    return this.#post(path, json, options);
   }
 
   /**
@@ -133,7 +147,7 @@ export class Api {
    * @param {PostOptions} [options]
    * @returns {Promise<any>}
    */
-  async post(path, json, options = {}) {
+  async #post(path, json, options = {}) {
     const { signal } = options;
     const attempt = (/** @type {string} */ sentWord) => {
       const headers = { "content-type": "application/json", "calotype-word": sentWord };
@@ -152,22 +166,16 @@ export class Api {
 
   /**
    * Runs one of the commands that the server allows a page.
-   * @param {string} command
-   * @param {object} [fields]
+   * @template {keyof Commands} Name
+   * @template {object} Fields
+   * @param {Name} command
+   * @param {Fields} [fields]
    * @param {import("./types.js").ImageId[] | null} [images]
    * @param {PostOptions} [options]
+   * @returns {Promise<Reply<Name, Fields> & {commands: string[]}>} `commands` has the ids for an undo.
    */
-  run(command, fields = {}, images, options) {
-    return this.post("api/command", { command, fields, images: images?.map(({ hash, name }) => ({ hash, name })) }, options);
-  }
-
-  /**
-   * Rates, removes, restores, filters, adds, undoes, or acts on the stage.
-   * @param {{do: string} & Record<string, unknown>} change
-   * @param {PostOptions} [options]
-   */
-  act(change, options) {
-    return this.post("api/act", change, options);
+  run(command, fields, images, options) {
+    return this.#post("api/command", { command, fields, images: images?.map(({ hash, name }) => ({ hash, name })) }, options);
   }
 }
 

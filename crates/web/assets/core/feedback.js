@@ -48,6 +48,7 @@ export function errorText(error) {
 /**
  * Shows why something failed. What was stopped on purpose is no failure.
  * @param {unknown} error
+ * @returns {undefined}
  */
 export function showError(error) {
   if (error instanceof Error && error.name === "AbortError") return;
@@ -78,9 +79,9 @@ export async function undo(entry = undoable.at(-1)) {
   }
   const { api, commands } = entry;
   try {
-    const answer = await api.act({ do: "undo", commands });
+    const answer = await api.run("undo", { commands });
     if (undoable.includes(entry)) undoable.splice(undoable.indexOf(entry), 1);
-    const redo = () => change(api, api.act({ do: "undo", commands: answer.commands }), "Done again");
+    const redo = () => change(api, api.run("undo", { commands: answer.commands }), "Done again");
     const text = answer.did ? `Undone: ${answer.did}` : "Nothing was left to undo";
     toast(withFailures(text, answer), { action: answer.commands?.length ? { label: "Redo", onClick: redo } : null });
     return true;
@@ -100,10 +101,11 @@ function withFailures(text, { failed }) {
 
 /**
  * Waits for a change and says how it went, with Undo if it can be undone.
+ * @template {object & Partial<Pick<import("./types.js").Commands["undo"], "commands" | "did" | "done">> & {failed?: unknown[]}} T
  * @param {Api} api
- * @param {Promise<any>} promiseOfAnswer
- * @param {string | ((answer: any) => string)} [doneText] By default the node's own words.
- * @returns {Promise<any>} The answer, or null after a failure.
+ * @param {T | Promise<T>} promiseOfAnswer
+ * @param {string | ((answer: T) => string)} [doneText] By default the node's own words.
+ * @returns {Promise<T | null>} The answer, or null after a failure.
  */
 export async function change(api, promiseOfAnswer, doneText) {
   try {
@@ -141,4 +143,23 @@ export function progress(label, onCancel) {
     },
     end: () => element.remove(),
   };
+}
+
+/**
+ * Shows the progress of long work, which the user can stop.
+ * @template T
+ * @param {string} label
+ * @param {(options: import("./api.js").PostOptions) => Promise<T>} work
+ */
+export async function withProgress(label, work) {
+  const stop = new AbortController();
+  const shown = progress(label, () => {
+    stop.abort();
+    toast("Stopped. What is done stays.");
+  });
+  try {
+    return await work({ signal: stop.signal, onProgress: ({ done, total }) => shown.set(done, total) });
+  } finally {
+    shown.end();
+  }
 }

@@ -52,8 +52,9 @@ export function form({ fields, yes, submit, back, signal, error }) {
 
 /**
  * A form in a dialog. Resolves to what `submit` gave, or to null if the user cancels.
- * @param {FormOptions & {title: string}} options
- * @returns {Promise<any>}
+ * @template T
+ * @param {Omit<FormOptions, "submit"> & {title: string, submit: (...given: Parameters<FormOptions["submit"]>) => Promise<T>}} options
+ * @returns {Promise<T | null>}
  */
 export async function formDialog({ title, fields, yes, submit }) {
   let result = null;

@@ -1,76 +1,108 @@
 // The shapes of what the server sends, and of what a view is given. Types only.
+// `scripts/lint.sh javascript` writes replies.ts from the structs in Rust, whose comments explain the keys.
+
+/** @import * as Rust from "../../replies.js" */
 
 /**
- * One picture of the timeline. A stack is one tile.
- * @typedef {object} Tile
- * @property {string} hash
- * @property {string} name
- * @property {number | null} width As shown, after the turn.
- * @property {number | null} height
- * @property {number} turn Degrees clockwise.
- * @property {string | null} taken Local time where it was taken, as `2024-07-03T18:12:44`.
- * @property {"photo" | "film" | "clip" | "other"} kind
- * @property {number} [duration_ms]
- * @property {string} [live] Hash of its Live film.
- * @property {number} [beneath] Number of files beneath it in its stack.
- * @property {number} [versions]
- * @property {number} [stars] Mean of all ratings.
- * @property {number} [comments]
- * @property {string} [caption]
- * @property {boolean} local Whether its bytes are on this machine.
- * @property {number} copies Number of machines that have it.
- * @property {boolean} [is_new]
- * @property {string} [author]
+ * The reply to each command of `api/command`.
+ * @typedef {{
+ *   "stage": Rust.StageState,
+ *   "info": Rust.ImageInfo,
+ *   "verify": Rust.VersionVerdict,
+ *   "tags": Rust.TagList,
+ *   "comments": Rust.CommentList,
+ *   "find": Rust.HitList,
+ *   "tiles": Rust.TilePage,
+ *   "index": Rust.IndexQuestion | Rust.IndexReport,
+ *   "map-places": Rust.PlaceOverview,
+ *   "map-window": Rust.MapMarks,
+ *   "duplicates": Rust.DuplicateGroups,
+ *   "keep-best": Rust.KeptBest,
+ *   "say": Rust.ChatLine,
+ *   "chat": Rust.ChatLines,
+ *   "held": Rust.HeldList,
+ *   "devices": Rust.DeviceList,
+ *   "join": Rust.JoinedAlbum | Rust.RecoveredAccount,
+ *   "list": Rust.Albums,
+ *   "quit-album": Rust.QuitReport,
+ *   "invite": Rust.InviteCode,
+ *   "invites": Rust.InviteList,
+ *   "cancel-invite": Rust.DoneMessage,
+ *   "last-copies": Rust.LastCopyList,
+ *   "storage": Rust.StorageUse,
+ *   "holders": Rust.HolderList,
+ *   "pin": Rust.PinnedImages,
+ *   "free-space": Rust.FreedSpace,
+ *   "purge": Rust.PurgedImages,
+ *   "purges": Rust.PurgeList,
+ *   "call-back": Rust.RestoredImages,
+ *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
+ * }
+ * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
+ * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "rename-image" | "turn", Rust.NotedImages>
+ * & Record<"copy-image" | "move-image", Rust.CopiedImages>
+ * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>
+ * & Record<"register" | "login" | "begin", Rust.Session>
+ * & Record<"create-album" | "enter-album", Rust.EnteredAlbum>
+ * & Record<"set-role" | "remove-user", Rust.Membership>
+ * } Commands
  */
+
+/**
+ * What these commands reply as long as they have no `consent`. A purge of nothing has no `fingerprint`.
+ * @typedef {{"purge": Rust.PurgeQuestion, "quit-album": Rust.QuitQuestion}} Questions
+ */
+
+/**
+ * @template {keyof Commands} Name
+ * @template Fields
+ * @typedef {Name extends keyof Questions ? (Fields extends {consent: unknown} ? Commands[Name] : Questions[Name]) : Commands[Name]} Reply
+ */
+
+/**
+ * The reply of each other route.
+ * @typedef {{
+ *   "api/home": Rust.HomeAnswer,
+ *   "api/me": Rust.StandingAnswer,
+ *   "api/images": Rust.Images,
+ *   "api/months": Rust.MonthCounts,
+ *   "api/tiles": Rust.TilePage,
+ *   "api/members": Rust.MemberList,
+ *   "api/stage": Rust.StageAnswer,
+ *   "api/trash": Rust.TrashList,
+ *   "api/filters": Rust.FilterList,
+ *   "api/download": Rust.PreparedDownload,
+ *   "api/guest-links": Rust.GuestLinkList,
+ *   "api/guest-links/make": Rust.GuestLinkEntry,
+ *   "api/guest-links/end": Rust.GuestLinkList,
+ *   "api/browsers/end": Rust.BrowserList,
+ *   "api/uploads/add": Rust.AddAnswer,
+ *   "api/uploads/check": {files: Rust.OfferState[]},
+ *   "api/uploads/drop": {},
+ *   "api/browsers": Pick<Rust.BrowserList, "browsers"> & {this: string},
+ *   "api/browsers/pair": {id: string, url: string, phone: NonNullable<Rust.GalleryPage["phone"]>},
+ *   "map/countries-50m.json": unknown,
+ *   [image: `api/image/${string}`]: Rust.ImageDetails,
+ *   [position: `api/position/${string}`]: Rust.TilePage,
+ * }} Routes
+ */
+
+/** @typedef {Omit<Rust.Tile, "author"> & Partial<Rust.Tile>} Tile One picture of the timeline. A stack is one tile. */
 
 /**
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
- * @typedef {object} Me
- * @property {string} album The album's name.
- * @property {string | null} [user]
- * @property {string} [role] `none`, `viewer`, `contributor`, `curator` or `owner`.
- * @property {string} [may] What the role allows, in words.
- * @property {string | null} [why] Why the role is `none`.
- * @property {string} word
- * @property {number} largest Size of the largest file that can be uploaded, in bytes.
- * @property {boolean} [guest]
- * @property {boolean} [may_add]
- * @property {boolean} [may_download]
+ * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
+ *   & {guest?: boolean, may_add?: boolean, may_download?: boolean}} Me
  */
 
-/** @typedef {{label: string | null, online: boolean, here: boolean}} Machine `here`: it is the one that serves this page. */
-/** @typedef {{name: string, role: string, online: boolean, machines: Machine[]}} Member */
-
-/**
- * @typedef {object} Album
- * @property {string} id
- * @property {string} name
- * @property {string | null} description
- * @property {{hash: string, turn: number} | null} cover
- * @property {number} count
- * @property {string} role
- * @property {string} owner
- * @property {string | null} first Day of its oldest photo.
- * @property {string | null} last
- * @property {Member[]} members
- * @property {boolean} deleted
- */
-
-/**
- * The answer of `api/home`.
- * @typedef {object} Home
- * @property {string} word
- * @property {number} largest
- * @property {string | null} user Who is logged in.
- * @property {string | null} account Whose home this is, also while they are logged out.
- * @property {{id: string, name: string, owner: string}[]} invited Albums that the user was let into and has not opened here.
- * @property {string | null} start_album
- * @property {Album[]} albums
- */
+/** @typedef {Rust.HomeAnswer} Home */
+/** @typedef {Home["albums"][number]} Album */
+/** @typedef {Album["members"][number]} Member */
+/** @typedef {Member["machines"][number]} Machine */
 
 /** @typedef {{hash: string, name: string}} ImageId */
 /** @typedef {{kind: string, album?: string, album_id?: string} & Record<string, any>} Notice As `watch --json` prints it. */
-/** @typedef {{doing: string, done: number, total: number, unit: string}} Progress */
+/** @typedef {Rust.Progress} Progress */
 /** @typedef {import("./api.js").Api} Api */
 
 /**

@@ -4,7 +4,7 @@
 import { clamp } from "./geometry.js";
 import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
 
-/** @typedef {{name: string, parameters: string, description: string, example: string, choices?: string[]}} Filter */
+/** @typedef {import("../../replies.js").FilterList["filters"][number]} Filter */
 
 /**
  * A number in a step.

@@ -42,8 +42,8 @@ async function save(api, { photo, recipe }, closed) {
   });
   /** @param {import("../core/types.js").Progress} report */
   const onProgress = ({ done, total }) => bar.set(done, total);
-  const answer = await api.act({ do: "filter", images, recipe }, { onProgress, signal: stop.signal }).finally(bar.end);
-  const [version] = answer.images;
+  const answer = await api.run("filter", { recipe }, images, { onProgress, signal: stop.signal }).finally(bar.end);
+  const [version] = answer.images ?? [];
   if (!version) {
     await change(api, Promise.resolve(answer));
     return null;

@@ -9,10 +9,10 @@ import { count, sentence } from "../core/text.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
-/** @typedef {{addresses: string[], central: string | null, closed: string | null, internet?: boolean}} Network */
-/** @typedef {{code: string, number: number, role: string, expires: string, uses: number, central?: string | null, network?: Network | null}} Invite */
+/** @typedef {import("../../replies.js").Network} Network */
+/** @typedef {import("../../replies.js").InviteCode} Invite */
 
-/** @param {Invite} invite */
+/** @param {Pick<Invite, "role" | "uses" | "expires">} invite */
 export function termsOf({ role, uses, expires }) {
   const until = new Date(expires).toLocaleString("en-GB", { weekday: "short", hour: "2-digit", minute: "2-digit" });
   return `For ${count(uses, "person", "people")}, as ${role}, until ${until}.`;
@@ -25,7 +25,7 @@ function reachOf({ closed, addresses, internet }) {
   return `It works in your local network${internet ? " and across the internet" : ""}, while calotype runs here.`;
 }
 
-/** @type {(api: Api, invite: Invite) => Promise<any>} */
+/** @type {(api: Api, invite: {number: number}) => Promise<unknown>} */
 export const cancelInvite = (api, { number }) => change(api, api.run("cancel-invite", { number }), "The code works no more");
 
 /**

@@ -57,7 +57,7 @@ export async function show(root, context) {
   const invite = button({ label: "Invite", icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
   const reload = () => load().catch(showError);
 
-  /** @param {import("./invite.js").Invite} code */
+  /** @param {import("../../replies.js").InviteEntry} code */
   const codeRow = (code) =>
     h(
       "li",
@@ -76,7 +76,6 @@ export async function show(root, context) {
   }
 
   async function load() {
-    /** @type {[{members: Row[]}, import("../core/types.js").Home]} */
     const [list, known] = await Promise.all([api.get("api/members", {}, signal), home.get("api/home", {}, signal)]);
     const album = known.albums.find(({ id }) => id === api.id);
     const changeable = album?.deleted ? [] : rolesToGive(me);

@@ -22,7 +22,8 @@ function progressText({ doing, done, total, unit }) {
 
 /**
  * Gives a command for which the node may first have to read photos that are new to it.
- * @param {import("../core/types.js").Api} api @param {string} command @param {object} fields @param {AbortSignal} signal
+ * @template {keyof import("../core/types.js").Commands} Name
+ * @param {import("../core/types.js").Api} api @param {Name} command @param {object} fields @param {AbortSignal} signal
  */
 export function runReading(api, command, fields, signal) {
   const start = performance.now();

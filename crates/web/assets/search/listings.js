@@ -40,7 +40,7 @@ export const listOfFiles = (api, { files, months }) => ({
 export async function listInOrder(api, order, name) {
   // This route compares whole names.
   const pattern = name && (/[*?[]/.test(name) ? name : `*${name}*`);
-  /** @type {(offset: number, limit: number) => Promise<{total: number, images: any[]}>} */
+  /** @type {(offset: number, limit: number) => Promise<import("../core/types.js").Routes["api/images"]>} */
   const list = (offset, limit) => api.get("api/images", { ...ORDERS[order], name: pattern, stacks: "true", offset, limit });
   /** The server knows positions only in the order of the days. @type {Map<string, number>} */
   const positions = new Map();
@@ -62,7 +62,7 @@ export async function listInOrder(api, order, name) {
   };
 }
 
-/** @param {any} image An entry of `api/images`. @returns {Tile} */
+/** @param {import("../../replies.js").ImageEntry} image @returns {Tile} */
 function tileOfImage(image) {
   const { rating, stack, author } = image;
   return { ...tileOf(image), beneath: stack ? stack.raws + stack.films + stack.versions : 0, stars: rating.mean ?? undefined, author };

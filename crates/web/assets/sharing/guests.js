@@ -8,21 +8,12 @@ import { bytes, listed } from "../core/text.js";
 import { dateAndTime, qrCode } from "./qr.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
-/**
- * @typedef {object} Link
- * @property {string} id
- * @property {string} url
- * @property {string | null} label
- * @property {number | null} bytes_left
- * @property {boolean} may_download
- * @property {"lan" | "proxy" | "machine"} reach
- * @property {boolean} served
- * @property {string} until
- */
+/** @typedef {import("../../replies.js").GuestLinkEntry} Link */
 
 const DAY_SECONDS = 24 * 60 * 60;
 /** @type {[number, string][]} */
 const LIVES = [[1, "A day"], [7, "A week"], [30, "A month"], [365, "A year"]];
+/** @type {Record<string, string>} */
 const REACH = {
   lan: "It works in your local network, while calotype runs here. Browsers will warn that they do not know the certificate.",
   proxy: "It works from anywhere, while calotype runs here.",

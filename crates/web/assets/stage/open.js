@@ -18,9 +18,9 @@ export async function putOnStage({ api, image }) {
       const isFilm = details.image.media?.startsWith("video/");
       if (isFilm && !(await askAboutClip())) return false;
       if (stage.image && !(await askAboutClosing(stage.image))) return false;
-      if (stage.image) await api.act({ do: "stage", act: "close" });
+      if (stage.image) await api.run("stage", { act: "close" });
       bar = progress(isFilm ? "Making a clip of the film" : "Opening the stage");
-      await api.act({ do: "stage", act: { open: { name: details.image.name } } });
+      await api.run("stage", { act: { open: { name: details.image.name } } });
     }
     go(stageAddress(api));
     return true;

@@ -18,7 +18,7 @@ import { isAbout } from "../core/news.js";
 /**
  * @typedef {object} Stage The answer of `api/stage`.
  * @property {string | null} image The name of the photo; null while no stage is open.
- * @property {string} hash
+ * @property {string | null} hash
  * @property {string | null} performer Who may propose.
  * @property {string[]} queue Who waits for that.
  * @property {Round | null} round The last vote.

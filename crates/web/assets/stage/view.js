@@ -50,7 +50,7 @@ export async function show(root, { api, me, signal }) {
     const number = ++loads;
     /** @type {[Stage, import("../core/types.js").Home]} */
     const [stage, { albums }] = await Promise.all([api.get("api/stage", {}, signal), home.get("api/home", {}, signal)]);
-    const photo = stage.image ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
+    const photo = stage.image && stage.hash ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
     if (number !== loads || signal.aborted) return;
     const key = JSON.stringify([stage.image, photo]);
     if (key !== shown?.key) {
@@ -67,7 +67,7 @@ export async function show(root, { api, me, signal }) {
 
   /** @type {import("./proposer.js").Act} */
   async function act(deed) {
-    const isDone = await api.act({ do: "stage", act: deed }).then(() => true, (error) => (showError(error), false));
+    const isDone = await api.run("stage", { act: deed }).then(() => true, (error) => (showError(error), false));
     // The news of the act load it too, but later.
     await load().catch(() => {});
     return isDone;

@@ -38,7 +38,7 @@ async function freeSpace(api, copies) {
   try {
     const options = { signal: stop.signal, onProgress: (/** @type {{done: number, total: number}} */ { done, total }) => work.set(done, total) };
     const answer = await api.run("free-space", {}, null, options).catch((error) => {
-      if (error instanceof ApiError && error.reply.freed) return error.reply;
+      if (error instanceof ApiError && error.reply.freed) return /** @type {import("../../replies.js").FreedSpace} */ (error.reply);
       throw error;
     });
     const reasons = [

@@ -1,7 +1,7 @@
 // What can be done with one photo or many. The bar of the timeline and the viewer offer the same.
 
 import { chooseAlbum } from "../core/dialogs.js";
-import { change, progress, showError, toast } from "../core/feedback.js";
+import { change, progress, showError, toast, withProgress } from "../core/feedback.js";
 import { isAtLeast } from "../core/rights.js";
 import { count, listed } from "../core/text.js";
 import { askDate, askTag } from "./questions.js";
@@ -35,7 +35,7 @@ export function actionsFor(targets) {
   const turn = (/** @type {number} */ quarters) => change(api, api.run("turn", { quarters }, images), `Turned ${named(images)}`);
   const cover = () => change(api, api.run("set-cover", {}, images), `${named(images)} is the album's cover`);
   const remove = () =>
-    change(api, api.act({ do: "remove", images: idsOf(images), stacks: true }), ({ failed }) =>
+    change(api, api.run("remove", { stacks: true }, images), ({ failed }) =>
       `Moved ${failed.length ? count(images.length - failed.length, "photo") : named(images)} to the trash`);
   /** @type {[unknown, string, string, string, () => Promise<unknown>][]} */
   const all = [
@@ -57,7 +57,7 @@ export function actionsFor(targets) {
 /** @param {Targets} targets @param {number | null} stars `null` takes the user's stars back. */
 export function rate({ api, images }, stars) {
   const text = stars === null ? `Took your stars back from ${named(images)}` : `${count(stars, "star")} for ${named(images)}`;
-  return change(api, api.act({ do: "rate", images: idsOf(images), stars }), text);
+  return change(api, api.run("rate", { stars }, images), text);
 }
 
 /** @param {string} address */
@@ -86,20 +86,6 @@ async function downloadEach({ api, images }) {
     shown?.set(index + 1, images.length);
   }
   shown?.end();
-}
-
-/** Shows the progress of long work, which the user can stop. @param {string} label @param {(options: import("../core/api.js").PostOptions) => Promise<any>} work */
-async function withProgress(label, work) {
-  const stop = new AbortController();
-  const shown = progress(label, () => {
-    stop.abort();
-    toast("Stopped. What is done stays.");
-  });
-  try {
-    return await work({ signal: stop.signal, onProgress: ({ done, total }) => shown.set(done, total) });
-  } finally {
-    shown.end();
-  }
 }
 
 /** @param {Targets} targets */
@@ -131,7 +117,7 @@ async function filter({ api, images }) {
   const image = { width: null, height: null, turn: 0, ...stills[0] };
   const recipe = await chooseRecipe({ api, image, title: `Filter ${named(stills)}`, yes });
   if (!recipe) return;
-  const work = withProgress(`Filtering ${named(stills)}`, (options) => api.act({ do: "filter", images: idsOf(stills), recipe }, options));
+  const work = withProgress(`Filtering ${named(stills)}`, (options) => api.run("filter", { recipe }, stills, options));
   return change(api, work, ({ done, already }) =>
     [done && `Made ${count(done, "version")}`, already.length && `${count(already.length, "version was", "versions were")} there already`]
       .filter(Boolean)
@@ -142,7 +128,8 @@ async function filter({ api, images }) {
 async function carry({ api, images }, verb) {
   const album = await chooseAlbum(api.id, `${verb} ${named(images)} to`);
   if (!album) return;
-  const [command, doing, done] = verb === "Copy" ? ["copy-image", "Copying", "Copied"] : ["move-image", "Moving", "Moved"];
+  const command = verb === "Copy" ? "copy-image" : "move-image";
+  const [doing, done] = verb === "Copy" ? ["Copying", "Copied"] : ["Moving", "Moved"];
   const work = withProgress(`${doing} ${named(images)}`, (options) => api.run(command, { to: album.id }, images, options));
   return change(api, work, ({ commands }) => (commands.length ? `${done} ${named(images)} to ${album.name}` : `${album.name} has them already`));
 }

@@ -73,6 +73,7 @@ export class TileList {
     const pages = new Map();
     if (shownFirst !== undefined && !this.#source) for (const next of [0, 1]) this.#page(Math.floor(shownFirst / PAGE) + next, pages);
     const listing = this.#source && (await this.#source.list(this.#viewQuery()));
+    /** @type {Pick<Listing, "total" | "months"> & Partial<Omit<import("../../replies.js").MonthCounts, "months">>} */
     const answer = listing ?? (await this.#api.get("api/months", { ...this.#query(), today: today() }));
     if (number !== this.#reloads) return;
     [this.#listing, this.total, this.months] = [listing, answer.total, answer.months ?? [{ month: "none", count: answer.total }]];

@@ -30,7 +30,7 @@ export async function show(root, context) {
   };
   const restore = async () => {
     const doneText = (/** @type {{done: number}} */ { done }) => `Restored ${count(done, "photo")}`;
-    await change(api, api.act({ do: "restore", images: chosen(), stacks: true }), doneText);
+    await change(api, api.run("restore", { stacks: true }, chosen()), doneText);
     reload();
   };
   const showMore = () => {

@@ -152,7 +152,10 @@ export class Sending extends EventTarget {
     }
   }
 
-  /** @type {(deed: string, items: Item[], signal?: AbortSignal) => Promise<any>} */
+  /**
+   * @template {"check" | "add" | "drop"} Deed
+   * @param {Deed} deed @param {Item[]} items @param {AbortSignal} [signal]
+   */
   async #post(deed, items, signal) {
     const files = items.map(({ offer, folder }) => ({ ...offer, folder }));
     const sidecars = await items[0].sidecars?.about(items).catch(() => Promise.reject(new ApiError(UNREADABLE)));
@@ -163,8 +166,10 @@ export class Sending extends EventTarget {
     const items = this.#open();
     const { files } = await this.#post("check", items, this.#stop.signal);
     for (const [index, item] of items.entries()) {
-      const { known, received, refused } = files[index];
-      item.received = received ?? 0;
+      const state = files[index];
+      const known = "known" in state && state.known;
+      const refused = "refused" in state ? state.refused : undefined;
+      item.received = "received" in state ? state.received : 0;
       // The answer to `add` may have been lost.
       if (known && item.isOurs) this.added++;
       else if (known) this.known.push({ name: item.file.name, bySamples: item.offer.sampled ? item : undefined });
@@ -216,7 +221,7 @@ export class Sending extends EventTarget {
     for (const name of answer.already) this.known.push({ name });
     this.unsure.push(...answer.location_unsure);
     for (const failure of answer.failed) {
-      if (items[failure.index]?.isDone === false) this.#finish(items[failure.index], failure);
+      if (failure.index !== null && items[failure.index]?.isDone === false) this.#finish(items[failure.index], failure);
       else this.failed.push(failure);
     }
     for (const item of items) if (!item.isDone) this.#finish(item);

@@ -9,8 +9,8 @@ import { isMember, tileOf } from "./image.js";
 import { redrawer, write } from "./talk.js";
 
 /** @typedef {import("../core/dom.js").Child} Child */
-/** @typedef {{seconds?: number | null, aperture?: number | null, iso?: number | null, focal_length?: number | null}} Exposure */
-/** @typedef {{camera: string | null, lens: string | null, exposure: Exposure, place?: import("../search/wanted.js").Place | null}} Camera */
+/** @typedef {import("../../replies.js").ImageInfo} Camera */
+/** @typedef {Camera["exposure"]} Exposure */
 
 /** @type {(...parts: unknown[]) => string} */
 const joined = (...parts) => parts.filter(Boolean).join(" · ");

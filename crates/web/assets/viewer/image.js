@@ -2,6 +2,7 @@
 
 import { isAtLeast } from "../core/rights.js";
 
+/** @import { ImageDetails, ImageEntry } from "../../replies.js" */
 /** @typedef {import("../core/types.js").Tile} Tile */
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../core/types.js").Me} Me */
@@ -9,40 +10,10 @@ import { isAtLeast } from "../core/rights.js";
 
 /**
  * An image as `api/image/HASH` has it. A guest gets only a part of it.
- * @typedef {object} Entry
- * @property {string} hash
- * @property {string} name
- * @property {number} [size]
- * @property {number | null} width of the file, before the turn
- * @property {number | null} height
- * @property {number} [turn]
- * @property {string | null} [media]
- * @property {string | null} taken
- * @property {string} [author]
- * @property {string} [restored_by]
- * @property {string} [added]
- * @property {{mean: number | null, count: number, mine: number | null}} [rating]
- * @property {{part: "top" | "raw" | "film" | "version"}} [stack]
- * @property {string | null} [recipe]
- * @property {boolean | null} [verified]
- * @property {boolean} [damaged]
- * @property {boolean} [local]
- * @property {number} [copies]
- * @property {string | null} [caption]
- * @property {string[]} [tags]
- * @property {Comment[]} [comments]
+ * @typedef {Pick<ImageEntry, "hash" | "name" | "width" | "height" | "taken"> & Partial<ImageEntry>} Entry
  */
 
-/**
- * The answer of `api/image/HASH`.
- * @typedef {object} Details
- * @property {Entry} image
- * @property {Entry | null} [source]
- * @property {Entry[]} [versions]
- * @property {Entry[]} [others]
- * @property {{user: string, stars: number}[]} [ratings]
- * @property {boolean} [is_date_mended]
- */
+/** @typedef {{image: Entry} & Partial<Omit<ImageDetails, "image">>} Details The answer of `api/image/HASH`. */
 
 /**
  * The tile of a file that has none in the timeline, because it lies beneath the top of its stack.

@@ -31,7 +31,7 @@ const keyOf = (/** @type {Subject} */ { api, image }) => `${api.id}/${image().ha
 /**
  * Runs a command on the image, and offers to undo it. Resolves to whether it worked.
  * @param {Subject} subject
- * @param {string} command
+ * @param {keyof import("../core/types.js").Commands} command
  * @param {object} fields
  * @param {string} doneText
  */

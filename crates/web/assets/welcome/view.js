@@ -7,6 +7,7 @@ import { field, form } from "../core/forms.js";
 import { go } from "../core/router.js";
 import { keepWords } from "./words.js";
 
+/** @import { Commands } from "../core/types.js" */
 /** @typedef {import("../core/api.js").PostOptions} PostOptions */
 
 /**
@@ -17,8 +18,8 @@ import { keepWords } from "./words.js";
  * @property {string} icon
  * @property {string} yes
  * @property {(value: string) => HTMLElement} field Its one field, for the album's name or the code.
- * @property {(value: string, account: object, options: PostOptions) => Promise<any>} makeAccount
- * @property {(value: string, options: PostOptions) => Promise<any>} enter
+ * @property {(value: string, account: object, options: PostOptions) => Promise<Commands["register"]>} makeAccount
+ * @property {(value: string, options: PostOptions) => Promise<Commands["create-album" | "join"]>} enter
  */
 
 /** @type {Way[]} */
@@ -95,12 +96,13 @@ export async function show(root, { me, signal }) {
       const session = await way.makeAccount(typed, { user: values.user, password: values.password }, options).catch((failure) => {
         // The account may have been made before something else failed, and its words must be shown.
         if (!failure.reply?.recovery_words) throw failure;
-        return failure.reply;
+        return /** @type {Commands["register"]} */ (failure.reply);
       });
       user = session.user ?? values.user;
       // The album is entered meanwhile, so that a code does not expire while the words are written down.
       const entered = Promise.allSettled([way.enter(typed, { signal })]);
-      if (session.recovery_words) await keepWords({ ...session, user }, showStep, signal);
+      const { recovery_words } = session;
+      if (recovery_words) await keepWords({ ...session, recovery_words, user }, showStep, signal);
       showStep("Opening the album", h("progress", { "aria-label": "Opening the album" }));
       const [result] = await entered;
       if (result.status === "fulfilled") openAlbum(result.value);
@@ -136,5 +138,5 @@ export async function show(root, { me, signal }) {
   else showWays();
 }
 
-/** @param {{album_id?: string}} answer A code that gives a member their albums back names none. */
-const openAlbum = ({ album_id }) => go(album_id ? `#/album/${album_id}` : "#/albums", { replace: true });
+/** @param {Commands["create-album" | "join"]} answer A code that gives a member their albums back names none. */
+const openAlbum = (answer) => go("album_id" in answer ? `#/album/${answer.album_id}` : "#/albums", { replace: true });

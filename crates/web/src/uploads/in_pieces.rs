@@ -86,7 +86,7 @@ impl Offers {
 /// What `check` tells of a file.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Standing {
+enum OfferState {
     /// The album has it, under this name.
     Known(String),
     /// So many of its bytes have come.
@@ -162,7 +162,7 @@ impl Offer {
         album: &str,
         added: &[String],
         files: &[StoredFile],
-    ) -> Result<Standing> {
+    ) -> Result<OfferState> {
         let path = self.path(inbox, album)?;
         let is_same = |file: &&StoredFile| {
             file.size == self.size
@@ -178,10 +178,10 @@ impl Offer {
         if let Some(file) =
             held().find(was_added).or_else(|| by_name(true).chain(by_name(false)).find(is_same))
         {
-            return Ok(Standing::Known(file.name.clone()));
+            return Ok(OfferState::Known(file.name.clone()));
         }
         let received = Inbox::received_bytes(&path);
-        self.require_room(inbox, received).map(|()| Standing::Received(received))
+        self.require_room(inbox, received).map(|()| OfferState::Received(received))
     }
 }
 
@@ -206,7 +206,7 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
                 Some(withheld) => Err(withheld.failure()),
                 None => offer.standing(&inbox, &album, &added[&offer.id()], &files),
             };
-            offers.iter().map(|offer| standing(offer).unwrap_or_else(Standing::Refused)).collect::<Vec<_>>()
+            offers.iter().map(|offer| standing(offer).unwrap_or_else(OfferState::Refused)).collect::<Vec<_>>()
         };
         Ok(json_answer(&HashMap::from([("files", run_blocking(judge).await?)])))
     };
@@ -244,7 +244,7 @@ async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, m
                 offer.require_room(&inbox, received)?;
                 inbox.write(&path, offset, &piece).map_err(|error| write_failure(&error))?;
             }
-            Ok::<_, Failure>(Standing::Received(Inbox::received_bytes(&path)))
+            Ok::<_, Failure>(OfferState::Received(Inbox::received_bytes(&path)))
         };
         Ok(json_answer(&HashMap::from([("file", run_blocking(write).await??)])))
     };
