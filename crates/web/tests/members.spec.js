@@ -1,5 +1,5 @@
 // Members, their roles, and codes.
-import { checkAccessible, expect, shot, test } from "./harness/index.js";
+import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 
 test("the owner sees who is here, gives roles, removes, and ends a code", async ({ page, open, newPage, alice, bob, carol, newAlbum }) => {
   const album = await newAlbum({ photos: 2, members: { bob: "contributor", carol: "viewer" } });
@@ -43,4 +43,22 @@ test("the owner sees who is here, gives roles, removes, and ends a code", async 
   await expect(bobs).toHaveCount(0);
   expect((await album.run(alice, "members")).members.map(({ user, role }) => `${user} ${role}`)).toEqual(["alice owner", "carol curator"]);
   await bob.start();
+});
+
+test("photos that only a member has are named and fetched before the removal", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, members: { bob: "contributor" } });
+  await album.run(alice, "storage", "keep", "previews");
+  await album.run(bob, "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
+  const bobs = async () => (await album.run(alice, "get-images", "--by", "bob")).images;
+  await expect.poll(bobs).toMatchObject([{ local: false, copies: 1 }]);
+
+  await open(alice, `#/album/${album.id}/members`);
+  await page.getByRole("button", { name: "Remove bob" }).click();
+  await expect(page.getByRole("dialog")).toContainText(`Only bob has the original of 1 photo: ${MARKUP}.jpg`);
+  await checkAccessible(page);
+  await shot(page, "remove-last-holder");
+  await page.getByRole("button", { name: "Fetch first" }).click();
+  await page.getByRole("button", { name: "Remove", exact: true }).click();
+  await expect(page.getByText("1 member,")).toBeVisible();
+  expect(await bobs()).toMatchObject([{ local: true }]);
 });

@@ -1,13 +1,13 @@
 // The members of an album: who is here now, their roles, and the codes that are open.
 
 import { home } from "../core/api.js";
-import { confirm } from "../core/dialogs.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { count, sentence } from "../core/text.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
+import { removeMember } from "./remove.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/types.js").ViewContext} ViewContext */
@@ -19,12 +19,7 @@ function memberRow({ user, role, online, images, machines, isChangeable }, { api
     if (!(await change(api, api.run("set-role", { user, role: target.value }), `${user} is a ${target.value} now`))) target.value = role;
     reload();
   };
-  const remove = async () => {
-    const text = "They get nothing new and can change nothing. What they have added stays, and so does the copy on their machine.";
-    if (!(await confirm({ title: `Remove ${user}?`, text, yes: "Remove", danger: true }))) return;
-    await change(api, api.run("remove-user", { user }), `${user} is no member any more`);
-    reload();
-  };
+  const remove = () => removeMember(api, user).catch(showError).then(reload);
   const options = rolesToGive(me).map((value) => h("option", { value }, ROLES[value].label));
   const controls = isChangeable
     ? [
@@ -70,7 +65,7 @@ export async function show(root, context) {
   async function loadCodes() {
     // The list asks the central server, which may be away.
     const { invites } = await api.run("invites", {}, null, { signal }).catch(() => ({ invites: [] }));
-    const open = invites.filter((/** @type {any} */ code) => code.code && code.album_id === api.id && ["open", "taken"].includes(code.state));
+    const open = invites.filter((code) => code.code && code.album_id === api.id && ["open", "taken"].includes(code.state));
     fillList(codes, open, codeRow);
     codesSection.hidden = !open.length;
   }
