@@ -108,9 +108,10 @@ mod tests {
         check(&["watch", "2s", "/status"], (2000, Request::Status, false));
         check(&["watch", "1ms", "peers", "--json"], (100, Request::Peers, true));
         let album = Some("trip".to_owned());
+        let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, Request::GetMetadata(GetMetadata { album, ..GetMetadata::default() }), false),
+            (60_000, Request::GetMetadata(GetMetadata { album, select }), false),
         );
         assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch);
         let refused = |line: &[&str]| task_of(line).unwrap_err();
