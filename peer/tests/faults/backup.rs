@@ -332,3 +332,26 @@ fn a_backup_needs_no_links_and_has_the_checksums_that_b3sum_would_write() {
     };
     std::thread::spawn(test).join().unwrap();
 }
+
+#[test]
+fn a_restored_backup_undoes_the_purge_of_an_only_copy() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let bob = world.home("bob");
+    world.home("alice").ok(&["storage", "keep", "previews"]);
+    add(&world, &bob, 1);
+    bob.ok(&["backup", "stick"]);
+    bob.ok(&["purge", "1.bmp", "--yes"]);
+    world.sync(&["alice", "bob"]);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    fs::remove_dir_all(world.path("bob")).unwrap();
+
+    bob.ok(&["restore-backup", "stick"]);
+    let restored = world.up("bob", &[]);
+    wait_for("the purge to arrive", || bob.names().is_empty().then_some(()));
+    // A start deletes all that is due.
+    assert_eq!(restored.end(), 0);
+    assert_eq!(bob.json(&["purges"])["purges"][0]["devices"][0]["state"], "hidden");
+    assert_eq!(bob.json(&["restore", "1.bmp"])["restored"][0]["local"], true);
+    assert_eq!(fs::read(blob(&world.path("bob"), &bmp(1))).unwrap(), bmp(1));
+}

@@ -2,9 +2,10 @@
 //!
 //! The album hides a purged image at once. But an op can be put on hold or called back later, and deleting is final. So:
 //!
-//! 1. The device that wrote a purge deletes as soon as the op is durable. Not if the trash has expired: nobody was asked then, and
+//! 1. The home that wrote a purge deletes as soon as the op is durable. Not if the trash has expired: nobody was asked then, and
 //!    a restore may be on its way while this device has the last copy.
-//! 2. Every other waits for the *purge delay*, from when it first saw the purge (`timers`).
+//! 2. Every other waits for the *purge delay*, from when it first saw the purge (`timers`). So does a restored backup of
+//!    the first, although it has the same key: it may have been restored to undo this purge.
 //! 3. Then it compares the album with the linked members, as it may have missed a call back. If it cannot, it waits for the delay
 //!    once more, a day at most.
 //! 4. A blob stays while any entry of any album here names it that is not due for deletion itself.
@@ -162,7 +163,7 @@ impl Purger {
             return Sweep::default();
         }
         let has_changed = self.read_albums(engine);
-        let has_new_timers = (has_changed && self.update_timers()) | self.end_delays(engine, now);
+        let has_new_timers = (has_changed && self.update_timers(engine)) | self.end_delays(engine, now);
         self.plan(engine, device, has_changed);
         self.expire_trash(engine, now, at_ms);
         let blobs = self.doomed.iter().filter(|blob| !self.is_swept(engine, blob)).copied().collect();
@@ -202,11 +203,19 @@ impl Purger {
         has_changed
     }
 
-    fn update_timers(&mut self) -> bool {
+    fn update_timers(&mut self, engine: &Engine) -> bool {
+        // A restored home writes as a new actor. This is judged once, as the actor also changes for other reasons.
+        let actor = engine.me().map(|me| me.author.actor());
+        let mut has_changed = false;
+        for (op, purges) in self.albums.values().flat_map(|it| &it.by_op) {
+            if purges.iter().all(|purge| Some(purge.id.actor) != actor) {
+                has_changed |= self.timers.start_received(*op);
+            }
+        }
         let purges = self.albums.values().flat_map(|it| it.by_op.keys().copied()).collect();
         let removals = self.albums.values().flat_map(|it| it.trash.iter().map(|(_, removal)| *removal));
         let expiries = self.albums.values().filter_map(|it| Some(it.expiry?.0));
-        let has_changed = self.timers.keep(&purges, &removals.chain(expiries).collect());
+        has_changed |= self.timers.keep(&purges, &removals.chain(expiries).collect());
         self.overdue_since.retain(|op, _| purges.contains(op));
         has_changed
     }
@@ -240,7 +249,11 @@ impl Purger {
         let ops = self.albums.values().flat_map(|it| &it.by_op);
         let is_own =
             |purges: &[Purge]| purges.iter().any(|purge| Some(purge.device) == device && !purge.is_expiry);
-        let due_ops = ops.filter(|(op, purges)| self.timers.is_over(op) || is_own(purges)).map(|(op, _)| *op);
+        let due_ops = ops
+            .filter(|(op, purges)| {
+                self.timers.is_over(op) || (is_own(purges) && !self.timers.is_received(op))
+            })
+            .map(|(op, _)| *op);
         let op_counts = engine.albums().map(|album| (album.id(), album.op_count()));
         let state = (op_counts.collect(), due_ops.collect());
         if !has_changed && state == self.planned_for {

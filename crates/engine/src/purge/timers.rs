@@ -33,6 +33,9 @@ struct Timer {
     off: u64,
     /// Whether the purge's bytes may go.
     is_over: bool,
+    /// Whether this home got the purge from another, and did not write it.
+    #[serde(default)]
+    is_received: bool,
 }
 
 /// `running` and both wall clocks when a witness was last asked.
@@ -60,6 +63,17 @@ impl Timers {
             }
         }
         has_changed
+    }
+
+    /// Starts the timer of a purge that this home did not write, unless it has one. Returns whether it is new.
+    pub(super) fn start_received(&mut self, op: HeaderHash) -> bool {
+        let is_new = !self.purges.contains_key(&op);
+        self.purges.entry(op).or_insert(Timer { since: self.running, is_received: true, ..Timer::default() });
+        is_new
+    }
+
+    pub(super) fn is_received(&self, purge: &HeaderHash) -> bool {
+        self.purges.get(purge).is_some_and(|timer| timer.is_received)
     }
 
     pub(super) fn purge_age(&self, op: &HeaderHash) -> u64 {
