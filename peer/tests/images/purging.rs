@@ -203,3 +203,26 @@ fn the_delay_is_a_time_with_a_unit() {
         );
     }
 }
+
+#[test]
+fn broken_off_uploads_go_with_a_purge() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let (alice, photo, other) = (world.home("alice"), bitmap(100, 100), bitmap(90, 100));
+    std::fs::write(world.path("a.bmp"), &photo).unwrap();
+    alice.ok(&["add-image", "a.bmp"]);
+    let uploads = [
+        ("uploads/1/IMG_1.bmp", &photo[..20_000]),
+        ("gallery/uploads/2/of a guest.bmp", &photo[..100]),
+        ("uploads/3/a.bmp", &b"as it was before its place was taken out"[..]),
+        ("uploads/4/b.bmp", &other[..20_000]),
+    ];
+    let paths = uploads.map(|(name, bytes)| {
+        let path = world.path("alice").join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(&path, bytes).unwrap();
+        path
+    });
+    alice.ok(&["purge", "a.bmp", "--yes"]);
+    assert_eq!(paths.map(|path| path.exists()), [false, false, false, true]);
+}

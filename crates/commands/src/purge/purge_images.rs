@@ -171,6 +171,11 @@ impl Command for Purge {
         let (mut reply, edit) = node.with(move |node| self.write(node)).await??;
         if let (Reply::Purged(purged), Some((album, Edit { command, durable }))) = (&mut reply, edit) {
             wait_until_stored(durable).await?;
+            // By name too, as the original may not be here to compare with, or was added without its place.
+            let (blobs, names) =
+                (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
+            // What cannot be deleted now expires within a week.
+            let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
             purged.devices = delete_and_ask(node, album, command).await?;
         }
         Ok(reply)

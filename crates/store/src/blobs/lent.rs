@@ -66,7 +66,8 @@ impl Blobs {
     }
 
     /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs and
-    /// for playing, and damaged files that were set aside. A copy that somebody has changed is their work, and stays.
+    /// for playing, damaged files that were set aside, and broken-off uploads. A copy that somebody has changed is their work, and
+    /// stays. Call this before the blobs are removed, as uploads are compared with them.
     pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
@@ -86,7 +87,7 @@ impl Blobs {
                 disk::remove_file(file.path())?;
             }
         }
-        Ok(())
+        self.remove_uploads_of(hashes)
     }
 }
 

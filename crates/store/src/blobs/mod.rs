@@ -20,6 +20,7 @@ mod paths;
 mod room;
 mod serve;
 mod stream;
+mod uploads;
 mod verify;
 
 use std::fs;

@@ -44,6 +44,11 @@ impl BlobPaths {
         self.home.path().join("opened")
     }
 
+    /// The folders in which the gallery receives files: the user's, and those of guests.
+    pub fn uploads(&self) -> [PathBuf; 2] {
+        [self.home.path().join("uploads"), self.home.path().join("gallery").join("uploads")]
+    }
+
     pub fn tmp(&self) -> PathBuf {
         self.home.tmp()
     }
