@@ -226,3 +226,31 @@ fn broken_off_uploads_go_with_a_purge() {
     alice.ok(&["purge", "a.bmp", "--yes"]);
     assert_eq!(paths.map(|path| path.exists()), [false, false, false, true]);
 }
+
+#[test]
+fn a_purge_from_the_trash_takes_nothing_of_the_album_without_a_word() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("café.bmp", 1);
+    alice.ok(&["add-image", "café.bmp"]);
+    alice.ok(&["remove-image", "café.bmp"]);
+    world.image("café.bmp", 2);
+    alice.ok(&["add-image", "café.bmp"]);
+    let old = alice.json(&["trash"])["images"][0]["hash"].as_str().unwrap()[..8].to_owned();
+    for name in ["café.bmp", "cafe\u{301}.bmp"] {
+        let told = fails(&alice, &["purge", name, "--yes"], 1);
+        assert!(told.contains(&format!("{old} (in the trash")), "{told}");
+    }
+    assert!(!alice.ok(&["purge", &old, "--yes"]).contains("in the album"));
+
+    alice.ok(&["add-image", "café.bmp", "--as", "twin.bmp"]);
+    alice.ok(&["remove-image", "twin.bmp"]);
+    assert!(fails(&alice, &["purge", "twin.bmp", "--yes"], 1).contains("café.bmp in the album"));
+    assert_eq!(alice.names(), ["café.bmp"]);
+    let mut person = Person::sit(&world, "alice");
+    person.line("");
+    person.types("/purge twin.bmp\r");
+    person.above("in the album and NOT in the trash: café.bmp");
+    assert!(alice.ok(&["purge", "*.bmp", "--yes"]).contains("NOT in the trash: café.bmp\n"));
+}

@@ -2,9 +2,11 @@
 //! the request again.
 
 use crdt::purge::{PurgePlan, PurgedEntry};
+use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use engine::purge::{Progress, draft, plans_for_trash};
 use node::stacks::{Reach, Stacks};
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::period;
 use super::purges::{DeviceState, device_rows, device_states};
@@ -15,6 +17,8 @@ use crate::select::{SelectFlags, StackFlags};
 /// How long the reply waits for the members' devices to confirm.
 const CONFIRM_WAIT: Duration = Duration::from_secs(2);
 const CONFIRM_INTERVAL: Duration = Duration::from_millis(100);
+/// Most names in the line about images that go from the album.
+const IN_ALBUM_SHOWN: usize = 20;
 
 /// Delete images for good, for all members
 ///
@@ -100,6 +104,9 @@ pub struct PurgedImage {
     pub size: u64,
     /// Whether it was not chosen, but goes as a version of one that was.
     pub is_version: bool,
+    /// Whether it goes from the album, and not from the trash.
+    #[serde(default)]
+    pub in_album: bool,
     /// Whether older programs go on showing it, because the user may not remove its entry.
     pub shown_by_older: bool,
 }
@@ -125,7 +132,7 @@ impl Purge {
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (plans, left) = match self.which {
-            Some(which) => (plan_chosen(node, album, &user, which)?, 0),
+            Some(which) => (plan_chosen(node, album, &user, which, &self.consent)?, 0),
             None => plan_trash(album, &user),
         };
         let draft = draft(album, &user, &plans, clock_ms(), false);
@@ -210,10 +217,21 @@ async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Re
 }
 
 /// Finds the chosen images in the album and in its trash, and checks that the user may purge them all.
-fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) -> Result<Vec<PurgePlan>> {
+fn plan_chosen(
+    node: &Node,
+    album: &Album,
+    user: &UserId,
+    which: ImageChoice,
+    consent: &Consent,
+) -> Result<Vec<PurgePlan>> {
     let gone = album.gone();
     let list_all = || album.images().chain(gone.iter().map(view_of_removed)).collect::<Vec<_>>();
-    let find_one = |name: &str| match (image_named(album, name), removed_image_named(&gone, name)) {
+    let find_one = |name: &str| match (
+        image_named(album, name),
+        removed_image_named(&gone, &name.nfc().collect::<String>()),
+    ) {
+        (Ok(live), Found::One(removed)) => refuse_namesakes(name, live, &[removed]),
+        (Ok(live), Found::Ambiguous(removed)) => refuse_namesakes(name, live, &removed),
         (Err(failure), Found::One(view)) if failure.code == Code::NotFound => Ok(view_of_removed(view)),
         (Err(failure), Found::Ambiguous(views)) if failure.code == Code::NotFound => {
             Err(node::view::ambiguous_name_failure(name, views.iter().map(|it| it.name.clone()).collect()))
@@ -245,7 +263,12 @@ fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) ->
     }
     let plans = album.plan_purges(user, &views.iter().map(|view| view.image.hash).collect());
     let refused: Vec<&PurgePlan> = plans.iter().filter(|plan| !plan.is_allowed).collect();
-    let Some(plan) = refused.first() else { return Ok(plans) };
+    let Some(plan) = refused.first() else {
+        if *consent == Consent::All {
+            refuse_unchosen_twins(album, &views)?;
+        }
+        return Ok(plans);
+    };
     let name = views.iter().find(|view| view.image.hash == plan.file).map_or("", |view| &view.name);
     let adders: Vec<UserId> = plan.first_adders.iter().copied().collect();
     let adder_names = human::list_names(&adders.iter().map(|it| node.name_of(it)).collect::<Vec<_>>(), 3);
@@ -266,6 +289,38 @@ fn plan_chosen(node: &Node, album: &Album, user: &UserId, which: ImageChoice) ->
         );
     }
     Err(Failure::new(Code::Denied, message, hint))
+}
+
+/// Errors: `ambiguous` if the name of the image `live` also means another file in the trash.
+fn refuse_namesakes(name: &str, live: ImageView, removed: &[&GoneView]) -> Result<ImageView> {
+    let choice = |image: &crdt::fact::Image, place: &str| {
+        format!("{} (in the {place}, {})", human::short_id(&image.hash.hex()), human::bytes(image.size))
+    };
+    let others = removed.iter().filter(|view| view.image.hash != live.image.hash);
+    let mut choices: Vec<String> = others.map(|view| choice(&view.image, "trash")).collect();
+    if choices.is_empty() {
+        return Ok(live);
+    }
+    choices.push(choice(&live.image, "album"));
+    Err(node::view::ambiguous_name_failure(name, choices))
+}
+
+/// A purge takes a file under all its names. Errors: `ambiguous` if a file of the album is chosen only by a name in the trash.
+fn refuse_unchosen_twins(album: &Album, chosen: &[ImageView]) -> Result<()> {
+    let live = chosen.iter().filter(|view| album.is_fact_live(&view.id));
+    let chosen_in_album: BTreeSet<BlobHash> = live.map(|view| view.image.hash).collect();
+    for view in chosen.iter().filter(|view| !chosen_in_album.contains(&view.image.hash)) {
+        if let Some(twin) = album.images_of_blob(&view.image.hash).first() {
+            let message = format!(
+                "{} in the trash is the same file as {} in the album; nothing was deleted",
+                view.name, twin.name
+            );
+            let hint =
+                format!("it takes no room of its own; /purge {} deletes both", as_argument(&twin.name));
+            return Err(Failure::new(Code::Ambiguous, message, hint));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the plans, and the number of images that stay in the trash.
@@ -291,8 +346,10 @@ fn list_images<'a>(
             hash: image.hash.hex(),
             size: image.size,
             is_version,
+            in_album: false,
             shown_by_older: false,
         });
+        listed.in_album |= *is_live;
         listed.shown_by_older |= *is_live && !removes.contains(id);
     }
     images.into_values().collect()
@@ -302,17 +359,25 @@ fn names_of(images: &[PurgedImage], is_named: impl Fn(&PurgedImage) -> bool) -> 
     images.iter().filter(|image| is_named(image)).map(|image| image.name.clone()).collect()
 }
 
-/// `3 images (4.1 MB) from trip: a.jpg and b.jpg`, and a line with the versions.
+/// `3 images (4.1 MB) from trip: a.jpg and b.jpg`, a line with the versions, and one with those in the album if others are not.
 fn images_text(images: &[PurgedImage], album: &str) -> String {
     let (chosen, versions) = (names_of(images, |it| !it.is_version), names_of(images, |it| it.is_version));
     let bytes = human::bytes(images.iter().fold(0, |sum, image| image.size.saturating_add(sum)));
     let count = human::count(images.len() as u64, "image", "images");
     let text = format!("{count} ({bytes}) from {}: {}\n", shorten(album, 64), human::list_names(&chosen, 5));
-    match versions.len() {
+    let text = match versions.len() {
         0 => text,
         1 => format!("{text}  with the version {}\n", human::list_names(&versions, 5)),
         _ => format!("{text}  with the versions {}\n", human::list_names(&versions, 5)),
+    };
+    let in_album = names_of(images, |it| it.in_album);
+    if in_album.is_empty() || in_album.len() == images.len() {
+        return text;
     }
+    format!(
+        "{text}  of these, in the album and NOT in the trash: {}\n",
+        human::list_names(&in_album, IN_ALBUM_SHOWN)
+    )
 }
 
 impl Show for PurgeQuestion {

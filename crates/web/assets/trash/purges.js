@@ -11,6 +11,7 @@ import { ago, count, listed } from "../core/text.js";
 /** @typedef {{id: string, user: string, at: string, images: {name: string}[], seconds_left: number, devices: Device[]}} Purge */
 
 const NAMES_SHOWN = 3;
+const IN_ALBUM_SHOWN = 20;
 const PURGES_SHOWN = 5;
 
 /** @param {number} seconds */
@@ -20,9 +21,9 @@ export function periodText(seconds) {
 }
 
 /** @param {{name: string}[]} images */
-function namesOf(images) {
-  const names = images.slice(0, NAMES_SHOWN).map(({ name }) => name);
-  return listed(images.length > NAMES_SHOWN ? [...names, `${images.length - NAMES_SHOWN} more`] : names);
+function namesOf(images, shown = NAMES_SHOWN) {
+  const names = images.slice(0, shown).map(({ name }) => name);
+  return listed(images.length > shown ? [...names, `${images.length - shown} more`] : names);
 }
 
 /**
@@ -35,8 +36,10 @@ export async function deleteForGood(api, images) {
   if (!question) return;
   if (!question.fingerprint) return toast("Nothing here can be deleted by you: others added it, or the album still needs it");
   const versions = question.images.filter((/** @type {{is_version: boolean}} */ image) => image.is_version).length;
+  const inAlbum = question.images.filter((/** @type {{in_album: boolean}} */ image) => image.in_album);
   const text = [
     h("p", null, `${namesOf(question.images)} will be deleted for all members${versions ? `, among them ${count(versions, "edited version")}` : ""}.`),
+    inAlbum.length > 0 && h("p", { class: "problem" }, `${namesOf(inAlbum, IN_ALBUM_SHOWN)} ${inAlbum.length > 1 ? "are" : "is"} in the album, not in the trash, and will be deleted too.`),
     h("p", null, "This machine deletes the files at once. The others hide them at once and delete them later; until then you can call it back."),
     question.last_copies > 0 && h("p", { class: "problem" }, `No other machine has ${count(question.last_copies, "of them", "of them")}, so nothing can bring that back.`),
   ];

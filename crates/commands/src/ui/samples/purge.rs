@@ -12,6 +12,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         hash: HASH.into(),
         size: 1_250_000,
         is_version,
+        in_album: is_version,
         shown_by_older: is_version,
     };
     let images = || vec![image("sunset.jpg", false), image(HOSTILE_TEXT, true)];
