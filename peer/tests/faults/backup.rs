@@ -147,7 +147,8 @@ fn a_backup_keeps_what_was_freed_names_what_it_lacks_and_restores_nothing_delete
         [json!(["3.bmp", "not on this machine"]), json!(["4.bmp", "damaged on this machine"])]
     );
     assert_eq!(told["kept"], 1);
-    world.home("new").ok(&["restore-backup", "stick"]);
+    let run = world.home("new").run(&["restore-backup", "stick"], "");
+    assert!(run.code == 0 && run.err.contains("trip (not in the backup): 3.bmp and 4.bmp\n"), "{run:?}");
     let restored = [1, 2, 3, 4, 5, 6].map(|seed| fs::read(blob(&world.path("new"), &bmp(seed))).ok());
     assert_eq!(restored, [Some(bmp(1)), Some(bmp(2)), None, None, Some(bmp(5)), None]);
     assert!(blob(&world.path("stick"), &bmp(6)).exists());

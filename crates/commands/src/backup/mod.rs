@@ -62,6 +62,20 @@ impl Command for Backup {
     }
 }
 
+/// A line for each album and reason.
+fn lacking_lines(images: &[node::backup::LackingImage]) -> String {
+    let mut notes = String::new();
+    let mut lacking: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
+    for image in images {
+        lacking.entry((&image.album, &image.why)).or_default().push(image.name.clone());
+    }
+    for ((album, why), names) in lacking {
+        let (album, why) = (shorten(album, IMAGE_NAME_COLUMNS), shorten(why, REASON_COLUMNS));
+        notes += &format!("lacking in {album} ({why}): {}\n", human::list_names(&names, NAMES_SHOWN));
+    }
+    notes
+}
+
 impl Show for BackupReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let dir = shorten(&self.dir, REASON_COLUMNS);
@@ -84,14 +98,7 @@ impl Show for BackupReport {
             notes +=
                 &format!("{damaged} damaged in the backup, and copied again if possible: check that disk\n");
         }
-        let mut lacking: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
-        for image in &self.lacking {
-            lacking.entry((&image.album, &image.why)).or_default().push(image.name.clone());
-        }
-        for ((album, why), names) in lacking {
-            let (album, why) = (shorten(album, IMAGE_NAME_COLUMNS), shorten(why, REASON_COLUMNS));
-            notes += &format!("lacking in {album} ({why}): {}\n", human::list_names(&names, NAMES_SHOWN));
-        }
+        notes += &lacking_lines(&self.lacking);
         if self.has_central == Some(false) {
             notes +=
                 "the accounts of the built-in central server could not be read, and are not in the backup\n";

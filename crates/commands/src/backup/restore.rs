@@ -92,6 +92,11 @@ impl Show for RestoreReport {
         if !self.damaged.is_empty() {
             notes += &format!("damaged in the backup: {}\n", human::list_names(&self.damaged, 10));
         }
+        if !self.lacking.is_empty() {
+            let count = human::count(self.lacking.len() as u64, "original is", "originals are");
+            notes += &super::lacking_lines(&self.lacking);
+            notes += &format!("{count} not restored; /holders tells whether other machines have a copy\n");
+        }
         if self.user.is_some() {
             notes += "this is the same device as the old home: do not run both\n";
         }

@@ -3,17 +3,22 @@
 //! The file `restoring` marks the home from the first write to the last. No node starts in such a home, and the same restore may
 //! be run again. The account comes after the database, so a home that has it never writes under the old incarnation.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
+use crdt::id::AlbumId;
+use crdt::op::Op;
+use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress};
-use store::{Db, Home, PrivateError};
+use store::{Blobs, Db, Home, PrivateError};
 
 use super::central_files::{self, Outcome};
-use super::{ACCOUNT, HISTORY, SETTINGS, explain};
+use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain};
 use crate::account::Account;
 use crate::run::rfc3339;
 use crate::{explain_home_error, explain_read_error, fsck, incarnation};
@@ -37,6 +42,9 @@ pub struct RestoreReport {
     pub files: u64,
     /// Names of the backup's files that are damaged or gone; for images and previews, their hashes.
     pub damaged: Vec<String>,
+    /// The images whose originals the home does not have now.
+    #[serde(default)]
+    pub lacking: Vec<LackingImage>,
     /// The folder of the built-in central, if that was restored.
     pub central: Option<String>,
     /// That folder, if it was left alone because another central is in use there.
@@ -88,9 +96,40 @@ pub fn restore(
     (report.files, report.stopped) = (copied.files + copied.already, copied.stopped);
     report.damaged.extend(copied.flawed.iter().map(|(hash, _)| store::hex(hash)));
     if !report.stopped {
+        report.lacking = lacking_images(&home, &report.damaged)?;
         home.remove_private(UNFINISHED).map_err(explain_private)?;
     }
     Ok(report)
+}
+
+/// Reads the restored albums, one at a time, for images without their originals. An album that the user has quit lacks nothing.
+fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, Failure> {
+    let (db, _) = Db::open(home).map_err(|error| error.failure())?;
+    let user = Account::load(home).ok().flatten().map(|account| account.certificate.user());
+    let (blobs, damaged, mut lacking) = (Blobs::open(home), BTreeSet::from_iter(damaged), Vec::new());
+    for id in db.albums().map_err(explain_read_error)? {
+        let mut album = Album::empty(AlbumId(id));
+        let mut receive = |_, _, bytes: &[u8]| {
+            if let Ok(Ok(op)) = std::str::from_utf8(bytes).map(Op::decode) {
+                album.receive(Arc::new(op), Trust::Stored);
+            }
+        };
+        db.ops(&id, 0, &mut receive).map_err(explain_read_error)?;
+        if user.is_some_and(|user| crate::albums::quitters(&album).contains(&user)) {
+            continue;
+        }
+        for view in album.images().filter(|view| !blobs.has(&view.image.hash.0)) {
+            let hash = view.image.hash.hex();
+            let why = if damaged.contains(&hash) { "damaged in the backup" } else { "not in the backup" };
+            lacking.push(LackingImage {
+                album: album.name().to_owned(),
+                name: view.name,
+                hash,
+                why: why.into(),
+            });
+        }
+    }
+    Ok(lacking)
 }
 
 /// Restores the database and the small files.

@@ -47,6 +47,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let damaged = RestoreReport {
         user: None,
+        lacking: vec![lacking(HOSTILE_TEXT, "not in the backup")],
         damaged: vec!["account.json".into(), HASH.into()],
         other_central: Some("/home/alice/central".into()),
         unused_settings: Some("/home/alice/attic/config-from-backup.toml".into()),
