@@ -8,6 +8,7 @@ mod devices;
 mod invite;
 mod keep;
 mod lost_central;
+mod lost_photos;
 mod lying;
 mod meet;
 mod newer;

@@ -101,6 +101,8 @@ pub fn remarks(image: &ImageEntry) -> String {
     match &*image.state {
         "ready" => {}
         "fetching" => remarks.push("downloading".to_owned()),
+        "missing" if image.lost => remarks.push("lost: no member has the original".to_owned()),
+        "missing" if image.preview_only && image.lacks_copy() => remarks.push("no copy known".to_owned()),
         "missing" if image.preview_only => remarks.push("preview only".to_owned()),
         "missing" => remarks.push("not downloaded yet".to_owned()),
         other => remarks.push(shorten(other, 20)),

@@ -1,6 +1,7 @@
 //! `holders`: lists which machines have each image.
 
 use engine::KnownHolder;
+use node::view::Losses;
 
 use crate::image_choice::ImageChoice;
 use crate::images::entries::{ListPart, heads};
@@ -9,6 +10,9 @@ use crate::select::SelectFlags;
 
 /// Most machines that a line names. `--json` has all.
 const HOLDERS_SHOWN: usize = 4;
+/// What to do about a lost image.
+pub(crate) const LOST_HINT: &str =
+    "look for the file on a memory card or in a backup; /addImage puts it back";
 
 /// List which machines have each image
 ///
@@ -53,6 +57,9 @@ pub struct ImageHolders {
     pub size: u64,
     /// Number of machines that have it, this one included.
     pub copies: u32,
+    /// Whether no machine of a member has the original.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lost: bool,
     pub local: bool,
     pub pinned: bool,
     /// The other machines, the one that confirmed last first.
@@ -107,6 +114,7 @@ fn holders_in(node: &Node, album: &Album, blob: &BlobHash) -> Vec<Holder> {
 pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
     let albums = node.engine.albums().filter(|album| album.names_blob(blob));
     match &albums.flat_map(|album| holders_in(node, album, blob)).collect::<Vec<_>>()[..] {
+        [] if is_lost(node, blob) => format!("it is lost: {LOST_HINT}"),
         [] => "/sync fetches what online members have".to_owned(),
         holders if holders[0].online => {
             format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))
@@ -115,6 +123,13 @@ pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
             format!("a copy is at {}; try again when that is online", list(holders.iter().map(Holder::text)))
         }
     }
+}
+
+fn is_lost(node: &Node, blob: &BlobHash) -> bool {
+    node.engine.albums().any(|album| {
+        let losses = Losses::new(&node.engine, &node.known_devices, album);
+        album.images_of_blob(blob).iter().any(|view| losses.is_lost(view))
+    })
 }
 
 fn list(texts: impl Iterator<Item = String>) -> String {
@@ -148,10 +163,12 @@ impl Command for Holders {
                     ImageChoice::from_names(self.names).find(node, album)?,
                 )?,
             };
+            let losses = Losses::new(&node.engine, &node.known_devices, album);
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let (holders, local) = (holders_in(node, album, &blob), node.engine.is_here(&blob));
                 ImageHolders {
+                    lost: losses.is_lost(&view),
                     name: view.name,
                     hash: blob.hex(),
                     size: view.image.size,
@@ -183,7 +200,13 @@ impl Show for HolderList {
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
                 left(human::count(image.copies.into(), "copy", "copies"))
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
-                left(if places.is_empty() { "nobody is known to have it".to_owned() } else { places }),
+                left(if image.lost {
+                    "lost: no member has the original".to_owned()
+                } else if places.is_empty() {
+                    "nobody is known to have it".to_owned()
+                } else {
+                    places
+                }),
             ]
         };
         let Self { offset, total, in_album, .. } = *self;

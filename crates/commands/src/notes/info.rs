@@ -180,6 +180,7 @@ impl Show for ImageInfo {
         }
         let notes = match image.local {
             true => String::new(),
+            false if image.lost => format!("{}\n", crate::keep::holders::LOST_HINT),
             false => {
                 "the original is not on this machine, so lens and exposure are not known; /pin fetches it\n"
                     .to_owned()

@@ -4,7 +4,9 @@ use node::disk_room::{NoRoomFor, no_room_for};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::version_audit::VersionCounts;
+use node::view::Losses;
 
+use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::transfers::{Amount, Transfers};
 
@@ -13,6 +15,8 @@ use crate::transfers::{Amount, Transfers};
 const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
 /// How many kinds of refused things the page names. `--json` has all of them.
 const REFUSED_KINDS_SHOWN: usize = 4;
+/// Most lost images of an album that are named.
+const LOST_NAMED: usize = 5;
 
 /// Show how things stand: account, album, downloads, connections
 ///
@@ -55,6 +59,12 @@ pub struct NodeState {
     pub safe_images: u64,
     #[serde(default)]
     pub unsafe_images: u64,
+    /// Number of the unsafe ones of which no copy is known, but which a machine that has not answered may have.
+    #[serde(default)]
+    pub unlocated_images: u64,
+    /// The unsafe ones that no machine of a member has, by album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost: Vec<LostImages>,
     /// Number of images whose originals are fetched only when they are needed.
     #[serde(default)]
     pub previews_only: u64,
@@ -88,6 +98,25 @@ pub struct NodeState {
     pub refused_from: Vec<RefusedFrom>,
 }
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LostImages {
+    pub album: String,
+    pub count: u64,
+    /// The first few.
+    pub names: Vec<String>,
+}
+
+impl LostImages {
+    fn text(&self) -> String {
+        let (count, album) = (human::count(self.count, "image", "images"), shorten(&self.album, 40));
+        let more = if self.count > self.names.len() as u64 { ", among them" } else { ":" };
+        format!(
+            "no member has the original of {count} in {album}{more} {}",
+            human::list_names(&self.names, LOST_NAMED)
+        )
+    }
+}
+
 impl Command for Status {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -117,16 +146,33 @@ impl Command for Status {
                 })
             });
             let (mut safe_images, mut unsafe_images, mut previews_only) = (0, 0, 0);
-            for album in node.engine.albums() {
+            let (mut unlocated_images, mut lost) = (0, Vec::new());
+            for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
                 let copies = node.engine.copies_in(album);
-                for (_, image, _) in album.entries_from(&BlobHash([0; 32])) {
+                let losses = Losses::new(&node.engine, &node.known_devices, album);
+                let mut names = Vec::new();
+                for (id, image, _) in album.entries_from(&BlobHash([0; 32])) {
                     match copies.count(&image.hash) {
                         // An entry that was added without a file.
                         0 if image.shape.is_none() => continue,
-                        0 | 1 => unsafe_images += 1,
+                        0 => {
+                            unsafe_images += 1;
+                            if let Some(view) = album.image(&id).filter(|view| losses.is_lost(view)) {
+                                names.push(view.name);
+                                continue;
+                            }
+                            unlocated_images += 1;
+                        }
+                        1 => unsafe_images += 1,
                         _ => safe_images += 1,
                     }
                     previews_only += u64::from(node.engine.is_left_out(&image.hash));
+                }
+                if !names.is_empty() {
+                    let count = names.len() as u64;
+                    names.sort();
+                    names.truncate(LOST_NAMED);
+                    lost.push(LostImages { album: album.name().to_owned(), count, names });
                 }
             }
             let (refused, refused_from) = refused::refusals(node);
@@ -148,6 +194,8 @@ impl Command for Status {
                 only_copies: only_copies.count() as u64,
                 safe_images,
                 unsafe_images,
+                unlocated_images,
+                lost,
                 previews_only,
                 versions: node.version_counts(),
                 inexact,
@@ -194,8 +242,17 @@ impl Show for NodeState {
             None => central,
         };
         let images = |count| human::count(count, "image", "images");
-        let copies = match (self.safe_images, self.unsafe_images) {
-            (0, 0) => String::new(),
+        let without_copy =
+            self.lost.iter().fold(self.unlocated_images, |sum, it| sum.saturating_add(it.count));
+        let unlocated = match self.unlocated_images {
+            0 => String::new(),
+            n => format!(
+                "no copy known of {}, but not all machines have answered; see /holders --copies 0",
+                images(n)
+            ),
+        };
+        let copies = match (self.safe_images, self.unsafe_images.saturating_sub(without_copy)) {
+            (safe, 0) if safe == 0 || without_copy > 0 => String::new(),
             (_, 0) => "all images are safe on at least 2 machines".to_owned(),
             (_, n) => format!("no second copy known of {}; see /holders --copies 1", images(n)),
         };
@@ -212,6 +269,7 @@ impl Show for NodeState {
             ("to send", to_send.unwrap_or_default()),
             ("on disk", human::bytes(self.disk_bytes) + &previews_only),
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
+            ("missing", unlocated),
             ("copies", copies),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
@@ -221,6 +279,10 @@ impl Show for NodeState {
             ("home", self.home.clone()),
             ("process", self.pid.to_string()),
         ];
+        if !self.lost.is_empty() {
+            let lost = self.lost.iter().map(|lost| ("LOST", lost.text()));
+            lines = lost.chain([("", LOST_HINT.to_owned())]).chain(lines).collect();
+        }
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));
         }

@@ -8,6 +8,7 @@
 //! 3. It is fetched from one that does (`fetch`), or if it is large chunk by chunk from several (`chunks`).
 //! 4. It is here, and no longer wanted.
 
+mod answers;
 mod chunks;
 mod fetch;
 mod holder;

@@ -123,7 +123,13 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
         disk_full: None,
         only_copies: 1,
         safe_images: 10,
-        unsafe_images: 1,
+        unsafe_images: 2,
+        unlocated_images: 0,
+        lost: vec![crate::status::LostImages {
+            album: "trip".into(),
+            count: 1,
+            names: vec!["lake.jpg".into()],
+        }],
         previews_only: 0,
         versions: VersionCounts {
             verified: 12,

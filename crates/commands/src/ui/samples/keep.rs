@@ -15,6 +15,7 @@ fn image(name: &str, local: bool, holders: Vec<Holder>) -> ImageHolders {
         hash: HASH.into(),
         size: 3_200_000,
         copies,
+        lost: false,
         local,
         pinned: copies == 3,
         holders,

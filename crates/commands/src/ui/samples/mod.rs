@@ -55,6 +55,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         damaged: false,
         local: true,
         copies: 2,
+        lost: false,
         preview_only: false,
         state: "ready".into(),
         turn: 0,

@@ -3,6 +3,7 @@
 //! are the JSON of replies. `lookup` finds albums and images by what the user typed.
 
 mod lookup;
+mod lost;
 mod words;
 
 use std::borrow::Cow;
@@ -18,6 +19,7 @@ use crate::run::{Node, rfc3339};
 use crate::stacks::StackPlace;
 
 pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
+pub use lost::Losses;
 pub use words::{CommentEntry, comment_entries, describe};
 
 /// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.
@@ -62,6 +64,9 @@ pub struct ImageEntry {
     /// Number of machines that are known to have its bytes, this one included.
     #[serde(default)]
     pub copies: u32,
+    /// Whether no machine of a member has the original.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lost: bool,
     /// Whether its bytes are fetched only when they are needed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub preview_only: bool,
@@ -77,6 +82,13 @@ pub struct ImageEntry {
     pub tags: Option<Vec<String>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comments: Option<Vec<CommentEntry>>,
+}
+
+impl ImageEntry {
+    /// Whether it was added with a file of which no copy is known. It need not be lost.
+    pub fn lacks_copy(&self) -> bool {
+        !self.local && self.copies == 0 && self.media.is_some()
+    }
 }
 
 fn is_zero(degrees: &u16) -> bool {
@@ -95,15 +107,17 @@ pub struct Rating {
 /// What is looked up once for all entries of a list.
 struct Holdings<'a> {
     copies: Copies<'a>,
+    losses: Losses<'a>,
     leaves_out_any: bool,
 }
 
 impl<'a> Holdings<'a> {
-    fn of(node: &'a Node, album: &Album) -> Self {
+    fn of(node: &'a Node, album: &'a Album) -> Self {
         let (engine, policy) = (&node.engine, node.engine.policy());
         let keeps_all = !policy.previews_only.contains(&album.id()) && policy.freed.is_empty();
         Holdings {
             copies: engine.copies_in(album),
+            losses: Losses::new(engine, &node.known_devices, album),
             leaves_out_any: !keeps_all || engine.lacks_room_for_any(),
         }
     }
@@ -148,6 +162,8 @@ impl Node {
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
         let restorer = (view.user != view.added_by).then_some(view.user);
         let tags: Vec<String> = album.tags(&image.hash).map(str::to_owned).collect();
+        let copies = u32::from(local) + holdings.copies.count_elsewhere(&image.hash);
+        let lost = copies == 0 && holdings.losses.is_lost(&view);
         ImageEntry {
             name: view.name,
             hash: image.hash.hex(),
@@ -168,7 +184,8 @@ impl Node {
             verified: version.and_then(|version| self.findings.get(version, &image.hash)),
             damaged: image.damaged,
             local,
-            copies: u32::from(local) + holdings.copies.count_elsewhere(&image.hash),
+            copies,
+            lost,
             preview_only: !local && holdings.leaves_out_any && self.engine.is_left_out(&image.hash),
             state: state.into(),
             turn: album.turn(&image.hash),

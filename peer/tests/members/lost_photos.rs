@@ -1,0 +1,71 @@
+//! Photos of which there is no copy, or no second one: what people are told, and when they are not alarmed.
+
+use crate::world::{Home, World, bitmap, wait_for};
+
+fn add_lake(world: &World, home: &Home<'_>) {
+    std::fs::write(world.path("lake.bmp"), bitmap(400, 400)).unwrap();
+    home.ok(&["add-image", "lake.bmp"]);
+}
+
+fn wait_for_copies(home: &Home<'_>, copies: u64) {
+    wait_for("the count", || (home.json(&["get-images"])["images"][0]["copies"] == copies).then_some(()));
+}
+
+fn is_lost(home: &Home<'_>) -> bool {
+    home.ok(&["status"]).starts_with("LOST")
+}
+
+#[test]
+fn a_photo_is_lost_once_its_adder_has_said_no_and_until_it_is_added_again() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol"]);
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| world.home(name));
+    alice.ok(&["storage", "keep", "previews"]);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    add_lake(&world, &bob);
+    wait_for_copies(&alice, 1);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+
+    // Carol hears of the photo from Alice, who does not have it.
+    peers.push(carol.up(&[]));
+    world.sync(&["alice", "carol"]);
+    assert!(!is_lost(&alice) && !is_lost(&carol));
+    assert!(carol.ok(&["status"]).contains("no copy known of 1 image"));
+
+    let hash = blake3::hash(&bitmap(400, 400)).to_hex();
+    std::fs::remove_file(world.path(&format!("bob/blobs/{}/{hash}", &hash[..2]))).unwrap();
+    peers.push(bob.up(&[]));
+    wait_for("all to know", || [&alice, &bob, &carol].into_iter().all(is_lost).then_some(()));
+    assert_eq!(alice.json(&["status"])["lost"][0]["names"][0], "lake.bmp");
+    for command in [&["get-images"][..], &["info", "lake.bmp"], &["holders"]] {
+        assert!(alice.ok(command).contains("lost: no member"), "{command:?}");
+    }
+    assert!(carol.run(&["save", "lake.bmp", "out.bmp"], "").err.contains("it is lost"));
+
+    add_lake(&world, &bob);
+    wait_for_copies(&alice, 2);
+    assert!(!is_lost(&alice));
+}
+
+#[test]
+fn an_own_photo_is_not_lost_if_a_machine_that_is_off_may_have_got_it_from_a_third() {
+    let world = World::new();
+    let mut peers = world.trip(&["bob", "alice", "carol"]);
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| world.home(name));
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    add_lake(&world, &alice);
+    wait_for_copies(&alice, 2);
+    alice.ok(&["free-space"]);
+    wait_for_copies(&bob, 1);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let carols = carol.up(&[]);
+    wait_for_copies(&bob, 2);
+    bob.ok(&["free-space"]);
+    assert_eq!(carols.end(), 0);
+
+    let _alices = alice.up(&[]);
+    wait_for_copies(&alice, 0);
+    assert!(!is_lost(&alice) && alice.ok(&["get-images"]).contains("no copy known"));
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    assert!(!is_lost(&alice));
+}
