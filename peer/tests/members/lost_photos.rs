@@ -69,3 +69,27 @@ fn an_own_photo_is_not_lost_if_a_machine_that_is_off_may_have_got_it_from_a_thir
     assert_eq!(peers.pop().unwrap().end(), 0);
     assert!(!is_lost(&alice));
 }
+
+#[test]
+fn calling_back_the_purge_of_an_only_copy_does_not_claim_to_bring_it_back() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    world.image("safe.bmp", 1);
+    alice.ok(&["add-image", "safe.bmp"]);
+    wait_for_copies(&alice, 2);
+    alice.ok(&["purge", "safe.bmp", "--yes"]);
+    world.sync(&["alice", "bob"]);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    assert!(alice.ok(&["undo"]).contains("brought back safe.bmp") && !is_lost(&alice));
+
+    add_lake(&world, &alice);
+    for call_back in [&["undo"][..], &["restore", "lake.bmp"]] {
+        assert!(alice.run(&["purge", "lake.bmp", "--yes"], "").err.contains("cannot be called back"));
+        let run = alice.run(call_back, "");
+        let told = run.out + &run.err;
+        assert!(told.contains("lost, as no member has the original: lake.bmp"), "{told}");
+        assert!(["brought back", "restored", "coming"].iter().all(|claim| !told.contains(claim)), "{told}");
+        assert!(is_lost(&alice));
+    }
+}

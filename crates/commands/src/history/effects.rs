@@ -5,6 +5,7 @@
 //! right to it: it is kept, but has no effect.
 
 use crate::history::notes::Notes;
+use crate::history::without_copy::WithoutCopy;
 use crate::prelude::*;
 use crate::purge::period;
 use crate::remove_image::RemovedEntry;
@@ -44,6 +45,8 @@ pub enum Effect {
     },
     Added(ImageNames),
     Restored(ImageNames),
+    /// Only in the reply to an undo: these came back without their files.
+    WithoutCopy(WithoutCopy),
     Removed(ImageNames),
     Purged(PurgedNames),
     /// Called purges back.
@@ -131,8 +134,13 @@ pub fn short_name(text: &str) -> String {
 pub fn effects_text(effects: &[Effect]) -> String {
     // A purge removes its images too, for older programs.
     let is_purge = effects.iter().any(|effect| matches!(effect, Effect::Purged(_)));
+    let lacks_files = effects.iter().any(|effect| matches!(effect, Effect::WithoutCopy(_)));
+    let text = |effect: &Effect| match effect {
+        Effect::Restored(names) if lacks_files => image_names_text("the album again lists", names),
+        _ => effect_text(effect),
+    };
     let effects = effects.iter().filter(|effect| !(is_purge && matches!(effect, Effect::Removed(_))));
-    effects.map(effect_text).collect::<Vec<_>>().join("; ")
+    effects.map(text).collect::<Vec<_>>().join("; ")
 }
 
 fn effect_text(effect: &Effect) -> String {
@@ -146,6 +154,7 @@ fn effect_text(effect: &Effect) -> String {
             _ => image_names_text("added", names),
         },
         Effect::Restored(names) => image_names_text("brought back", names),
+        Effect::WithoutCopy(images) => images.text(),
         Effect::Removed(names) => image_names_text("removed", names),
         Effect::Purged(names) => purged_names_text("purged", names),
         Effect::CalledBack(names) => purged_names_text("called back the purge of", names),

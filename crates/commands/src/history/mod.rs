@@ -11,3 +11,4 @@ pub(crate) mod seen;
 pub(crate) mod trash;
 pub(crate) mod undo;
 pub(crate) mod why;
+pub(crate) mod without_copy;

@@ -5,7 +5,9 @@ use crdt::{FactId, Found, ImageView};
 use node::stacks::{Reach, Stacks};
 use node::view::ambiguous_name_failure;
 
+use crate::history::without_copy::{WithoutCopy, ask_members};
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::purge::call_back;
 use crate::select::{SelectFlags, StackFlags};
@@ -85,8 +87,12 @@ impl Command for RestoreImages {
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (restored, edit) = node.with(move |node| self.restore(node)).await??;
+        let write = move |node: &mut Node| {
+            Ok::<_, Failure>((node.album(self.album.as_deref())?.id(), self.restore(node)?))
+        };
+        let (album, (mut restored, edit)) = node.with(write).await??;
         wait_until_stored(edit.durable).await?;
+        ask_members(node, album, &mut restored.restored).await?;
         Ok(Reply::Restored(restored))
     }
 }
@@ -121,12 +127,12 @@ impl RestoreImages {
         let album = album_here(node, id)?;
         let me = node.user();
         // A restored image is a new entry, of this user's.
-        let restored_entries = chosen.iter().filter_map(|removed| {
+        let views = chosen.iter().filter_map(|removed| {
             let mut views = album.images_of_blob(&removed.image.hash).into_iter();
-            let own_view = views.rfind(|view| Some(view.user) == me)?;
-            Some(node.image_entry(album, &own_view))
+            views.rfind(|view| Some(view.user) == me)
         });
-        Ok((RestoredImages { album: album.name().to_owned(), restored: restored_entries.collect() }, edit))
+        let restored = node.image_entries(album, views.collect());
+        Ok((RestoredImages { album: album.name().to_owned(), restored }, edit))
     }
 }
 
@@ -198,10 +204,18 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
 
 impl Show for RestoredImages {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let names: Vec<String> = self.restored.iter().map(|image| image.name.clone()).collect();
-        let text = format!("restored {} in {}", human::list_names(&names, 5), clean(&self.album));
-        let mut page = page_with_next(text, "/getImages, /undo");
-        let not_downloaded = self.restored.iter().filter(|image| !image.local && !image.preview_only);
+        let with_copy = self.restored.iter().filter(|image| !image.lacks_copy());
+        let names: Vec<String> = with_copy.clone().map(|image| image.name.clone()).collect();
+        let (album, without_copy) = (clean(&self.album), WithoutCopy::among(&self.restored));
+        let mut lines = Vec::new();
+        if !names.is_empty() || without_copy.is_none() {
+            lines.push(format!("restored {} in {album}", human::list_names(&names, 5)));
+        }
+        lines.extend(without_copy.map(|images| format!("listed in {album} again, but {}", images.text())));
+        let next = if self.restored.iter().any(|image| image.lost) { LOST_HINT } else { "/getImages, /undo" };
+        let mut page =
+            Page { out: lines.join("\n") + "\n", notes: String::new(), next: Some(next.to_owned()) };
+        let not_downloaded = with_copy.filter(|image| !image.local && !image.preview_only);
         let missing_names: Vec<String> = not_downloaded.map(|image| image.name.clone()).collect();
         if !missing_names.is_empty() {
             let missing = human::list_names(&missing_names, 5);

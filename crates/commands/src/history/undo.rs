@@ -12,6 +12,9 @@ use node::albums::confirms_quit;
 
 use crate::history::effects::{Effect, LogEntry, effects_text};
 use crate::history::history_reader::HistoryReader;
+use crate::history::without_copy::{WithoutCopy, ask_members};
+use crate::image_choice::view_of_removed;
+use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 
 /// Length of a whole id, in hexadecimal digits.
@@ -85,8 +88,10 @@ impl Command for Undo {
 impl Undo {
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
-        let (report, durable) = node.with(move |node| self.undo(node)).await??;
+        let (mut report, durable, album, mut absent) = node.with(move |node| self.undo(node)).await??;
         wait_until_stored(durable).await?;
+        ask_members(node, album, &mut absent).await?;
+        report.did.extend(WithoutCopy::among(&absent).map(Effect::WithoutCopy));
         Ok(report)
     }
 
@@ -111,7 +116,8 @@ impl Undo {
         Ok((album, undo.map_err(|error| undo_failure(node, album, error))?))
     }
 
-    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable)> {
+    /// Also returns the images that came back and whose files are not here.
+    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable, AlbumId, Vec<ImageEntry>)> {
         let (album, mut undo) = self.plan(node)?;
         let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
@@ -129,6 +135,8 @@ impl Undo {
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
         let mut undone_entry = describe_command(node, album, &undo.command);
+        let mut files = returning_files(album, &undo.revision);
+        files.retain(|file| !node.engine.is_here(file));
         let album_id = album.id();
         let Edit { command, durable } = write_revision(node, album_id, &undo.revision)?;
         let album = album_here(node, album_id)?;
@@ -142,7 +150,13 @@ impl Undo {
             left: left_entries,
             also: None,
         };
-        Ok((report, durable))
+        let trash = if files.is_empty() { Vec::new() } else { album.gone() };
+        let in_trash =
+            trash.iter().filter(|it| files.contains(&it.image.hash) && !album.names_blob(&it.image.hash));
+        let views =
+            files.iter().flat_map(|file| album.images_of_blob(file)).chain(in_trash.map(view_of_removed));
+        let absent = node.image_entries(album, views.collect());
+        Ok((report, durable, album_id, absent))
     }
 }
 
@@ -163,6 +177,17 @@ fn last_typed_command(album: &Album, user: &UserId, device: &PublicKey) -> Optio
     let own = album.history().filter(|command| (&command.user, &command.device) == (user, device));
     let mut in_effect = own.filter(|it| it.undoes.is_none() && it.undone_by.is_none() && !it.is_held());
     in_effect.find(is_typed).map(|command| command.id)
+}
+
+/// The files of the images that an undo brings back, to the album or from a purge to the trash.
+fn returning_files(album: &Album, revision: &crdt::Revision) -> BTreeSet<BlobHash> {
+    let (removes, mut purges) = (BTreeSet::from_iter(&revision.removes), album.purges());
+    purges.retain(|purge| removes.contains(&purge.id));
+    let called_back = album.purged_by(&purges).into_iter().map(|entry| entry.image);
+    called_back
+        .chain(revision.again.iter().filter_map(|id| album.entry_now(id)))
+        .map(|image| image.hash)
+        .collect()
 }
 
 fn takes_back_deletion(album: &Album, revision: &crdt::Revision) -> bool {
@@ -312,6 +337,9 @@ impl Show for UndoReport {
                 format!("/undo {id} brings it back, /undo goes one step further back"),
             ),
         };
+        let is_any_lost =
+            self.did.iter().any(|it| matches!(it, Effect::WithoutCopy(it) if !it.lost.is_empty()));
+        let next = if is_any_lost { LOST_HINT.to_owned() } else { next };
         let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
         Page {
             out: out + &also.out,

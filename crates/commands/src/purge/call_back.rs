@@ -57,7 +57,7 @@ pub(crate) fn call_back(node: &mut Node, id: AlbumId, purges: &[Purge]) -> Resul
     let edit = write_revision(node, id, &revision)?;
     let album = album_here(node, id)?;
     let views = files.iter().flat_map(|file| album.images_of_blob(file));
-    let mut restored: Vec<ImageEntry> = views.map(|view| node.image_entry(album, &view)).collect();
+    let mut restored = node.image_entries(album, views.collect());
     restored.sort_by(|a, b| a.name.cmp(&b.name));
     Ok((RestoredImages { album: album.name().to_owned(), restored }, edit))
 }

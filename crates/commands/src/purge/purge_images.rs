@@ -91,6 +91,9 @@ pub struct PurgedImages {
     pub purged: Vec<PurgedImage>,
     /// Number of images that stay in the trash: the user may not purge them, or the album has them or versions of them.
     pub left: u64,
+    /// How many of the chosen files no other machine is known to have.
+    #[serde(default)]
+    pub last_copies: u64,
     /// This machine's `purge_delay`, in seconds.
     pub delay: u64,
     /// This machine first, then the members' devices that it knows.
@@ -162,7 +165,15 @@ impl Purge {
         }
         let edit = write_edit(node, id, draft.facts, draft.removes)?;
         let command = edit.as_ref().map(|edit| edit.command.hex());
-        let purged = PurgedImages { album, id: command, purged: images, left, delay, devices: Vec::new() };
+        let purged = PurgedImages {
+            album,
+            id: command,
+            purged: images,
+            left,
+            last_copies,
+            delay,
+            devices: Vec::new(),
+        };
         Ok((Reply::Purged(purged), edit.map(|edit| (id, edit))))
     }
 }
@@ -422,10 +433,15 @@ impl Show for PurgedImages {
                 human::list_names(&shown, 5)
             );
         }
+        if self.last_copies > 0 {
+            let count = human::count(self.last_copies, "of them", "of them");
+            notes += &format!("no other machine is known to have {count}: that cannot be called back\n");
+        }
         notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \
                   changed program keep the files. Names, dates and hashes stay in the album's log\n";
         let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
-        let next = match self.devices.len() > 1 && self.delay > 0 {
+        let chosen: BTreeSet<_> = self.purged.iter().filter(|it| !it.is_version).map(|it| &it.hash).collect();
+        let next = match self.devices.len() > 1 && self.delay > 0 && self.last_copies < chosen.len() as u64 {
             true => format!(
                 "/purges tells who has confirmed; /undo {id} calls it back within {delay}, from machines that have it"
             ),

@@ -5,6 +5,7 @@ use crdt::purge::Purge;
 use engine::purge::Progress;
 
 use super::{call_back, period};
+use crate::history::without_copy;
 use crate::prelude::*;
 use crate::remove_image::RemovedEntry;
 use crate::select::parse_count;
@@ -139,10 +140,12 @@ impl Command for CallBack {
                 let message = format!("{} has no purge {:?}", album.name(), self.digits);
                 return Err(Failure::new(Code::NotFound, message, "/purges lists them with their digits"));
             }
-            call_back::call_back(node, album.id(), &purges)
+            let id = album.id();
+            Ok((id, call_back::call_back(node, id, &purges)?))
         };
-        let (restored, edit) = node.with(write).await??;
+        let (album, (mut restored, edit)) = node.with(write).await??;
         wait_until_stored(edit.durable).await?;
+        without_copy::ask_members(node, album, &mut restored.restored).await?;
         Ok(Reply::Restored(restored))
     }
 }

@@ -49,6 +49,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         id: Some(HASH.into()),
         purged: images(),
         left: 2,
+        last_copies: 0,
         delay,
         devices: devices(),
     };
