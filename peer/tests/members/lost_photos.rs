@@ -92,4 +92,33 @@ fn calling_back_the_purge_of_an_only_copy_does_not_claim_to_bring_it_back() {
         assert!(["brought back", "restored", "coming"].iter().all(|claim| !told.contains(claim)), "{told}");
         assert!(is_lost(&alice));
     }
+    alice.ok(&["remove-image", "lake.bmp"]);
+    alice.ok(&["empty-trash", "--yes"]);
+    assert!(alice.ok(&["undo"]).contains("lost, as no member has the original: lake.bmp"));
+}
+
+#[test]
+fn one_copy_fails_while_the_others_keep_only_previews() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    let one_copy = |timeout| alice.run(&["sync", "--one-copy", "--timeout", timeout], "").code;
+    bob.ok(&["storage", "keep", "previews"]);
+    add_lake(&world, &alice);
+    assert!(alice.ok(&["sync"]).contains("until a whole copy is out"));
+    assert_eq!(one_copy("1s"), 7);
+
+    alice.ok(&["purge", "lake.bmp", "--yes"]);
+    assert!(!alice.ok(&["undo"]).contains("brought back"));
+    wait_for("bob's answer", || is_lost(&alice).then_some(()));
+    assert_eq!(one_copy("30s"), 7);
+
+    add_lake(&world, &alice);
+    bob.ok(&["pin", "lake.bmp"]);
+    assert_eq!(one_copy("30s"), 0);
+
+    alice.ok(&["create-album", "alone"]);
+    world.image("own.bmp", 1);
+    alice.ok(&["add-image", "own.bmp"]);
+    assert_eq!(one_copy("100ms"), 6);
 }

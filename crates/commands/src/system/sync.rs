@@ -5,9 +5,11 @@
 
 use engine::Standing;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
+use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
 use crate::api::Progress;
+use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::status::to_send_text;
 use crate::transfers::{Amount, Transfers, is_pending};
@@ -134,15 +136,26 @@ impl Command for Sync {
             let Transfers { coming, unsent, .. } = state.transfers;
             state.report.to_send =
                 (!state.report.behind.is_empty() || (one_copy && !state.report.synced)).then_some(unsent);
+            // Members who keep only previews are in sync without having a copy.
+            let lacks_copy = state.only_here.images > 0;
+            if lacks_copy && (one_copy || (!quiet && delivery.unconfirmed() > 0)) {
+                state.report.to_send = Some(if unsent.bytes > 0 { unsent } else { state.only_here });
+            }
             let is_late = Instant::now() >= deadline;
             let is_nobody_online = state.has_other_members && !state.is_anybody_online;
-            let is_done = state.report.synced && !is_nobody_online;
+            let is_done = state.report.synced && !is_nobody_online && !(one_copy && lacks_copy);
             let gives_up_quietly = quiet && (is_late || !state.is_anybody_reachable);
             if is_done && !quiet && most_coming.bytes.max(most_behind) > 0 {
                 sleep(LINGER).await;
             }
             if is_done || gives_up_quietly || (one_copy && is_copy_out) {
+                if one_copy {
+                    node.with(move |node| refuse_lost(node, id)).await??;
+                }
                 return Ok(Reply::Synced(state.report));
+            }
+            if is_late && state.report.synced && !is_nobody_online {
+                return Err(no_copy_failure(state));
             }
             if is_late {
                 return Err(timeout_failure(state.report, is_nobody_online, timeout_ms));
@@ -204,6 +217,45 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
     Failure { reply: Reply::Synced(report).for_failure(), ..failure }
 }
 
+/// The failure of `--one-copy` when all are in sync, and yet nobody has taken the originals.
+fn no_copy_failure(state: SyncState) -> Failure {
+    let message = format!("no other machine has a copy of {}", state.only_here.text());
+    let (code, hint) = match state.is_anybody_online {
+        true => (
+            Code::Partial,
+            "those online keep only previews, or lack room or an update; see /holders --copies 1",
+        ),
+        false => (Code::Unreachable, "switch on another machine of yours, or add a member with /invite"),
+    };
+    Failure { reply: Reply::Synced(state.report).for_failure(), ..Failure::new(code, message, hint) }
+}
+
+/// Nothing is left to send of a lost image, and no copy of it is out either. Errors: `partial` if one is the user's.
+fn refuse_lost(node: &Node, id: AlbumId) -> Result<()> {
+    let (album, me) = (album_here(node, id)?, node.user());
+    let losses = Losses::new(&node.engine, &node.known_devices, album);
+    let lost = album.images().filter(|view| Some(view.user) == me && losses.is_lost(view));
+    let names: Vec<String> = lost.map(|view| view.name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let message = format!("no member has the original of {}", human::list_names(&names, 5));
+    Err(Failure::new(Code::Partial, message, LOST_HINT))
+}
+
+/// The user's originals that no other machine has, and that those online do not have among them in parts.
+fn only_here(node: &Node, album: &Album) -> Amount {
+    let (copies, me, mut amount) = (node.engine.copies_in(album), node.user(), Amount::default());
+    for image in album.images().filter(|view| Some(view.user) == me).map(|view| view.image) {
+        if node.engine.is_here(&image.hash) && copies.count_elsewhere(&image.hash) == 0 {
+            let bytes = node.engine.bytes_only_here(&album.id(), &image.hash, image.size);
+            amount.images += u64::from(bytes > 0);
+            amount.bytes = amount.bytes.saturating_add(bytes);
+        }
+    }
+    amount
+}
+
 /// How far the album is in sync now.
 #[derive(Default)]
 struct SyncState {
@@ -213,6 +265,7 @@ struct SyncState {
     /// Whether another member is online, or has an address that can be tried.
     is_anybody_reachable: bool,
     transfers: Transfers,
+    only_here: Amount,
 }
 
 pub(crate) fn has_other_members(node: &Node, album: &Album) -> bool {
@@ -260,6 +313,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         is_anybody_online,
         is_anybody_reachable: has_other_members && (is_anybody_online || has_address),
         transfers: Transfers::of(node, std::iter::once(album)),
+        only_here: only_here(node, album),
     }
 }
 
