@@ -45,3 +45,24 @@ test("photos are restored, deleted for good and called back; a viewer only looks
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
   expect(await trashed()).toEqual([]);
 });
+
+test("the question names what goes from the album, and a photo without any copy is called lost", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "lake.jpg" }, { name: "dunes.jpg" }] });
+  await album.run(alice, "filter", "lake.jpg", "invert", "--as", "night.jpg");
+  await album.run(alice, "remove-image", "lake.jpg", "--no-stacks");
+  await open(alice, `#/album/${album.id}/trash`);
+  await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
+  await page.getByRole("button", { name: "Delete for good" }).click();
+  await expect(page.getByRole("dialog")).toContainText("night.jpg is in the album, not in the trash");
+  await shot(page, "trash-in-album");
+  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
+  await expect(page.getByText("gone from every machine")).toBeVisible();
+
+  await album.run(alice, "undo");
+  await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
+  await page.getByRole("button", { name: "Restore" }).click();
+  await expect(page.getByText("lost: no member has the original of lake.jpg")).toBeVisible();
+  await open(alice, `#/album/${album.id}`);
+  await expect(page.getByRole("link", { name: /lost: no member has the original/ })).toHaveCount(1);
+  await shot(page, "tile-lost");
+});

@@ -9,7 +9,7 @@ const RETRY_FIRST = 3000; // ms until a missing picture is asked for again; it d
 const RETRY_MAX = 60_000;
 
 /** What each mark on a tile shows, and says to a screen reader. @param {Tile} tile */
-function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, copies, is_new }) {
+function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, copies, lost, is_new }) {
   const length = duration_ms ? duration(duration_ms) : "";
   const hidden = (beneath ?? 0) - (live ? 1 : 0);
   const mean = typeof stars === "number" && `${Number(stars.toFixed(1))}`;
@@ -20,6 +20,7 @@ function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, cop
     hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: `stack of ${hidden + 1}` },
     mean && { place: "talk", icon: "star", text: mean, says: `${mean} stars` },
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: count(comments, "comment") },
+    lost && { place: "lost", icon: "warning", text: "Lost", says: "lost: no member has the original" },
     local && copies === 1 && { place: "safety", icon: "laptop", says: "only on this machine" },
   ].flatMap((mark) => (mark ? [mark] : []));
 }
@@ -79,8 +80,8 @@ export class TileElement {
   #showMissing() {
     if (!this.tile) return;
     this.element.classList.remove("loaded");
-    const { local, name, author } = this.tile;
-    this.element.dataset.missing = clean(local ? `No preview\n${name}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
+    const { local, lost, name, author } = this.tile;
+    this.element.dataset.missing = clean(local || lost ? `No preview\n${name}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
     clearTimeout(this.#retryTimer);
     this.#retryTimer = setTimeout(() => (this.#picture.src = this.#address), this.#retryDelay);
     this.#retryDelay = Math.min(RETRY_MAX, this.#retryDelay * 2);

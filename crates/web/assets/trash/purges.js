@@ -50,6 +50,17 @@ export async function deleteForGood(api, images) {
   await change(api, api.run("purge", { consent: { listed: question.fingerprint } }, images), doneText);
 }
 
+/**
+ * What to say of images that are in the album again, if some have come without their files; else empty.
+ * @param {{name: string, copies: number, lost?: boolean}[]} images
+ */
+export function withoutCopyText(images) {
+  const lacking = images.filter(({ copies }) => !copies);
+  if (!lacking.length) return "";
+  const state = lacking.every(({ lost }) => lost) ? "lost: no member has the original" : "no copy is known";
+  return `Listed again, but ${state} of ${namesOf(lacking)}`;
+}
+
 /** @param {Device[]} devices */
 function stateOf(devices) {
   const waiting = devices.filter(({ state }) => state !== "deleted").map(({ user, label }) => machineName(user, label));
@@ -65,7 +76,7 @@ export function purgeList({ api, me, signal }, onChange) {
   const element = h("section", { class: "column" }, h("h2", null, "Deleted for good"), list);
   /** @param {{id: string, text: string, detail: string, mayCallBack: boolean}} purge */
   const row = ({ id, text, detail, mayCallBack }) => {
-    const onClick = () => change(api, api.run("call-back", { digits: id }), "Called back").then(onChange);
+    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || "Called back").then(onChange);
     const words = h("div", { class: "grows" }, h("p", null, text), h("small", { class: "muted" }, detail));
     return h("li", null, words, mayCallBack && button({ label: "Call back", onClick }));
   };

@@ -6,7 +6,7 @@ import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { ago, count } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { deleteForGood, periodText, purgeList } from "./purges.js";
+import { deleteForGood, periodText, purgeList, withoutCopyText } from "./purges.js";
 
 /** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null}} Removed */
 
@@ -29,8 +29,12 @@ export async function show(root, context) {
     showChoice();
   };
   const restore = async () => {
-    const doneText = (/** @type {{done: number}} */ { done }) => `Restored ${count(done, "photo")}`;
-    await change(api, api.run("restore", { stacks: true }, chosen()), doneText);
+    const wanted = chosen();
+    const answer = api.run("restore", { stacks: true }, wanted).then(async (report) => {
+      const held = await api.run("holders", {}, wanted).catch(() => ({ images: [] }));
+      return { ...report, warning: withoutCopyText(held.images) };
+    });
+    await change(api, answer, ({ done, warning }) => warning || `Restored ${count(done, "photo")}`);
     reload();
   };
   const showMore = () => {

@@ -46,9 +46,10 @@ function placeFact(api, place) {
  * @param {import("./holders.js").Holders} known
  * @param {import("./image.js").Me} me
  */
-function safety({ local, copies, holders }, me) {
+function safety({ local, copies, lost, holders }, me) {
   const others = holders.map((holder) => machineName(holder, me) + (holder.online ? "" : ` (seen ${ago(holder.confirmed)})`));
   const where = listed(local ? ["This machine", ...others] : others);
+  if (lost) return fact("unsafe", "Lost", ["No member has the original"]);
   if (copies > 1) return fact("safe", `Safe on ${count(copies, "machine")}`, [where, !local && "The original is not on this machine"]);
   if (local) return fact("unsafe", "Only on this machine", ["No other machine has a copy yet"]);
   return fact("unsafe", copies ? `Only on ${where}` : "No machine is known to have it", ["The original is not on this machine"]);
@@ -97,7 +98,7 @@ export function factSection(subject, signal) {
     ];
   }
 
-  const draw = () => redraw([details, camera, holders?.local, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
+  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
 
   async function loadMore() {
     const { image } = details;

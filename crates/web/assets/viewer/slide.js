@@ -282,8 +282,9 @@ export class Slide {
   async #sayNotHere(hasPreview, signal) {
     const origin = await originText(this.#api, this.#me, this.tile, signal);
     if (signal.aborted) return;
-    if (hasPreview) this.#say([`A preview: the original is not downloaded yet. ${origin}`], true);
-    else this.#say([icon("cloud"), h("h3", null, "Not downloaded yet"), h("p", null, origin)]);
+    const state = this.tile.lost ? "Lost" : "Not downloaded yet";
+    if (hasPreview) this.#say([`A preview: the original is ${state.toLowerCase()}. ${origin}`], true);
+    else this.#say([icon("cloud"), h("h3", null, state), h("p", null, origin)]);
   }
 
   #downloadLink() {

@@ -71,6 +71,8 @@ pub struct Tile {
     pub local: bool,
     pub copies: u32,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lost: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_new: bool,
 }
 
@@ -172,6 +174,7 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         caption: entry.caption.flatten(),
         local: entry.local,
         copies: entry.copies,
+        lost: entry.lost,
         ..Tile::default()
     }
 }
