@@ -112,7 +112,7 @@ impl RestoreImages {
         let mut ids: Vec<_> = chosen.iter().map(|view| view.id).collect();
         require_right_to_restore(node, album, &removed_images, &ids)?;
         if which.select.stacks {
-            let others = removed_with(&removed_images, &ids, which.select.limit_reach(Reach::Beneath));
+            let others = removed_with(album, &removed_images, &ids, which.select.limit_reach(Reach::Beneath));
             for image in others.into_iter().filter(|image| rights::may_restore(node, album, image)) {
                 ids.push(image.id);
                 chosen.push(view_of_removed(image));
@@ -137,10 +137,15 @@ impl RestoreImages {
 }
 
 /// What lies beneath the chosen images in the trash's stacks, unless it was removed before them or by somebody else.
-fn removed_with<'a>(gone: &'a [GoneView], chosen: &[FactId], reach: Reach) -> Vec<&'a GoneView> {
+fn removed_with<'a>(
+    album: &Album,
+    gone: &'a [GoneView],
+    chosen: &[FactId],
+    reach: Reach,
+) -> Vec<&'a GoneView> {
     let chosen: BTreeSet<&FactId> = chosen.iter().collect();
     let chosen = gone.iter().filter(|image| chosen.contains(&image.id));
-    let stacks = Stacks::among(gone.iter().map(view_of_removed));
+    let stacks = Stacks::within(album, gone.iter().map(view_of_removed));
     let stack_and_remover = |image: &GoneView| {
         (stacks.top_above(&image.image.hash).unwrap_or(image.image.hash), image.removed_by)
     };

@@ -128,7 +128,7 @@ impl RemoveImage {
         let gone = album.gone();
         let Found::One(image) = removed_image_named(&gone, &self.name) else { return None };
         let is_with_it = |other: &&GoneView| other.removal == image.removal;
-        let stacks = Stacks::among(gone.iter().filter(is_with_it).map(view_of_removed));
+        let stacks = Stacks::within(album, gone.iter().filter(is_with_it).map(view_of_removed));
         (Some(image.removed_by) == node.user() && stacks.is_beneath(&image.image.hash)).then(|| {
             RemovedImages {
                 album: album.name().to_owned(),

@@ -106,8 +106,7 @@ fn number_pairs(
     let stacks = select.stacks_that_count(node, album);
     // The album may have a file of the pair under another name too, which is not meant.
     let pair_of = |view: &ImageView| {
-        let stem = view.image.name.rsplit_once('.')?.0;
-        Some((stacks.photo_of_pair(&view.image.hash)?, stem.to_owned()))
+        Some((stacks.photo_of_pair(&view.image.hash)?, node::stacks::stem(&view.image.name)))
     };
     let (chosen_count, mut count, mut numbers_of_pairs) = (chosen.len(), 0, BTreeMap::new());
     let numbered =

@@ -268,7 +268,7 @@ fn plan_chosen(
         let chosen_ids: BTreeSet<_> = views.iter().map(|view| view.id).collect();
         for part in [live, removed] {
             let chosen = part.iter().filter(|view| chosen_ids.contains(&view.id)).map(|view| view.image.hash);
-            let others = BTreeSet::from_iter(Stacks::among(&part).others(chosen, Reach::PairBeneath));
+            let others = BTreeSet::from_iter(Stacks::within(album, &part).others(chosen, Reach::PairBeneath));
             views.extend(part.into_iter().filter(|view| others.contains(&view.image.hash)));
         }
     }

@@ -10,13 +10,15 @@ use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crdt::fact::Image;
+use crdt::fact::{Fact, Image};
 use crdt::id::{AlbumId, BlobHash, UserId};
+use crdt::note::Field;
 use crdt::{Album, ImageView};
 use serde::{Deserialize, Serialize};
 
 use self::pairs::PairFinder;
 pub(crate) use self::pairs::is_raw;
+pub use self::pairs::stem;
 use crate::run::Node;
 
 /// What a file is in its stack.
@@ -83,26 +85,43 @@ struct Member {
 
 impl Stacks {
     pub fn of(album: &Album) -> Self {
-        Self::of_entries(|take| album.entries().for_each(|(image, added_by)| take(&image, added_by)))
-    }
-
-    /// The stacks among these entries, which may be removed ones. Their order does not matter.
-    pub fn among(views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
         Self::of_entries(|take| {
-            views.into_iter().for_each(|view| take(&view.borrow().image, view.borrow().added_by))
+            for (image, added_by) in album.entries() {
+                let as_added = |_| album.entries_from(&image.hash).next()?.1.taken;
+                take(&image, added_by, album.noted(&image.hash, Field::Taken).and_then(as_added));
+            }
         })
     }
 
-    /// `hand_over` calls its argument with each entry and who first added it.
-    fn of_entries(hand_over: impl FnOnce(&mut dyn FnMut(&Image, UserId))) -> Self {
+    /// The stacks among these entries of an album, which may be removed ones. Their order does not matter.
+    pub fn within(album: &Album, views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
+        Self::of_entries(|take| {
+            for view in views {
+                let ImageView { id, image, added_by, .. } = view.borrow();
+                let as_added =
+                    |_| if let Fact::Image(added) = album.fact(id)?.fact { added.taken } else { None };
+                take(image, *added_by, album.noted(&image.hash, Field::Taken).and_then(as_added));
+            }
+        })
+    }
+
+    /// As [`Stacks::within`], for entries whose dates nobody has mended.
+    pub fn among(views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
+        Self::of_entries(|take| {
+            views.into_iter().for_each(|view| take(&view.borrow().image, view.borrow().added_by, None))
+        })
+    }
+
+    /// `hand_over` calls its argument with each entry, who first added it, and the camera's date if that was mended.
+    fn of_entries(hand_over: impl FnOnce(&mut dyn FnMut(&Image, UserId, Option<String>))) -> Self {
         let (mut files, mut pair_finder) = (Vec::new(), PairFinder::default());
         // A file, its part, and the file that it lies beneath.
         let mut links = Vec::new();
-        hand_over(&mut |image, added_by| {
+        hand_over(&mut |image, added_by, unmended| {
             files.push(image.hash);
             match &image.version {
                 Some(version) => links.push((image.hash, Part::Version, version.source)),
-                None => pair_finder.add(image, added_by),
+                None => pair_finder.add(image, added_by, unmended.as_deref()),
             }
         });
         if !links.is_empty() {
@@ -234,7 +253,7 @@ pub fn current(node: &Node, album: &Album) -> Arc<Stacks> {
 /// As [`current`], for a caller who has read some of the album's entries, each once. If these are all, they are not read again.
 pub fn current_with(node: &Node, album: &Album, views: &[ImageView]) -> Arc<Stacks> {
     match views.len() == album.image_count() {
-        true => node.last_stacks.get_or(album, || Stacks::among(views)),
+        true => node.last_stacks.get_or(album, || Stacks::within(album, views)),
         false => current(node, album),
     }
 }

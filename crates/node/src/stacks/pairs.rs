@@ -33,19 +33,23 @@ struct Candidate {
     part: Part,
     /// All files of one import have the same.
     added_ms: u64,
-    taken_seconds: Option<u64>,
+    /// As the album has it now, and as the camera wrote it. People and sidecars often mend the date of only one file.
+    taken_seconds: Option<[u64; 2]>,
 }
 
 impl PairFinder {
-    pub(super) fn add(&mut self, image: &Image, added_by: UserId) {
-        let Some((stem, ending)) = image.name.rsplit_once('.') else { return };
+    pub(super) fn add(&mut self, image: &Image, added_by: UserId, unmended: Option<&str>) {
+        let Some((_, ending)) = image.name.rsplit_once('.') else { return };
         let Some(part) = part_of(image, ending) else { return };
         self.files.push(Candidate {
-            group: self.hasher.hash_one((stem, added_by.0)),
+            group: self.hasher.hash_one((stem(&image.name), added_by.0)),
             file: image.hash,
             part,
             added_ms: image.at,
-            taken_seconds: image.taken.as_deref().map(seconds_since_1970),
+            taken_seconds: image
+                .taken
+                .as_deref()
+                .map(|now| [now, unmended.unwrap_or(now)].map(seconds_since_1970)),
         });
     }
 
@@ -69,7 +73,7 @@ fn pair_within(group: &[Candidate], pairs: &mut Vec<(BlobHash, Part, BlobHash)>)
     let photos = || group.iter().filter(|file| file.part == Part::Top);
     let (mut paired, mut unpaired) = (Vec::new(), Vec::new());
     for other in group.iter().filter(|file| file.part != Part::Top) {
-        let distances = photos().filter_map(|photo| Some((seconds_apart(photo, other)?, photo.file)));
+        let distances = photos().filter_map(|photo| Some((seconds_apart(photo, other)?.min()?, photo.file)));
         match distances.min().filter(|(seconds, _)| *seconds <= APART_SECONDS_MAX) {
             Some((_, photo)) => paired.push((other.file, other.part, photo)),
             None => unpaired.push(other),
@@ -92,17 +96,35 @@ fn pair_within(group: &[Candidate], pairs: &mut Vec<(BlobHash, Part, BlobHash)>)
     pairs.append(&mut paired);
 }
 
-fn seconds_apart(one: &Candidate, other: &Candidate) -> Option<u64> {
-    Some(one.taken_seconds?.abs_diff(other.taken_seconds?))
+/// What the names of a pair's files have in common, in small letters. Besides the ending, they may differ as these do:
+///
+/// | photo | RAW or film |
+/// |---|---|
+/// | `PXL_1.RAW-01.COVER.jpg` | `PXL_1.RAW-02.ORIGINAL.dng` |
+/// | `PXL_1.MP.jpg` | `PXL_1.MP` |
+/// | `IMG_1.HEIC` | `IMG_1_HEVC.MOV`, `IMG_1.HEIC.MOV` |
+pub fn stem(name: &str) -> String {
+    let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem).to_ascii_lowercase();
+    // Exports put the number of a namesake before the last ending: `PXL_1.MP(1).jpg`, `PXL_1(1).MP`.
+    let (stem, number) = stem.split_at(stem.rfind('(').filter(|_| stem.ends_with(')')).unwrap_or(stem.len()));
+    let stem = stem.split_once(".raw-0").map_or(stem, |(stem, _)| stem).trim_end();
+    let marks = [".mp", "_hevc", ".heic", ".jpg", ".jpeg"];
+    [marks.iter().find_map(|mark| stem.strip_suffix(mark)).unwrap_or(stem), number].concat()
+}
+
+/// By the album's dates, and by the camera's.
+fn seconds_apart(one: &Candidate, other: &Candidate) -> Option<impl Iterator<Item = u64>> {
+    Some(one.taken_seconds?.into_iter().zip(other.taken_seconds?).map(|(one, other)| one.abs_diff(other)))
 }
 
 /// A file may have lost its date, and a film often states only UTC.
 fn may_be_one_moment(photo: &Candidate, other: &Candidate) -> bool {
-    seconds_apart(photo, other).is_none_or(|seconds| {
+    let is_zone = |seconds: u64| {
         other.part == Part::Film
             && seconds <= ZONE_SECONDS_MAX + APART_SECONDS_MAX
             && (seconds + APART_SECONDS_MAX) % ZONE_STEP_SECONDS <= 2 * APART_SECONDS_MAX
-    })
+    };
+    seconds_apart(photo, other).is_none_or(|mut apart| apart.any(is_zone))
 }
 
 pub(crate) fn is_raw(image: &Image) -> bool {

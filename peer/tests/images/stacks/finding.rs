@@ -16,8 +16,8 @@ fn file(number: u32) -> BlobHash {
 /// An entry of one import. `time` is a time of day, or empty.
 fn entry(number: u32, name: &str, time: &str) -> ImageView {
     let media = match name.rsplit('.').next() {
-        Some("MOV") => "video/quicktime",
-        Some("NEF") => "image/x-nikon-nef",
+        Some("MOV" | "MP") => "video/quicktime",
+        Some("NEF" | "dng") => "image/x-nikon-nef",
         Some("PEF" | "TIF") => "image/tiff",
         _ => "image/jpeg",
     };
@@ -76,6 +76,24 @@ fn a_pair_has_one_stem_one_adder_and_one_moment() {
     ] {
         let stacks = Stacks::among([&entry(1, "a.JPG", "10:00:00"), &other]);
         assert_eq!(stacks.top_above(&file(2)), is_paired.then(|| file(1)), "{other:?}");
+    }
+}
+
+#[test]
+fn phones_and_exports_mark_the_names_of_a_pair() {
+    for (photo, other, is_paired) in [
+        ("PXL_1.RAW-01.COVER.jpg", "PXL_1.RAW-02.ORIGINAL.dng", true),
+        ("PXL_1.RAW-01.MP.COVER.jpg", "PXL_1.RAW-02.ORIGINAL.dng", true),
+        ("PXL_1.RAW-01.COVER.jpg", "PXL_2.RAW-02.ORIGINAL.dng", false),
+        ("PXL_1.MP.jpg", "PXL_1.MP", true),
+        ("PXL_1.MP(1).jpg", "PXL_1(1).MP", true),
+        ("PXL_1.MP(1).jpg", "PXL_1.MP", false),
+        ("IMG_1.HEIC", "IMG_1_HEVC.MOV", true),
+        ("img_1.heic", "IMG_1.HEIC.MOV", true),
+        ("10.00.01.jpg", "10.00.02.MOV", false),
+    ] {
+        let stacks = Stacks::among([entry(1, photo, "10:00:00"), entry(2, other, "10:00:00")]);
+        assert_eq!(stacks.is_beneath(&file(2)), is_paired, "{photo} {other}");
     }
 }
 

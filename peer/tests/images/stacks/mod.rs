@@ -100,6 +100,18 @@ fn people_see_a_stack_as_one_and_scripts_every_file() {
 }
 
 #[test]
+fn a_pair_holds_when_the_date_of_one_file_is_mended() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_stacks(&world, &home);
+    home.ok(&["set-date", "DSC_1.NEF", "--shift", "1h"]);
+    home.ok(&["remove-image", "DSC_1.JPG"]);
+    assert_eq!(gone(&home), ["DSC_1.JPG", "DSC_1.NEF", "dusk.jpg"]);
+    home.ok(&["restore", "DSC_1.JPG"]);
+    assert!(gone(&home).is_empty());
+}
+
+#[test]
 fn a_stack_is_removed_and_restored_together() {
     let world = World::new();
     let _peer = world.trip(&["alice"]);

@@ -74,10 +74,13 @@ impl ImageToWrite {
 /// whichever images are chosen.
 pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<ImageToWrite> {
     let (mut ids, mut names) = (Vec::new(), Vec::new());
-    let stacks = Stacks::among(album.images().inspect(|view| {
-        ids.push(view.id);
-        names.push((view.image.name.clone(), view.image.hash));
-    }));
+    let stacks = Stacks::within(
+        album,
+        album.images().inspect(|view| {
+            ids.push(view.id);
+            names.push((view.image.name.clone(), view.image.hash));
+        }),
+    );
     let mut files: BTreeMap<_, _> =
         ids.into_iter().zip(file_names(&names, &|file| stacks.photo_of_pair(file))).collect();
     let image_to_write = |view: crdt::ImageView| {
