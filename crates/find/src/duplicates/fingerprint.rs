@@ -6,6 +6,8 @@
 use std::array;
 use std::f32::consts::PI;
 
+use super::Turn;
+
 /// Most bits in which the fingerprints of two duplicates differ. Among 1,000 different photos, the nearest two differed in 75.
 pub const DISTANCE_MAX: u32 = 40;
 
@@ -71,6 +73,12 @@ impl Fingerprint {
     /// In how many bits two fingerprints differ, if one picture is turned and mirrored to fit the other best.
     pub fn distance(&self, other: &Self) -> u32 {
         self.turns().iter().map(|turned| turned.differing_bits(other)).fold(u32::MAX, u32::min)
+    }
+
+    /// How this picture must be turned to fit the other best.
+    pub fn turn_to(&self, other: &Self) -> Turn {
+        let turns = self.turns();
+        Turn((0..turns.len()).min_by_key(|turn| turns[*turn].differing_bits(other)).unwrap_or(0))
     }
 
     pub(super) fn differing_bits(&self, other: &Self) -> u32 {
