@@ -50,6 +50,7 @@ mod serve;
 mod small_set;
 mod status;
 mod storage;
+pub mod stranded;
 mod sync;
 mod tell;
 mod traffic;

@@ -17,8 +17,10 @@ pub fn draft(album: &Album, user: &UserId, plans: &[PurgePlan], at_ms: u64, is_e
 }
 
 /// The plans for those files of the trash that the user may purge, and that take nothing with them but others of `files`. So
-/// an image stays while the album has a version of it, or has it under another name.
+/// an image stays while the album has a version of it, or has it under another name. A stranded photo stays too.
 pub fn plans_for_trash(album: &Album, user: &UserId, files: &BTreeSet<BlobHash>) -> Vec<PurgePlan> {
+    let stranded = crate::stranded::photos(album).into_iter().flat_map(|photo| photo.files).collect();
+    let files = &(files - &stranded);
     let mut plans = album.plan_purges(user, files);
     plans.retain(|plan| {
         plan.is_allowed
