@@ -7,5 +7,7 @@ mod index;
 mod model;
 mod places;
 mod search;
+mod second_look;
 mod sharing;
+mod stranded;
 mod words;

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use crdt::ImageView;
 use node::find::duplicates::{self, Compared};
 
+use super::undecided::{self, UndecidedPair};
 use crate::image_choice::ImageChoice;
 use crate::images::entries::{day_text, heads, rating_text, remarks};
 use crate::prelude::*;
@@ -13,10 +14,10 @@ use crate::select::{SelectFlags, placed_entries, stack_remark};
 /// List the photos that are in the album more than once
 ///
 /// It finds copies that were shrunk by a messenger, encoded again, turned or mirrored, and removes nothing: /keepBest does.
-/// Shots of a burst can be so alike that they are listed too. A photo's versions, RAW and film are no duplicates.
+/// Each pair is confirmed by the pixels of its originals. A photo's versions, RAW and film are no duplicates.
 ///
-/// The best copy comes first: a RAW or a Live Photo, else the one with the most pixels, then with versions, with a date, with
-/// the largest file. Names and flags choose the groups in which one copy fits; --limit and --offset count groups.
+/// The best copy comes first: the camera's file, else the one that shows most. Two that each have what the other lacks are
+/// only named. Names and flags choose the groups in which one copy fits; --limit and --offset count groups.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype duplicates --album trip
@@ -61,6 +62,9 @@ pub struct DuplicateGroups {
     /// The size of the matching groups' files but the best ones.
     pub spare_bytes: u64,
     pub compared: Compared,
+    /// The album's pairs that look like copies, and are in no group.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undecided: Vec<UndecidedPair>,
 }
 
 impl Command for Duplicates {
@@ -98,6 +102,7 @@ impl Command for Duplicates {
                 in_album: found.groups.len() as u64,
                 spare_bytes,
                 compared: found.compared,
+                undecided: undecided::pairs(album, &found),
             }))
         };
         node.with(read_groups).await?
@@ -161,7 +166,7 @@ impl Show for DuplicateGroups {
         let next = "/keepBest NAME keeps the best of one group, /keepBest --all of each";
         Page {
             out: self.table(paint, columns),
-            notes: self.summary() + &unseen_note(&self.compared),
+            notes: self.summary() + &unseen_note(&self.compared, &self.undecided),
             next: (!self.groups.is_empty()).then(|| next.to_owned()),
         }
     }
@@ -226,12 +231,16 @@ impl DuplicateGroups {
     }
 }
 
-/// Says what was not looked at.
-pub(super) fn unseen_note(compared: &Compared) -> String {
+/// Says what was not looked at, or not decided.
+pub(super) fn unseen_note(compared: &Compared, pairs: &[UndecidedPair]) -> String {
     let why_waiting = if compared.stopped { "the search was stopped" } else { "no preview is here yet" };
     let line = |(count, why): (u64, &str)| {
         format!("{} not compared: {why}\n", human::count(count, "photo", "photos"))
     };
     let reasons = [(compared.waiting, why_waiting), (compared.blank, "too plain, or not decodable")];
-    reasons.into_iter().filter(|(count, _)| *count > 0).map(line).collect()
+    let mut note: String = reasons.into_iter().filter(|(count, _)| *count > 0).map(line).collect();
+    if compared.stopped && compared.waiting == 0 {
+        note += "not all photos were compared: the search was stopped\n";
+    }
+    note + &undecided::note(pairs, compared)
 }

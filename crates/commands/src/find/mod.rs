@@ -10,3 +10,4 @@ pub(crate) mod places;
 pub(crate) mod ranking;
 pub(crate) mod search;
 pub(crate) mod similar;
+pub(crate) mod undecided;

@@ -52,6 +52,7 @@ impl Finding {
 
 /// Fills the index in spare time, alone and from members, until the node ends.
 pub(crate) async fn run(handle: Handle) {
+    duplicates::rescue::on_start(&handle).await;
     tokio::join!(index::run(handle.clone()), sharing::run(handle));
 }
 

@@ -153,6 +153,7 @@ impl Node {
                     albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
                     crate::purge::on_changes(self, album, &changes, mine);
+                    crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
                     version_audit::note_new_versions(self, album, &changes);
                     crate::find::sharing::wake(&self.handle);
                 }

@@ -36,7 +36,7 @@ export async function show(root, context) {
   const wanted = new Set(recall(`all-kept.${api.id}`)?.split(" ").filter(Boolean));
   /** @type {Entry[][]} */
   let groups = [];
-  let answer = { total: 0, compared: { images: 0, waiting: 0 } };
+  let answer = { total: 0, compared: { images: 0, waiting: 0, undecided: 0 } };
   let [limit, loads] = [GROUPS_STEP, 0];
   const shown = () => groups.filter((copies) => !wanted.has(keyOf(copies)));
 
@@ -63,7 +63,7 @@ export async function show(root, context) {
   async function keepAllBest() {
     const chosen = shown();
     const others = chosen.reduce((sum, copies) => sum + copies.length - 1, 0);
-    const text = `${count(others, "copy goes", "copies go")} to the trash, with any RAW, film and versions. The words and your stars go to the photos that stay; other members' stars become comments. Photos that were taken in a burst can look like copies, so look through the list first.`;
+    const text = `${count(others, "copy goes", "copies go")} to the trash, with any RAW, film and versions. The words and your stars go to the photos that stay; other members' stars become comments.`;
     if (await confirm({ title: `Keep the best of ${count(chosen.length, "group")}?`, text, yes: "Keep the best" })) await keepFirst(chosen);
   }
 
@@ -105,6 +105,7 @@ export async function show(root, context) {
       spare && isWhole && `The other copies take ${bytes(spare)}.`,
       visible.length && (mayChange ? "The copy that you keep gets the stars and words of all." : "Only contributors and curators can remove copies."),
       compared.waiting && `${count(compared.waiting, "photo is", "photos are")} not here yet, and not compared.`,
+      compared.undecided && `${count(compared.undecided, "pair looks", "pairs look")} alike, but both photos stay: an original cannot be read here, one is an edit, or each has what the other lacks.`,
     ];
     fill(summary, facts.filter(Boolean).join(" "));
     fillList(list, visible, (copies) => groupCard(api, copies, actions));

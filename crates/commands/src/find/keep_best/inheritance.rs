@@ -3,6 +3,9 @@
 
 use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
+use engine::stranded::CopyLine;
+use node::find::index::{self, Kind};
+use node::find::places::places_at;
 
 use crate::copying::words::{as_own, fitting};
 use crate::prelude::*;
@@ -33,6 +36,31 @@ impl Gain {
     }
 }
 
+/// For some files, sentences that say where and with which camera they were taken.
+pub(super) struct Origins(BTreeMap<BlobHash, Vec<String>>);
+
+impl Origins {
+    pub(super) async fn read(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Self> {
+        index::update_files(node, album, Kind::Camera, files.clone()).await?;
+        let index = index::of(node);
+        let rows = blocking(move || index.cameras.get(&files)).await;
+        let rows: Vec<_> =
+            rows.into_iter().flatten().filter_map(|row| Some((row.file, row.value?))).collect();
+        let places = places_at(node, rows.iter().map(|(_, facts)| facts.position).collect()).await;
+        let sentences = rows.into_iter().zip(places).map(|((file, facts), place)| {
+            // Only the town, since comments are exported even with `--strip-gps`.
+            let place = place.map(|place| format!("A copy was taken in {place}"));
+            let camera = facts.camera.map(|camera| format!("A copy was taken with: {camera}"));
+            (file, place.into_iter().chain(camera).collect())
+        });
+        Ok(Self(sentences.collect()))
+    }
+
+    fn of(&self, file: &BlobHash) -> &[String] {
+        self.0.get(file).map_or(&[], Vec::as_slice)
+    }
+}
+
 pub(super) struct Inheritance<'a> {
     pub(super) node: &'a Node,
     pub(super) album: &'a Album,
@@ -40,6 +68,7 @@ pub(super) struct Inheritance<'a> {
     pub(super) heir: &'a ImageView,
     /// Those that go, the best first.
     pub(super) copies: &'a [ImageView],
+    pub(super) origins: &'a Origins,
     pub(super) now: u64,
 }
 
@@ -111,17 +140,19 @@ impl Inheritance<'_> {
         notes
     }
 
-    /// The comments that the heir lacks, with their times; then the captions and stars that it cannot have.
+    /// The comments that the heir lacks, with their times; then the captions, stars and origins that it cannot have.
     fn comments(&self) -> Vec<Note> {
         let comments_on = |file: &BlobHash| {
             let comments = self.album.comments(file).into_iter();
+            let comments = comments.filter(|it| it.note.value.as_deref().and_then(CopyLine::read).is_none());
             comments.filter_map(|comment| Some((as_own(self.node, &comment)?, comment.note.at)))
         };
         let caption = self.album.caption(&self.file()).or(self.other_captions().next());
         let captions = self.other_captions().filter(|other| Some(*other) != caption);
         let remarks =
             captions.map(|text| format!("A copy had the caption: {text}")).chain(self.stars_of_others());
-        let remarks = remarks.filter_map(|text| Some((fitting(&text)?, self.now)));
+        let remarks =
+            remarks.chain(self.other_origins()).filter_map(|text| Some((fitting(&text)?, self.now)));
         let mut present: BTreeSet<String> = comments_on(&self.file()).map(|(text, _)| text).collect();
         let new = self
             .other_files()
@@ -129,6 +160,16 @@ impl Inheritance<'_> {
             .chain(remarks)
             .filter(|(text, _)| present.insert(text.clone()));
         new.map(|(text, at)| Note { at, ..self.note(Field::Comment, text) }).collect()
+    }
+
+    /// The dates, places and cameras of the copies, as far as the heir will not have them.
+    fn other_origins(&self) -> impl Iterator<Item = String> {
+        let date = self.date().and_then(|note| note.value).or(self.heir.image.taken.clone());
+        let dates = self.copies.iter().filter_map(|view| view.image.taken.as_ref());
+        let dates = dates.filter(move |other| Some(*other) != date.as_ref());
+        let others = self.other_files().flat_map(|file| self.origins.of(file));
+        let others = others.filter(|text| !self.origins.of(&self.file()).contains(text)).cloned();
+        dates.map(|date| format!("A copy had the date {}", date.replace('T', " "))).chain(others)
     }
 
     /// Nobody can rate for another member, so the stars of those who have not rated the heir are put in words.

@@ -3,13 +3,16 @@
 
 mod inheritance;
 
+use crdt::note::{Field, Note};
 use crdt::{Draft, FactId, ImageView};
+use engine::stranded::CopyLine;
 use node::find::duplicates::{self, Compared};
 use node::stacks::{self, Reach, Stacks};
 
 pub use self::inheritance::Gain;
-use self::inheritance::Inheritance;
+use self::inheritance::{Inheritance, Origins};
 use super::duplicates::{GroupChoice, unseen_note};
+use super::undecided::{self, UndecidedPair};
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
 use crate::remove_image::{RemovedEntry, require_right_to_remove};
@@ -17,12 +20,12 @@ use crate::select::SelectFlags;
 
 /// Keep the best copy of duplicates, and move the others to the trash
 ///
-/// It takes the groups that /duplicates lists for the same names and flags, so name any copy of a photo. Look at them first:
-/// shots of a burst can be among them. One /undo takes it all back.
+/// It takes the groups that /duplicates lists for the same names and flags, so name any copy of a photo. One /undo takes it
+/// all back. If members keep different copies while apart, one comes back when they meet.
 ///
 /// The copy that stays gets the others' tags, comments and your stars, and their caption and date if it has none. Further
-/// captions, and the stars of other members, become comments. A copy takes its RAW, film and versions along into the trash.
-/// Copies that other members added stay, unless you are a curator.
+/// captions, dates, places and cameras, and the stars of other members, become comments. A copy takes its RAW, film and
+/// versions along into the trash. Copies that other members added stay, unless you are a curator.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype keep-best --all
@@ -87,6 +90,9 @@ pub struct KeptBest {
     pub skipped: Vec<String>,
     /// `null` if the groups were given.
     pub compared: Option<Compared>,
+    /// The album's pairs that look like copies, and are in no group.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undecided: Vec<UndecidedPair>,
 }
 
 /// A copy that stays.
@@ -121,7 +127,9 @@ impl Command for KeepBest {
                 "run it again to go on",
             ));
         }
-        let compared = Some(found.compared);
+        let (compared, all) = (Some(found.compared), found.clone());
+        let undecided =
+            node.with(move |node| album_here(node, id).map(|album| undecided::pairs(album, &all))).await??;
         let reply = keep_copies(node, id, move |node, album| {
             let groups = choice.page(choice.matching(node, album, &found.groups)?);
             let is_chosen = |kept: &ImageView| groups.iter().flatten().any(|view| view.id == kept.id);
@@ -134,7 +142,7 @@ impl Command for KeepBest {
             let keep: BTreeSet<FactId> = keep.iter().map(|view| view.id).collect();
             Ok(groups.into_iter().filter_map(|copies| Group::keeping(copies, &keep)).collect())
         });
-        Ok(Reply::KeptBest(KeptBest { compared, ..reply.await? }))
+        Ok(Reply::KeptBest(KeptBest { compared, undecided, ..reply.await? }))
     }
 }
 
@@ -154,7 +162,9 @@ impl Command for KeepCopies {
                     let message = format!("{:?} is named twice", view.name);
                     return Err(Failure::new(Code::Usage, message, "name each copy once"));
                 }
-                found.extend(Group::keeping(copies, &BTreeSet::new()));
+                found.extend(
+                    Group::keeping(copies, &BTreeSet::new()).map(|group| Group { is_best: false, ..group }),
+                );
             }
             Ok(found)
         });
@@ -174,15 +184,18 @@ fn entries_named(album: &Album, name: &str) -> Result<Vec<ImageView>> {
 struct Group {
     kept: ImageView,
     others: Vec<ImageView>,
+    /// Whether the comparison chose `kept`, and not a person.
+    is_best: bool,
 }
 
 impl Group {
     /// Keeps those of the copies that are in `keep`; if none is, the first.
     fn keeping(copies: Vec<ImageView>, keep: &BTreeSet<FactId>) -> Option<Self> {
         let kept = copies.iter().find(|view| keep.contains(&view.id)).or(copies.first())?.clone();
+        let is_best = kept.id == copies.first()?.id;
         let others =
             copies.into_iter().filter(|view| view.id != kept.id && !keep.contains(&view.id)).collect();
-        Some(Self { kept, others })
+        Some(Self { kept, others, is_best })
     }
 }
 
@@ -190,12 +203,22 @@ impl Group {
 async fn keep_copies(
     node: &Handle,
     id: AlbumId,
-    find_groups: impl FnOnce(&Node, &Album) -> Result<Vec<Group>> + Send + 'static,
+    find_groups: impl Fn(&Node, &Album) -> Result<Vec<Group>> + Send + 'static,
 ) -> Result<KeptBest> {
+    let find_chosen = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        rights::require_role(node, album, Role::Contributor)?;
+        // The best copy has the place and the camera of all others.
+        let chosen = find_groups(node, album)?.into_iter().filter(|group| !group.is_best);
+        let copies = chosen.flat_map(|group| group.others.into_iter().chain([group.kept]));
+        Ok::<_, Failure>((copies.map(|view| view.image.hash).collect(), find_groups))
+    };
+    let (chosen, find_groups) = node.with(find_chosen).await??;
+    let origins = Origins::read(node, id, chosen).await?;
     let write = move |node: &mut Node| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
-        let (reply, draft) = plan(node, album, find_groups(node, album)?)?;
+        let (reply, draft) = plan(node, album, find_groups(node, album)?, &origins)?;
         Ok::<_, Failure>((reply, write_edit(node, id, draft.facts, draft.removes)?))
     };
     let (reply, edit) = node.with(write).await??;
@@ -203,7 +226,7 @@ async fn keep_copies(
 }
 
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none.
-fn plan(node: &Node, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Draft)> {
+fn plan(node: &Node, album: &Album, groups: Vec<Group>, origins: &Origins) -> Result<(KeptBest, Draft)> {
     let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
     let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
     let (stacks, now) = (stacks::current(node, album), clock_ms());
@@ -213,7 +236,7 @@ fn plan(node: &Node, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Dra
     let (mut kept_groups, mut left, mut skipped) = (Vec::new(), Vec::new(), Vec::new());
     let holders = node.engine.copies_in(album);
     let exists = |file: &BlobHash| node.engine.is_here(file) || holders.elsewhere(file).next().is_some();
-    for Group { kept, others } in groups {
+    for Group { kept, others, is_best } in groups {
         // A preview is enough to be the best copy, and its original may never come.
         if !exists(&kept.image.hash) && others.iter().any(|view| view.image.hash != kept.image.hash) {
             skipped.push(kept.name);
@@ -224,11 +247,13 @@ fn plan(node: &Node, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Dra
         if going.is_empty() {
             continue;
         }
-        let gained = Inheritance { node, album, heir: &kept, copies: &going, now }.add_to(&mut draft);
+        let gained =
+            Inheritance { node, album, heir: &kept, copies: &going, origins, now }.add_to(&mut draft);
         for view in beneath(album, &stacks, &going).into_iter().filter(|it| !grouped.contains(&it.image.hash))
         {
             if may_remove(&view) { &mut going } else { &mut left }.push(view);
         }
+        draft.facts.extend(copy_lines(album, &kept, is_best, &going, now));
         draft.removes.extend(going.iter().map(|view| view.id));
         let removed =
             going.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
@@ -249,6 +274,17 @@ fn plan(node: &Node, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Dra
     let left = left.into_iter().map(|view| view.name).collect();
     let album = album.name().to_owned();
     Ok((KeptBest { album, groups: kept_groups, left, skipped, ..KeptBest::default() }, draft))
+}
+
+/// Says of each file for which copy it goes, so that it can come back if another member removes that one meanwhile.
+fn copy_lines(album: &Album, kept: &ImageView, is_better: bool, going: &[ImageView], now: u64) -> Vec<Fact> {
+    let line = CopyLine { kept: kept.image.hash, is_better };
+    let mut files: BTreeSet<BlobHash> = going.iter().map(|view| view.image.hash).collect();
+    // On the file that stays a line would show. Members who all keep its first entry cannot cross each other.
+    if album.images_of_blob(&line.kept).first().is_some_and(|first| first.id == kept.id) {
+        files.remove(&line.kept);
+    }
+    files.into_iter().map(|file| Note::of_file(file, Field::Comment, Some(line.text()), now).into()).collect()
 }
 
 fn skipped_text(names: &[String]) -> String {
@@ -272,7 +308,7 @@ impl Show for KeptBest {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let mut notes = self.compared.as_ref().map(unseen_note).unwrap_or_default();
+        let mut notes = self.compared.as_ref().map(|it| unseen_note(it, &self.undecided)).unwrap_or_default();
         if !self.left.is_empty() {
             notes += &format!("of other members, so not removed: {}\n", human::list_names(&self.left, 5));
         }

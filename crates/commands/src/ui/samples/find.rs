@@ -58,7 +58,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         images,
     };
     let places = vec![count("Rome".into(), 1_100), count(evil(), 3)];
-    let compared = Compared { images: 1_204, waiting: 2, blank: 1, stopped: false };
+    let compared = Compared { images: 1_204, waiting: 2, blank: 1, ..Compared::default() };
     let duplicates = DuplicateGroups {
         album: album(),
         groups: vec![vec!["rex.jpg".into(), evil()]],
@@ -68,6 +68,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         spare_bytes: 2_500_000,
         compared,
         in_album: 2,
+        undecided: Vec::new(),
     };
     let removed = vec![RemovedEntry { name: evil(), hash: OTHER_HASH.into() }];
     let group = KeptGroup {
@@ -83,6 +84,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         left: vec![evil()],
         skipped: Vec::new(),
         compared: Some(compared),
+        undecided: Vec::new(),
     };
     let question = IndexQuestion {
         bytes: 815_071_677,

@@ -7,7 +7,7 @@ use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
 use decoder::{DecodeError, Picture, Series};
-use filters::{Raster, Samples};
+use filters::Samples;
 use find::duplicates::Fingerprint;
 use messages::{Code, Failure};
 use siglip::Vector;
@@ -117,7 +117,7 @@ impl Maker {
 
     async fn fingerprint(&self, job: Job) -> Result<Fingerprint, Lack> {
         let picture = self.picture(job).await?;
-        blocking(move || fingerprint_of(&picture.decoded.raster)).await.ok_or(Lack::Lasting)
+        blocking(move || from_samples(&picture, Fingerprint::of)).await.ok_or(Lack::Lasting)
     }
 
     async fn vector(&self, job: Job) -> Result<Vector, Lack> {
@@ -143,8 +143,10 @@ impl Maker {
     }
 }
 
-fn fingerprint_of(raster: &Raster) -> Option<Fingerprint> {
-    let of = |samples: &[u8]| Fingerprint::of(samples, raster.width as usize, raster.height as usize);
+/// Calls `make` with a picture's samples in 8 bits, its width and its height.
+pub(crate) fn from_samples<T>(picture: &Picture, make: fn(&[u8], usize, usize) -> T) -> T {
+    let raster = &picture.decoded.raster;
+    let of = |samples: &[u8]| make(samples, raster.width as usize, raster.height as usize);
     match &raster.samples {
         Samples::U8(samples) => of(samples),
         Samples::U16(samples) => of(&samples.iter().map(|sample| (sample >> 8) as u8).collect::<Vec<_>>()),

@@ -32,7 +32,7 @@ pub use camera_facts::{CAMERA_BYTES_MAX, CameraFacts, camera_name};
 pub use filling::{Coverage, retry_failed, until_stopped, update, update_files};
 pub(super) use filling::{FillState, files_of, pull_vectors, update_if_few};
 pub use find::places::Position;
-pub(crate) use making::{compute_vector, picture_of, read_cameras_of};
+pub(crate) use making::{compute_vector, from_samples, picture_of, read_cameras_of};
 pub(crate) use spare_time::{run, wake};
 use table::Rows;
 pub use table::{Row, Source, Table, Value};
@@ -54,6 +54,8 @@ pub struct Index {
     pub fingerprints: Table<Fingerprint>,
     /// Those of the model in use. Each model has a table of its own, so that vectors of two are never compared.
     pub vectors: Table<Vector>,
+    /// What the second look at two blobs found, in 3 bytes, by a hash of both. It tells nothing of a picture, so purges leave it.
+    pub(super) pairs: CacheTable,
 }
 
 impl Index {
@@ -63,6 +65,7 @@ impl Index {
             cameras: Table::new(home, "cameras"),
             fingerprints: Table::new(home, "fingerprints"),
             vectors: Table::new(home, &format!("vectors-{model}")),
+            pairs: CacheTable::new(home, "pairs", 3),
         }
     }
 
@@ -77,7 +80,7 @@ impl Index {
     /// Removes all traces of these files. The tables of other models go as a whole, since their form is not known.
     pub(crate) fn forget(&self, files: &[BlobHash]) -> io::Result<()> {
         let tables = Kind::ALL.map(|kind| self.rows(kind).stored());
-        CacheTable::remove_all_but(&tables)?;
+        CacheTable::remove_all_but(&[&tables[..], &[&self.pairs]].concat())?;
         let hashes: Vec<store::Hash> = files.iter().map(|file| file.0).collect();
         tables.iter().try_for_each(|table| table.remove(&hashes))
     }

@@ -1,0 +1,144 @@
+//! Sorts a *crowd*, files with nearly the same fingerprint, into groups. Each copy in a group was compared with its best one.
+
+use std::sync::Arc;
+
+use find::duplicates::{Fingerprint, Sketch};
+use messages::{Failure, Progress};
+
+use super::candidate::{Candidate, Outcome};
+use super::looks::Looks;
+use super::{Duplicates, Undecided};
+use crate::ProgressSender;
+use crate::blobs::blocking;
+use crate::find::index::{self, Kind};
+use crate::run::Handle;
+
+/// With how many groups a file is compared, so that n tickets of one kind do not take n² looks.
+const TRIES: usize = 3;
+/// A larger crowd is sorted in parts, as all its sketches are in memory and each is held against each.
+const CROWD_MAX: usize = 2_000;
+
+pub(super) type Crowd = Vec<(Candidate, Fingerprint)>;
+
+/// Adds to `found` crowd by crowd, so it may be dropped at any time.
+pub(super) async fn sort(
+    handle: &Handle,
+    album: crdt::id::AlbumId,
+    mut crowds: Vec<Crowd>,
+    progress: &ProgressSender,
+    found: &mut Duplicates,
+) -> Result<(), Failure> {
+    let (mut looks, mut done) = (Looks::new(handle), 0);
+    let total = crowds.iter().map(|crowd| crowd.len() as u64).sum();
+    let files: Vec<_> = crowds.iter().flatten().map(|it| it.0.file).collect();
+    let _ = progress.try_send(Progress::new("comparing", 0, total, "images"));
+    index::update_files(handle, album, Kind::Camera, files.clone()).await?;
+    let index = index::of(handle);
+    let rows = blocking(move || index.cameras.get(&files)).await;
+    for ((candidate, _), row) in crowds.iter_mut().flatten().zip(rows) {
+        candidate.facts = row.and_then(|row| row.value);
+    }
+    for crowd in crowds.iter_mut().flat_map(|crowd| crowd.chunks_mut(CROWD_MAX)) {
+        crowd.sort_by_key(|it| it.0.order());
+        let mut sorter = Sorter { crowd, looks: &mut looks, groups: Vec::new(), sketches: Vec::new() };
+        for member in 0..crowd.len() {
+            let _ = progress.try_send(Progress::new("comparing", done, total, "images"));
+            found.undecided.extend(sorter.add(member).await?);
+            done += 1;
+        }
+        let groups = sorter.groups.into_iter().filter(|group| group.len() > 1);
+        found.groups.extend(groups.map(|group| group.into_iter().map(|at| crowd[at].0.file).collect()));
+    }
+    Ok(())
+}
+
+struct Sorter<'a> {
+    crowd: &'a [(Candidate, Fingerprint)],
+    looks: &'a mut Looks,
+    /// Positions in the crowd, the best first. Single files are groups too.
+    groups: Vec<Vec<usize>>,
+    /// Those of the crowd's first files, as far as they were needed.
+    sketches: Vec<Option<Arc<Sketch>>>,
+}
+
+impl Sorter<'_> {
+    /// If the file stays single although it may be a copy, returns why.
+    async fn add(&mut self, member: usize) -> Result<Option<Undecided>, Failure> {
+        let mut undecided = None;
+        for (rank, group) in self.nearest_groups(member).await?.into_iter().enumerate() {
+            let best = self.groups[group][0];
+            if rank > 0 && self.previews_differ(best, member).await? {
+                continue;
+            }
+            match self.judge(best, member).await? {
+                Outcome::FirstIsBetter => self.groups[group].push(member),
+                Outcome::SecondIsBetter => self.lead(group, member).await?,
+                Outcome::NoCopies => continue,
+                Outcome::BothStay(why) => {
+                    undecided.get_or_insert(Undecided {
+                        files: [best, member].map(|at| self.crowd[at].0.file),
+                        why,
+                    });
+                    continue;
+                }
+            }
+            return Ok(None);
+        }
+        self.groups.push(vec![member]);
+        Ok(undecided)
+    }
+
+    /// Gives a group a new best copy. The old one may be so blurred that different pictures matched it.
+    async fn lead(&mut self, group: usize, best: usize) -> Result<(), Failure> {
+        let others = self.groups[group].split_off(1);
+        self.groups[group].insert(0, best);
+        for other in others {
+            match self.judge(best, other).await? {
+                Outcome::FirstIsBetter => self.groups[group].push(other),
+                _ => self.groups.push(vec![other]),
+            }
+        }
+        Ok(())
+    }
+
+    async fn judge(&mut self, one: usize, other: usize) -> Result<Outcome, Failure> {
+        let ((first, from), (second, to)) = (&self.crowd[one], &self.crowd[other]);
+        if first.is_pair_with(second) {
+            return Ok(Outcome::NoCopies);
+        }
+        Ok(match self.looks.compare([first.file, second.file], from.turn_to(to)).await? {
+            Ok(Some(likeness)) => first.weigh(second, likeness),
+            Err(doubt) if !self.previews_differ(one, other).await? => Outcome::BothStay(doubt),
+            _ => Outcome::NoCopies,
+        })
+    }
+
+    /// Previews tell most pictures apart at little cost. They never confirm a copy: they lack small print, and may be forged.
+    async fn previews_differ(&mut self, one: usize, other: usize) -> Result<bool, Failure> {
+        let ((first, from), (second, to)) = (&self.crowd[one], &self.crowd[other]);
+        let previews = [first, second].map(|it| it.preview.unwrap_or(it.file));
+        Ok(self.looks.compare(previews, from.turn_to(to)).await? == Ok(None))
+    }
+
+    /// The nearest first, so that a thumbnail which fits two tickets comes to its own.
+    async fn nearest_groups(&mut self, member: usize) -> Result<Vec<usize>, Failure> {
+        let mut groups = Vec::from_iter(0..self.groups.len());
+        if groups.len() < 2 {
+            return Ok(groups);
+        }
+        for (candidate, fingerprint) in &self.crowd[self.sketches.len()..=member] {
+            let look = self.looks.of(candidate.preview.unwrap_or(candidate.file)).await?;
+            let turn = fingerprint.turn_to(&self.crowd[0].1);
+            self.sketches.push(blocking(move || Some(Arc::new(look?.sketch(turn)))).await);
+        }
+        let own = self.sketches[member].clone();
+        let bests: Vec<_> = self.groups.iter().map(|group| self.sketches[group[0]].clone()).collect();
+        let choose = move || {
+            let distance = |group: usize| Some(own.as_ref()?.distance(bests[group].as_ref()?));
+            groups.sort_by_cached_key(|group| distance(*group).unwrap_or(u32::MAX));
+            groups.truncate(TRIES);
+            groups
+        };
+        Ok(blocking(choose).await)
+    }
+}
