@@ -104,6 +104,7 @@ fn an_original_does_not_go_for_its_edit() {
         parts.fold([0.0; 3], |sum, part| [0, 1, 2].map(|at| sum[at] + part[at]))
     };
     draw(&world, "a2.png", SIZE, |x, y| grey(photo(1, x, y)));
+    draw(&world, "a3.png", SIZE, |x, y| grey(photo(1, x, y)).map(|it| it * 1.15));
     draw(&world, "b2.png", SIZE, |x, y| mean(&[0.1, 0.25, 0.3, 0.25, 0.1], x, y, padded(2)));
     draw(&world, "c2.png", (2 * SIZE.0, 2 * SIZE.1), enlarged);
     draw(&world, "IMG_E1234.png", SIZE, |x, y| photo(4, x, y).map(|it| it * 1.15));

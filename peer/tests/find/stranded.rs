@@ -76,3 +76,24 @@ fn until_a_copy_is_back_the_trash_keeps_all() {
     let _bob = world.up("bob", &[]);
     wait_for_names(&world, &["sea.bmp"]);
 }
+
+#[test]
+fn one_file_under_two_names_keeps_one_of_them() {
+    let world = World::new();
+    let (peers, users) = (world.trip(&["alice", "bob"]), ["alice", "bob"]);
+    world.home("alice").ok(&["set-role", "bob", "curator"]);
+    let each_alone = |peers: Vec<Up>, words: &[&str]| {
+        world.sync(&users);
+        peers.into_iter().for_each(|peer| _ = peer.end());
+        for user in users {
+            let (peer, name) = (world.up(user, &[]), format!("{user}.bmp"));
+            world.image(&name, 1);
+            world.home(user).ok(&[words, &[&name, "--album", "trip"]].concat());
+            peer.end();
+        }
+        Vec::from(users.map(|user| world.up(user, &[])))
+    };
+    let _peers = each_alone(each_alone(peers, &["add-image"]), &["keep-best", "--keep"]);
+    world.sync(&users);
+    wait_for("one entry", || users.iter().all(|user| world.home(user).names().len() == 1).then_some(()));
+}

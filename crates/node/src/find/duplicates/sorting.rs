@@ -1,5 +1,6 @@
 //! Sorts a *crowd*, files with nearly the same fingerprint, into groups. Each copy in a group was compared with its best one.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use find::duplicates::{Fingerprint, Sketch};
@@ -40,12 +41,14 @@ pub(super) async fn sort(
     }
     for crowd in crowds.iter_mut().flat_map(|crowd| crowd.chunks_mut(CROWD_MAX)) {
         crowd.sort_by_key(|it| it.0.order());
-        let mut sorter = Sorter { crowd, looks: &mut looks, groups: Vec::new(), sketches: Vec::new() };
+        let mut sorter =
+            Sorter { crowd, looks: &mut looks, groups: Vec::new(), doubts: Vec::new(), sketches: Vec::new() };
         for member in 0..crowd.len() {
             let _ = progress.try_send(Progress::new("comparing", done, total, "images"));
-            found.undecided.extend(sorter.add(member).await?);
+            sorter.add(member).await?;
             done += 1;
         }
+        found.undecided.extend(sorter.settle_doubts().await?);
         let groups = sorter.groups.into_iter().filter(|group| group.len() > 1);
         found.groups.extend(groups.map(|group| group.into_iter().map(|at| crowd[at].0.file).collect()));
     }
@@ -57,14 +60,15 @@ struct Sorter<'a> {
     looks: &'a mut Looks,
     /// Positions in the crowd, the best first. Single files are groups too.
     groups: Vec<Vec<usize>>,
+    /// Files that may be copies, and came into different groups.
+    doubts: Vec<[usize; 2]>,
     /// Those of the crowd's first files, as far as they were needed.
     sketches: Vec<Option<Arc<Sketch>>>,
 }
 
 impl Sorter<'_> {
-    /// If the file stays single although it may be a copy, returns why.
-    async fn add(&mut self, member: usize) -> Result<Option<Undecided>, Failure> {
-        let mut undecided = None;
+    async fn add(&mut self, member: usize) -> Result<(), Failure> {
+        let mut doubt = None;
         for (rank, group) in self.nearest_groups(member).await?.into_iter().enumerate() {
             let best = self.groups[group][0];
             if rank > 0 && self.previews_differ(best, member).await? {
@@ -72,33 +76,62 @@ impl Sorter<'_> {
             }
             match self.judge(best, member).await? {
                 Outcome::FirstIsBetter => self.groups[group].push(member),
-                Outcome::SecondIsBetter => self.lead(group, member).await?,
+                Outcome::SecondIsBetter => {
+                    let others = std::mem::replace(&mut self.groups[group], vec![member]);
+                    self.take_in(group, others).await?;
+                }
                 Outcome::NoCopies => continue,
-                Outcome::BothStay(why) => {
-                    undecided.get_or_insert(Undecided {
-                        files: [best, member].map(|at| self.crowd[at].0.file),
-                        why,
-                    });
+                Outcome::BothStay(_) => {
+                    doubt.get_or_insert([best, member]);
                     continue;
                 }
             }
-            return Ok(None);
+            return Ok(());
         }
         self.groups.push(vec![member]);
-        Ok(undecided)
+        self.doubts.extend(doubt);
+        Ok(())
     }
 
-    /// Gives a group a new best copy. The old one may be so blurred that different pictures matched it.
-    async fn lead(&mut self, group: usize, best: usize) -> Result<(), Failure> {
-        let others = self.groups[group].split_off(1);
-        self.groups[group].insert(0, best);
-        for other in others {
-            match self.judge(best, other).await? {
+    /// Adds the files of another group, whose best copy has lost. That may be so blurred that different pictures matched it.
+    async fn take_in(&mut self, group: usize, others: Vec<usize>) -> Result<(), Failure> {
+        self.groups[group].extend(others.first());
+        for other in others.into_iter().skip(1) {
+            match self.judge(self.groups[group][0], other).await? {
                 Outcome::FirstIsBetter => self.groups[group].push(other),
                 _ => self.groups.push(vec![other]),
             }
         }
         Ok(())
+    }
+
+    /// Of two edits neither is the better, but their original may have come after them. Returns the doubts that are left.
+    async fn settle_doubts(&mut self) -> Result<Vec<Undecided>, Failure> {
+        let mut left = BTreeMap::<[usize; 2], _>::new();
+        for files in std::mem::take(&mut self.doubts) {
+            let groups = files.map(|file| self.groups.iter().position(|group| group.contains(&file)));
+            let [Some(one), Some(other)] = groups else { continue };
+            if one == other {
+                continue;
+            }
+            let bests = [self.groups[one][0], self.groups[other][0]];
+            let (better, worse) = match self.judge(bests[0], bests[1]).await? {
+                Outcome::FirstIsBetter => (one, other),
+                Outcome::SecondIsBetter => (other, one),
+                Outcome::NoCopies => continue,
+                Outcome::BothStay(why) => {
+                    left.insert(bests, why);
+                    continue;
+                }
+            };
+            let others = std::mem::take(&mut self.groups[worse]);
+            left.retain(|bests, _| !bests.contains(&others[0]));
+            self.take_in(better, others).await?;
+        }
+        Ok(left
+            .into_iter()
+            .map(|(bests, why)| Undecided { files: bests.map(|at| self.crowd[at].0.file), why })
+            .collect())
     }
 
     async fn judge(&mut self, one: usize, other: usize) -> Result<Outcome, Failure> {
