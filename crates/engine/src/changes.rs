@@ -33,6 +33,7 @@ impl Engine {
         for change in &changes {
             update_wanted_blobs(&mut self.transfer, now, &replica.album, change, edited_by);
         }
+        self.note_departures(id, last_ops);
         let may_change_members = last_ops.iter().any(|op| op.facts.iter().any(|fact| fact.fact.is_member()));
         if may_change_members {
             self.update_members(now, id);

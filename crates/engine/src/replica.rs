@@ -14,6 +14,7 @@ use crdt::Album;
 use crdt::id::{Digest, PublicKey};
 use crdt::op::Op;
 
+use crate::keep::Quitters;
 use crate::limits::{HEARD_MAX, STATE_MS, STATE_PACE_MS};
 use crate::wire::Epoch;
 
@@ -27,6 +28,7 @@ pub(crate) struct Roots {
 
 pub(crate) struct Replica {
     pub(crate) album: Album,
+    pub(crate) quitters: Quitters,
     /// Drawn anew whenever the album is loaded. By it receivers notice that the numbers of our messages begin anew.
     pub(crate) epoch: Epoch,
     /// Number of messages published about this album since it was loaded.
@@ -50,6 +52,7 @@ impl Replica {
     pub(crate) fn new(album: Album, epoch: Epoch) -> Self {
         Self {
             album,
+            quitters: Quitters::default(),
             epoch,
             published: 0,
             gathered: Vec::new(),

@@ -53,6 +53,9 @@ impl Engine {
         let (id, kind) = (request.album(), Kind::from(&request));
         let Some(replica) = self.albums.get(&id) else { return };
         let album = &replica.album;
+        if matches!(request, Call::Have { .. } | Call::Blobs { .. } | Call::Blob { .. }) {
+            self.transfer.receipts.note_album(&peer, id, true);
+        }
         match request {
             Call::Hello { heads, facts, .. } => {
                 let answer = encode_answer::roots(album.heads_root(), album.facts_root());

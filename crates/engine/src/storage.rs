@@ -18,6 +18,7 @@ use crdt::op::Op;
 use crdt::{Album, Trust};
 
 use crate::event::Token;
+use crate::keep::Quitters;
 use crate::transfer;
 use crate::{Action, Engine};
 
@@ -43,6 +44,7 @@ impl Engine {
         }
         // What was stored is no news.
         replica.album.drain_changes();
+        replica.quitters = Quitters::of(&replica.album);
         self.failed_albums.remove(&id);
         self.forget_work_on(now, id);
         let named_blobs = transfer::blobs_of_album(&replica.album);

@@ -151,9 +151,13 @@ impl Engine {
     ) {
         let Some(replica) = self.albums.get(&album) else { return };
         // A blob that the album does not name yet is asked about when it does.
-        for holding in blobs.into_iter().filter(|holding| replica.album.names_blob(&holding.blob)) {
-            self.transfer.receipts.note(&peer, &holding.blob, holding.whole);
-            self.transfer.on_told(now, peer, holding);
+        for holding in blobs {
+            if replica.album.names_blob(&holding.blob) {
+                self.transfer.receipts.note(&peer, &holding.blob, holding.whole);
+                self.transfer.on_told(now, peer, holding);
+            } else if !holding.whole {
+                self.transfer.forget_copy(&peer, &holding.blob);
+            }
         }
         self.neighbours.hear(album, peer, marks);
     }

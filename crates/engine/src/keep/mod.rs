@@ -4,17 +4,21 @@
 //! applies both to the downloads. One that is not kept is *borrowed* when somebody asks for it. `receipts` remembers what other
 //! devices hold, and `freeing` decides when a file may be deleted here.
 
+mod departures;
 mod freeing;
 mod receipts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use crdt::story::Undos;
 
 use crate::Engine;
 use crate::limits::BORROWED_MS;
 use crate::transfer::{blobs_of_album, blobs_with_hash};
+pub(crate) use departures::Quitters;
+pub use departures::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
 pub use freeing::{Freeing, Question};
 pub(crate) use receipts::Receipts;
 pub use receipts::{Copies, KnownHolder};
@@ -66,6 +70,18 @@ pub struct Spare {
     pub is_kept: bool,
     /// When somebody has used it last, if that was less than [`BORROWED_MS`] ago.
     pub used_at: Option<u64>,
+}
+
+/// Those originals in an album's trash that are chosen. Purged ones are left out, and those that it has under another name.
+pub(crate) fn trash_files(album: &Album, is_chosen: impl Fn(&BlobHash) -> bool) -> BTreeSet<BlobHash> {
+    let mut files = album.removed_files(Undos::Count);
+    files.retain(is_chosen);
+    if files.is_empty() || !album.knows_purges() {
+        return files;
+    }
+    let mut purged = files.clone();
+    album.keep_named(&mut purged, &album.purges());
+    &files - &purged
 }
 
 impl Engine {

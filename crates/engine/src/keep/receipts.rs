@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::id::{BlobHash, PublicKey, UserId};
+use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::Engine;
@@ -33,6 +33,9 @@ pub struct KnownHolder {
     pub user: UserId,
     /// When its receipts were last known to hold, in milliseconds since 1970.
     pub confirmed_ms: u64,
+    /// Albums that it has quit or not entered. Its copies do not count there, whatever it holds for another album.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    lacks: BTreeSet<AlbumId>,
     /// It has said something since it was last given a date.
     #[serde(skip)]
     has_spoken: bool,
@@ -66,7 +69,7 @@ impl Receipts {
         if self.place_of(&device).is_some() {
             return;
         }
-        let holder = KnownHolder { device, user, confirmed_ms: 0, has_spoken: true };
+        let holder = KnownHolder { device, user, confirmed_ms: 0, lacks: BTreeSet::new(), has_spoken: true };
         if self.holders.len() < HOLDERS_MAX {
             return self.holders.push(holder);
         }
@@ -83,9 +86,24 @@ impl Receipts {
     pub(crate) fn note(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
         let Some(place) = self.place_of(device) else { return };
         self.holders[place].has_spoken = true;
-        if self.has(device, blob) != is_held {
+        self.set(device, blob, is_held);
+    }
+
+    /// As [`Receipts::note`], for what was not heard from the device itself.
+    pub(crate) fn set(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
+        if let Some(place) = self.place_of(device).filter(|_| self.has(device, blob) != is_held) {
             *self.bits.entry(short(blob)).or_default() ^= 1 << place;
             self.changed_pages.insert(page_of(short(blob)));
+        }
+    }
+
+    /// Notes whether a device has an album that is here.
+    pub(crate) fn note_album(&mut self, device: &PublicKey, album: AlbumId, has_it: bool) {
+        let Some(place) = self.place_of(device) else { return };
+        let lacks = &mut self.holders[place].lacks;
+        let is_news = if has_it { lacks.remove(&album) } else { lacks.insert(album) };
+        if is_news {
+            self.dates_stored_ms = None;
         }
     }
 
@@ -118,7 +136,7 @@ impl Receipts {
     }
 }
 
-/// Who has the files of one album. Devices that were revoked or whose users have left it do not count.
+/// Who has the files of one album. Devices do not count that were revoked, have quit it or not entered it, or whose users have left it.
 pub struct Copies<'a> {
     engine: &'a Engine,
     members: u128,
@@ -151,8 +169,15 @@ impl Engine {
     /// Who has the files of an album, by the receipts.
     pub fn copies_in(&self, album: &Album) -> Copies<'_> {
         let holders = self.transfer.receipts.holders.iter().enumerate();
-        let members = holders.filter(|(_, it)| membership(album, &it.user, &it.device) == Membership::Member);
+        let members = holders
+            .filter(|(_, it)| !it.lacks.contains(&album.id()) && self.stays_in(album, &it.user, &it.device));
         Copies { engine: self, members: members.fold(0, |bits, (place, _)| bits | (1 << place)) }
+    }
+
+    /// Whether members can go on fetching from a device.
+    pub(super) fn stays_in(&self, album: &Album, user: &UserId, device: &PublicKey) -> bool {
+        membership(album, user, device) == Membership::Member
+            && !self.albums.get(&album.id()).is_some_and(|replica| replica.quitters.includes(user, device))
     }
 
     /// Takes in one of the values that [`Engine::take_receipts`] gave in an earlier run.

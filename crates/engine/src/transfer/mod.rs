@@ -283,6 +283,12 @@ impl Transfer {
         copies.insert(peer);
     }
 
+    /// Stops counting a device's copy, until it says again that it has one.
+    pub(crate) fn forget_copy(&mut self, device: &PublicKey, blob: &BlobHash) {
+        self.receipts.set(device, blob, false);
+        self.remove_copy(blob, device);
+    }
+
     fn remove_copy(&mut self, blob: &BlobHash, peer: &PublicKey) {
         if let Some(copies) = self.copies.get_mut(blob) {
             copies.remove(peer);

@@ -60,6 +60,13 @@ impl Transfer {
         }
     }
 
+    /// Plans to ask a device whether it holds one blob, if it is linked.
+    pub(crate) fn check_copy(&mut self, peer: &PublicKey, album: AlbumId, blob: BlobHash) {
+        if let Some(holder) = self.holders.get_mut(peer).filter(|holder| holder.albums.contains(&album)) {
+            holder.to_check.entry(album).or_default().insert(blob);
+        }
+    }
+
     /// Notes that a linked device is not a member's, or no longer. It is not asked about this album any more.
     pub(crate) fn stop_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
         let wanted_blobs = self.wanted_blobs_of(album);
@@ -110,15 +117,22 @@ impl Engine {
         }
     }
 
+    /// A member's device does not have the album, or gives this one nothing of it.
+    pub(super) fn on_album_refused(&mut self, peer: &PublicKey, album: AlbumId) {
+        self.transfer.receipts.note_album(peer, album, false);
+        self.add_to_counter("asked_in_vain", 1);
+    }
+
     /// Takes in the answer to a `have` request, which has one entry for each blob that was asked about.
     pub(crate) fn on_have_frame(&mut self, now: u64, peer: PublicKey, album: AlbumId, frame: &[u8]) {
         let Some(holder) = self.transfer.holders.get_mut(&peer) else { return };
         let answers = match decode_answer(frame) {
             Ok(Answer::Have(answers)) => answers,
             // The question stays open; `on_have_ended` then plans the next one.
-            Ok(Answer::Refused(_)) => return self.add_to_counter("asked_in_vain", 1),
+            Ok(Answer::Refused(_)) => return self.on_album_refused(&peer, album),
             _ => return self.count_refusal("answer_form", Some(peer)),
         };
+        self.transfer.receipts.note_album(&peer, album, true);
         let asked_blobs = holder.asking.remove(&album).unwrap_or_default();
         // An answer that is too short says no to the rest.
         let answers = answers.into_iter().chain(std::iter::repeat(false));

@@ -58,6 +58,15 @@ impl Transfer {
         }
     }
 
+    /// Plans to ask a device anew, if it is linked.
+    pub(crate) fn ask_stock_again(&mut self, peer: &PublicKey, album: AlbumId) {
+        if let Some(holder) =
+            self.holders.get_mut(peer).filter(|it| it.is_swarming && it.albums.contains(&album))
+        {
+            holder.open_stocks.insert(album, OpenStock::due_now());
+        }
+    }
+
     /// A `stock` request has ended. If it was not answered, it is sent again, less and less often.
     pub(crate) fn on_stock_ended(&mut self, now: u64, peer: &PublicKey, album: &AlbumId) {
         let stock = self.holders.get_mut(peer).and_then(|holder| holder.open_stocks.get_mut(album));
@@ -116,13 +125,18 @@ impl Engine {
             })
         };
         let to_tell = buckets.iter().flatten().filter(|blob| self.transfer.has_chunks_to_tell(blob));
-        (buckets.iter().zip(checksums).map(stock_of).collect(), to_tell.copied().collect())
+        // The buckets leave out the trash, where the peer may still count a file that was freed here before its removal.
+        let not_in_trash = crate::keep::trash_files(album, |file| !self.transfer.is_here(file));
+        (
+            buckets.iter().zip(checksums).map(stock_of).collect(),
+            to_tell.copied().chain(not_in_trash).collect(),
+        )
     }
 
     pub(crate) fn on_stock_frame(&mut self, peer: PublicKey, album: AlbumId, frame: &[u8]) {
         let answers = match decode_answer(frame) {
             Ok(Answer::Stock(answers)) => answers,
-            Ok(Answer::Refused(_)) => return self.add_to_counter("asked_in_vain", 1),
+            Ok(Answer::Refused(_)) => return self.on_album_refused(&peer, album),
             _ => return self.count_refusal("answer_form", Some(peer)),
         };
         let (Some(holder), Some(replica)) = (self.transfer.holders.get_mut(&peer), self.albums.get(&album))
@@ -133,6 +147,7 @@ impl Engine {
             return;
         }
         let checksums = holder.open_stocks.remove(&album).unwrap_or_default().checksums;
+        self.transfer.receipts.note_album(&peer, album, true);
         let mut answers = answers.into_iter();
         let mut copies = Vec::new();
         for (bucket, asked) in buckets(&replica.album, checksums.len()).into_iter().zip(checksums) {

@@ -18,7 +18,8 @@ use tokio::sync::{Mutex, Notify};
 use crate::news;
 use crate::run::{Handle, Node};
 
-pub use quit_lines::{QUIT_LINE, confirms_quit, quitters};
+pub use engine::QUIT_LINE;
+pub use quit_lines::{confirms_quit, quitters};
 pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, unheard_quits};
 pub(crate) use quitting::{note_listing, note_removal, on_entering};
 

@@ -10,29 +10,16 @@ use crdt::fact::{Fact, Role};
 use crdt::history::{Command, Deed};
 use crdt::id::{AlbumId, UserId};
 use crdt::{Album, Change, ChatLine};
-use engine::Standing;
+use engine::{QUIT_LINE, Standing, quit_lines};
 
 use crate::news;
 use crate::run::{Node, clock_ms};
 
-/// The text of a quit line. It is a part of the protocol, and people with older programs read it as it is.
-pub const QUIT_LINE: &str = "I have quit this album. Please remove me from its members.";
-/// The owner's quit line. Older programs learn of a deletion only by this.
-pub(super) const OWNERS_QUIT_LINE: &str = "I have deleted this album. Keep your copy if you like.";
 /// For how many milliseconds a confirmation waits while the quitter is linked. Members do not answer a former member, and the
 /// quitter has to see first that the line has arrived.
 const GRACE_MS: u64 = 5_000;
 /// Of more changes than this at once, none is read: the chat is searched instead.
 const CHANGES_READ_MAX: usize = 256;
-
-/// The live quit lines of present members.
-pub(super) fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
-    album.chat().filter(|line| match album.role_of(&line.user) {
-        Role::None => false,
-        Role::Owner => line.text == OWNERS_QUIT_LINE && album.is_deleted(),
-        _ => line.text == QUIT_LINE,
-    })
-}
 
 /// The members who have quit, and so have deleted their files.
 pub fn quitters(album: &Album) -> BTreeSet<UserId> {

@@ -10,13 +10,12 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
 use decoder::explain::ExplainedError as _;
-use engine::Standing;
+use engine::{OWNERS_QUIT_LINE, QUIT_LINE, Standing, quit_lines};
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use store::{Blobs, Write};
 use tokio::time::{Instant, sleep};
 
-use super::quit_lines::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
 use crate::blobs::blocking;
 use crate::central::ListedAlbum;
 use crate::keep::change_policy;

@@ -1,0 +1,121 @@
+//! Stops counting the copies of a device that has quit an album or purged a file. It may switch off before it has told anybody of
+//! its deletions, but the op that caused them reaches all members (docs/internals/protocol.md §21, §23).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::fact::{Fact, Role};
+use crdt::id::{ActorId, AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
+use crdt::op::Op;
+use crdt::{Album, ChatLine};
+
+use crate::Engine;
+
+/// The text of a quit line. It is a part of the protocol, and people with older programs read it as it is.
+pub const QUIT_LINE: &str = "I have quit this album. Please remove me from its members.";
+/// The owner's quit line. Older programs learn of a deletion only by this.
+pub const OWNERS_QUIT_LINE: &str = "I have deleted this album. Keep your copy if you like.";
+
+/// The live quit lines of present members.
+pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
+    album.chat().filter(|line| match album.role_of(&line.user) {
+        Role::None => false,
+        Role::Owner => line.text == OWNERS_QUIT_LINE && album.is_deleted(),
+        _ => line.text == QUIT_LINE,
+    })
+}
+
+fn is_quit_text(text: &str) -> bool {
+    text == QUIT_LINE || text == OWNERS_QUIT_LINE
+}
+
+fn devices_by_actor(album: &Album) -> BTreeMap<ActorId, PublicKey> {
+    album.actor_views().into_iter().map(|view| (view.actor, view.device)).collect()
+}
+
+/// Who has quit an album and is still in its member list. This is kept, as finding it out reads the whole chat.
+#[derive(Default)]
+pub(crate) struct Quitters {
+    /// No machine of these counts: members fetch nothing from them once the quit is confirmed.
+    users: BTreeSet<UserId>,
+    /// The owner stays a member, so only the machines that have quit are left out.
+    owners_devices: BTreeSet<PublicKey>,
+    /// Whether the chat has such a text, so that any op may change who has quit.
+    has_lines: bool,
+}
+
+impl Quitters {
+    pub(crate) fn of(album: &Album) -> Self {
+        if !album.chat().any(|line| is_quit_text(&line.text)) {
+            return Quitters::default();
+        }
+        let devices = devices_by_actor(album);
+        let (owners, others): (Vec<_>, Vec<_>) =
+            quit_lines(album).partition(|line| Some(line.user) == album.owner());
+        Quitters {
+            users: others.iter().map(|line| line.user).collect(),
+            owners_devices: owners.iter().filter_map(|line| devices.get(&line.id.actor).copied()).collect(),
+            has_lines: true,
+        }
+    }
+
+    pub(super) fn includes(&self, user: &UserId, device: &PublicKey) -> bool {
+        self.users.contains(user) || self.owners_devices.contains(device)
+    }
+}
+
+impl Engine {
+    /// Reads the ops themselves and not their effect: a quit or a purge that was taken back since has deleted files all the same.
+    pub(crate) fn note_departures(&mut self, id: AlbumId, ops: &[Arc<Op>]) {
+        let Some(replica) = self.albums.get_mut(&id) else { return };
+        let mut quitting: BTreeSet<ActorId> = BTreeSet::new();
+        let mut purged: BTreeMap<ActorId, BTreeSet<BlobHash>> = BTreeMap::new();
+        for (op, fact) in ops.iter().flat_map(|op| op.facts.iter().map(move |it| (op, &it.fact))) {
+            match fact {
+                Fact::Chat { text, .. } if is_quit_text(text) => _ = quitting.insert(op.header.actor),
+                Fact::Purge { image, expired: false, .. } => {
+                    purged.entry(op.header.actor).or_default().insert(*image);
+                }
+                _ => {}
+            }
+        }
+        if replica.quitters.has_lines || !quitting.is_empty() {
+            replica.quitters = Quitters::of(&replica.album);
+        }
+        if quitting.is_empty() && purged.is_empty() {
+            return;
+        }
+        let (album, devices) = (&replica.album, devices_by_actor(&replica.album));
+        for device in quitting.iter().filter_map(|actor| devices.get(actor)) {
+            self.transfer.receipts.note_album(device, id, false);
+            self.transfer.ask_stock_again(device, id);
+        }
+        // A purge takes the versions of its file too.
+        let new_ops: BTreeSet<HeaderHash> = ops.iter().map(|op| op.hash).collect();
+        for (actor, files) in &mut purged {
+            let mut purges = album.purges();
+            purges.retain(|purge| purge.id.actor == *actor && new_ops.contains(&purge.id.header));
+            files.extend(album.purged_by(&purges).iter().map(|entry| entry.image.hash));
+        }
+        for (device, files) in purged.into_iter().filter_map(|(actor, it)| Some((*devices.get(&actor)?, it)))
+        {
+            self.drop_purged_receipts(id, device, files);
+        }
+    }
+
+    fn drop_purged_receipts(&mut self, id: AlbumId, device: PublicKey, mut files: BTreeSet<BlobHash>) {
+        // The device keeps what it has in another album, as after a move.
+        for other in self.albums().filter(|other| other.id() != id) {
+            let copies = self.copies_in(other);
+            files.retain(|file| {
+                !other.names_blob(file) || copies.elsewhere(file).all(|it| it.device != device)
+            });
+        }
+        for file in files {
+            self.transfer.forget_copy(&device, &file);
+            for (id, _) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&file)) {
+                self.transfer.check_copy(&device, *id, file);
+            }
+        }
+    }
+}
