@@ -185,8 +185,8 @@ impl Engine {
         let mut needed = selection.policy.pinned.clone();
         let mut spares: BTreeMap<BlobHash, (i32, Spare)> = BTreeMap::new();
         for (id, replica) in &self.albums {
-            // Nobody vouches for a file in the trash, so a copy in another album says nothing about it.
-            needed.extend(replica.album.removed_files(Undos::Count));
+            // A copy in another album says nothing about who has a file of this one's trash.
+            needed.extend(trash_files(&replica.album, |file| self.is_here(file)));
             for named in blobs_of_album(&replica.album).into_iter().filter(|it| self.is_here(&it.blob)) {
                 let blob = named.blob;
                 if named.is_for_browsing {
