@@ -66,7 +66,7 @@ use rand::{Rng as _, SeedableRng as _};
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
-pub use keep::{Copies, Freeing, Intake, KnownHolder, Policy, Question, Room, Spare};
+pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
 use links::Links;
 use neighbours::Neighbours;

@@ -9,10 +9,12 @@
 //! nothing on the disk: a crash ends the mark and its proofs together.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::marker::PhantomData;
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 
+use super::{Permit, trash_files};
 use crate::Engine;
 
 /// Files that are being freed. It must be handed to [`Engine::end_freeing`].
@@ -104,6 +106,18 @@ impl Engine {
                 && self.failed_albums.is_empty()
         };
         freeing.proofs.iter().filter(is_proven).map(|(blob, _)| *blob).collect()
+    }
+
+    /// The permit for the proven files. One that lies in another album's trash by now stays: nobody has proved it there.
+    pub fn permit_freeing(&self, freeing: &Freeing) -> Permit<'_> {
+        let mut blobs = self.proven(freeing);
+        for album in self.albums() {
+            if !blobs.iter().all(|blob| album.names_blob(blob)) {
+                let trash = trash_files(album, |file| freeing.proofs.contains_key(file));
+                blobs.retain(|blob| !trash.contains(blob));
+            }
+        }
+        Permit { blobs, takes_copies: false, engine: PhantomData }
     }
 
     /// Drops the receipt of a device whose proof was wrong.

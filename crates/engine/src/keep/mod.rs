@@ -6,6 +6,7 @@
 
 mod departures;
 mod freeing;
+mod permit;
 mod receipts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,7 @@ use crate::transfer::{blobs_of_album, blobs_with_hash};
 pub(crate) use departures::Quitters;
 pub use departures::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
 pub use freeing::{Freeing, Question};
+pub use permit::Permit;
 pub(crate) use receipts::Receipts;
 pub use receipts::{Copies, KnownHolder};
 

@@ -13,6 +13,7 @@
 //! The shell calls [`Purger::step`] when an album has changed and now and then, and does what the [`Sweep`] says. Nothing but the
 //! [`Timers`] needs to be stored: after a crash the same blobs are due again.
 
+mod deleting;
 mod edits;
 mod timers;
 

@@ -1,0 +1,31 @@
+//! What the shell calls before and after it deletes the blobs of a [`Sweep`](super::Sweep).
+
+use std::marker::PhantomData;
+
+use crdt::id::BlobHash;
+
+use super::Purger;
+use crate::{Engine, Event, Permit};
+
+impl Purger {
+    /// The permit for those of the blobs that the last step has named. It is empty if an album has changed since.
+    pub fn permit<'a>(&self, engine: &'a Engine, blobs: &[BlobHash]) -> Permit<'a> {
+        let op_counts = engine.albums().map(|album| (album.id(), album.op_count()));
+        let is_current = op_counts.eq(self.planned_for.0.iter().copied());
+        let blobs = blobs.iter().filter(|blob| is_current && self.doomed.contains(blob)).copied().collect();
+        Permit { blobs, takes_copies: true, engine: PhantomData }
+    }
+
+    /// Tells the engine that these blobs have left the disk, and the members, who would count them after a call back.
+    pub fn tell_gone(&self, engine: &mut Engine, now: u64, blobs: &[BlobHash]) {
+        blobs.iter().for_each(|blob| engine.on_blob_gone(*blob));
+        for (id, album) in &self.albums {
+            for purged in album.by_op.keys().filter_map(|op| self.blobs_by_op.get(op)) {
+                for blob in blobs.iter().filter(|blob| purged.contains(blob)) {
+                    engine.transfer.tell_of(*id, *blob);
+                }
+            }
+        }
+        engine.handle(now, Event::Tick);
+    }
+}
