@@ -67,7 +67,7 @@ pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
 pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
-pub use keep::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
+pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};

@@ -38,6 +38,17 @@ pub struct Question {
 }
 
 impl Freeing {
+    /// Only the album that is quit needs proofs: a file that another one names is not deleted.
+    pub(super) fn for_quit(album: AlbumId, marked: Vec<BlobHash>, copies: usize) -> Self {
+        let proofs = marked.into_iter().map(|blob| (blob, [(album, BTreeSet::new())].into())).collect();
+        Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
+    }
+
+    pub(super) fn has_proofs(&self, album: &AlbumId, blob: &BlobHash) -> bool {
+        let provers = self.proofs.get(blob).and_then(|albums| albums.get(album));
+        provers.is_some_and(|provers| provers.len() >= self.copies)
+    }
+
     /// Notes a right proof in the answer to a question of this freeing.
     pub fn note_proof(&mut self, question: &Question, blob: &BlobHash) {
         if let Some(provers) = self.proofs.get_mut(blob).and_then(|albums| albums.get_mut(&question.album)) {
@@ -70,15 +81,34 @@ impl Engine {
     /// Whether enough devices that could prove a file are linked, by their receipts.
     pub fn has_provers(&self, blob: &BlobHash, copies: usize) -> bool {
         let mut albums = self.albums().filter(|album| album.names_blob(blob));
-        albums.all(|album| self.provers(album.id(), *blob).count() >= copies)
+        albums.all(|album| self.provers(album.id(), *blob).len() >= copies)
     }
 
-    fn provers(&self, album: AlbumId, blob: BlobHash) -> impl Iterator<Item = PublicKey> {
-        self.links.devices().map(|(peer, _)| peer).filter(move |peer| {
+    /// The linked devices that would be asked for proofs if the user quit an album.
+    pub fn provers_for_quit(&self, album: AlbumId) -> impl Iterator<Item = PublicKey> {
+        // A quit ends the membership of the user's other machines too, unless the user is the owner.
+        let owner = self.album(&album).and_then(Album::owner);
+        let leaving = self.me().map(|me| me.author.user()).filter(|me| Some(*me) != owner);
+        self.able_to_prove(album).filter(move |peer| self.links.user(peer) != leaving)
+    }
+
+    fn able_to_prove(&self, id: AlbumId) -> impl Iterator<Item = PublicKey> {
+        let able = self.links.devices().filter(move |(peer, user)| {
             self.links.is_swarming(peer)
-                && self.transfer.shares(peer, &album)
-                && self.transfer.receipts.has(peer, &blob)
-        })
+                && self.transfer.shares(peer, &id)
+                && self.album(&id).is_some_and(|album| self.stays_in(album, user, peer))
+        });
+        able.map(|(peer, _)| peer)
+    }
+
+    fn provers(&self, album: AlbumId, blob: BlobHash) -> Vec<PublicKey> {
+        match self.is_quitting(&album) {
+            // It is the last chance to ask, and there may be no receipts for the trash.
+            true => self.provers_for_quit(album).collect(),
+            false => {
+                self.able_to_prove(album).filter(|peer| self.transfer.receipts.has(peer, &blob)).collect()
+            }
+        }
     }
 
     /// Whom to ask next. The user's own devices come first. `None` when nobody is left who could help.
@@ -87,7 +117,11 @@ impl Engine {
         let mut questions: BTreeMap<(bool, PublicKey, AlbumId), Vec<BlobHash>> = BTreeMap::new();
         for (blob, albums) in &freeing.proofs {
             for (album, _) in albums.iter().filter(|(_, provers)| provers.len() < freeing.copies) {
-                for peer in self.provers(*album, *blob).filter(|it| !freeing.asked.contains(&(*it, *album))) {
+                for peer in self
+                    .provers(*album, *blob)
+                    .into_iter()
+                    .filter(|it| !freeing.asked.contains(&(*it, *album)))
+                {
                     questions.entry((self.links.user(&peer) != me, peer, *album)).or_default().push(*blob);
                 }
             }
@@ -134,6 +168,10 @@ impl Engine {
         }
         for blob in freeing.proofs.keys() {
             self.being_freed.remove(blob);
+            // Those who were asked have stopped counting this copy.
+            for (id, _) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(blob)) {
+                self.transfer.tell_of(*id, *blob);
+            }
         }
         self.fetch_due(now);
         self.tell_due(now);
@@ -141,9 +179,29 @@ impl Engine {
 
     /// Whether this device may prove a file to a peer that asks for that now.
     pub fn vouches_for(&self, peer: PublicKey, album: &AlbumId, blob: &BlobHash) -> bool {
-        self.may_read(peer, album)
-            && self.album(album).is_some_and(|album| album.names_blob(blob))
-            && self.is_here(blob)
-            && !self.being_freed.contains(blob)
+        !self.vouched(peer, album, &[*blob]).is_empty()
+    }
+
+    /// Those of the files that this device may prove to a peer now. The peer is about to delete them, so its copies stop counting.
+    pub fn on_asked_to_prove(
+        &mut self,
+        peer: PublicKey,
+        album: &AlbumId,
+        blobs: &[BlobHash],
+    ) -> BTreeSet<BlobHash> {
+        let vouched = self.vouched(peer, album, blobs);
+        vouched.iter().for_each(|blob| self.transfer.forget_copy(&peer, blob));
+        vouched
+    }
+
+    fn vouched(&self, peer: PublicKey, id: &AlbumId, blobs: &[BlobHash]) -> BTreeSet<BlobHash> {
+        let album = self.album(id).filter(|_| self.may_read(peer, id) && !self.is_quitting(id));
+        let Some(album) = album else { return BTreeSet::new() };
+        let held = blobs.iter().filter(|blob| self.is_here(blob) && !self.being_freed.contains(blob));
+        let (mut vouched, others): (BTreeSet<BlobHash>, _) = held.partition(|blob| album.names_blob(blob));
+        if !others.is_empty() {
+            vouched.extend(trash_files(album, |file| others.contains(file)));
+        }
+        vouched
     }
 }

@@ -2,11 +2,12 @@
 //!
 //! Previews are always kept. Originals are kept as the user's [`Policy`] says, and as far as there is [`Room`]; `transfer/selection`
 //! applies both to the downloads. One that is not kept is *borrowed* when somebody asks for it. `receipts` remembers what other
-//! devices hold, and `freeing` decides when a file may be deleted here.
+//! devices hold, and `departures` when that ends. `freeing` and `quitting` decide when a file may be deleted here, and give the `permit`.
 
 mod departures;
 mod freeing;
 mod permit;
+mod quitting;
 mod receipts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +23,7 @@ pub(crate) use departures::Quitters;
 pub use departures::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
 pub use freeing::{Freeing, Question};
 pub use permit::Permit;
+pub use quitting::{Original, OtherUse, Quitting, Unproven};
 pub(crate) use receipts::Receipts;
 pub use receipts::{Copies, KnownHolder};
 

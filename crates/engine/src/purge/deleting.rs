@@ -2,7 +2,9 @@
 
 use std::marker::PhantomData;
 
+use crdt::Album;
 use crdt::id::BlobHash;
+use crdt::purge::Purge;
 
 use super::Purger;
 use crate::{Engine, Event, Permit};
@@ -14,6 +16,11 @@ impl Purger {
         let is_current = op_counts.eq(self.planned_for.0.iter().copied());
         let blobs = blobs.iter().filter(|blob| is_current && self.doomed.contains(blob)).copied().collect();
         Permit { blobs, takes_copies: true, engine: PhantomData }
+    }
+
+    /// The purges of an album whose entries hold no file here any more.
+    pub(crate) fn due_in(&self, album: &Album) -> Vec<Purge> {
+        album.purges().into_iter().filter(|purge| self.blobs_by_op.contains_key(&purge.id.header)).collect()
     }
 
     /// Tells the engine that these blobs have left the disk, and the members, who would count them after a call back.

@@ -132,6 +132,9 @@ impl Transfer {
 
     /// Wants those of an album's blobs that are not here, and plans to ask its members for them.
     pub(crate) fn want_blobs(&mut self, album: AlbumId, blobs: impl IntoIterator<Item = NamedBlob>) {
+        if self.selection.quitting.contains_key(&album) {
+            return;
+        }
         for named in blobs {
             if self.blobs_here.contains(&named.blob) {
                 continue;

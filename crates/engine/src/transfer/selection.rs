@@ -18,6 +18,8 @@ const BOOKED_BYTES_MAX: u64 = 1 << 40;
 #[derive(Default)]
 pub(crate) struct Selection {
     pub(crate) policy: Policy,
+    /// Albums that the user has quit, of which nothing is wanted; each with whether its files have been dealt with.
+    pub(crate) quitting: BTreeMap<AlbumId, bool>,
     /// Blobs that were wanted and did not fit.
     pub(crate) without_room: BTreeMap<BlobHash, LeftOut>,
     /// Blobs that are wanted or here only because somebody has asked for them.
@@ -162,6 +164,11 @@ impl Transfer {
 
     pub(crate) fn is_wanted_for_good(&self, blob: &BlobHash) -> bool {
         self.wants.contains_key(blob) && !self.selection.borrowed.contains(blob)
+    }
+
+    /// Whole or in part, unless their downloads go on.
+    pub(crate) fn blobs_on_disk(&self) -> impl Iterator<Item = BlobHash> {
+        self.blobs_here.iter().chain(self.left_chunks.keys()).copied()
     }
 
     pub(crate) fn blob_count(&self) -> usize {
