@@ -5,6 +5,7 @@
 //! (downloads), `serve.rs` (chunks for peers), `export.rs`, `lent.rs` (copies for other programs), `stream.rs`
 //! (films), `room.rs` (free space) and `fsck.rs` (the search for damage).
 
+mod aside;
 mod check;
 mod chunk_list;
 mod early_sync;
@@ -33,6 +34,7 @@ use parts::OpenParts;
 use paths::{BlobPaths, read_error};
 use serve::ListCache;
 
+pub use aside::{ASIDE_DAYS, Aside, AsideFolder};
 pub use check::{CheckPlace, CheckedSlice};
 pub use chunk_list::ChunkList;
 pub use error::{BlobError, ListError, PartError};

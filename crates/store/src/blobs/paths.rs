@@ -49,6 +49,10 @@ impl BlobPaths {
         [self.home.path().join("uploads"), self.home.path().join("gallery").join("uploads")]
     }
 
+    pub fn aside(&self) -> PathBuf {
+        self.home.path().join("set-aside")
+    }
+
     pub fn tmp(&self) -> PathBuf {
         self.home.tmp()
     }

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod aside;
 mod backup;
 mod blobs;
 mod cache_table;
