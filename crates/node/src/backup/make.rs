@@ -137,7 +137,7 @@ fn begin(
 
 fn named_files(node: &Node) -> Named {
     let mut named = Named::default();
-    for album in node.engine.albums() {
+    for album in node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id())) {
         for view in album.images() {
             named.others.extend(view.image.preview.map(|preview| preview.hash.0));
             named.images.push(NamedImage {
