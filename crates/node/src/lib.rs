@@ -27,6 +27,7 @@
 //! This file itself has only a few helpers that several modules share.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
+#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod access;

@@ -1,8 +1,9 @@
 //! What becomes of an album as a whole: it is renamed, deleted by its owner, or quit (docs/internals/protocol.md §23).
 //!
 //! This file tells the user of new names and of deletions, and has the task that finishes what was begun. `quitting` is the side
-//! of the member who quits, `quit_lines` that of the others.
+//! of the member who quits, with `emptying` for the files; `quit_lines` is that of the others.
 
+mod emptying;
 mod quit_lines;
 mod quitting;
 
@@ -18,9 +19,10 @@ use tokio::sync::{Mutex, Notify};
 use crate::news;
 use crate::run::{Handle, Node};
 
+pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
 pub use quit_lines::{confirms_quit, quitters};
-pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, unheard_quits};
+pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, quit_with_progress, unheard_quits};
 pub(crate) use quitting::{note_listing, note_removal, on_entering};
 
 /// The database's space that has, for each name that an album has had before, the album's id.

@@ -1,6 +1,6 @@
 //! Takes an album off this machine, in [`Step`]s that are stored, so that a quit goes on after a crash.
 //!
-//! The album is hidden and its files are deleted at once. Its ops stay until another member has them all, with the quit line. So
+//! The album is hidden and its files go first (`emptying`). Its ops stay until another member has them all, with the quit line. So
 //! a quit needs no connection, and loses no edit.
 
 use std::collections::BTreeSet;
@@ -13,9 +13,11 @@ use decoder::explain::ExplainedError as _;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE, Standing, quit_lines};
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
-use store::{Blobs, Write};
+use store::Write;
 use tokio::time::{Instant, sleep};
 
+use super::emptying::{Emptying, Pass, SetAside};
+use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::central::ListedAlbum;
 use crate::keep::change_policy;
@@ -30,8 +32,6 @@ const SPACES_BY_ALBUM: [&str; 5] = [OFFERED, "seen", "taken", "held-dropped", "m
 /// How long the command waits for a linked member to confirm.
 const HEARD_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Most files that are deleted in one turn of the node's loop.
-const FILES_PER_TURN: usize = 256;
 /// After this time the downloads that were under way when an album was closed have ended.
 const LAST_DOWNLOADS: Duration = Duration::from_secs(15);
 
@@ -39,7 +39,7 @@ const LAST_DOWNLOADS: Duration = Duration::from_secs(15);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Step {
-    /// The album is hidden.
+    /// The album is hidden, and the members are asked for proofs.
     Begun,
     /// The quit line is on the disk.
     Said,
@@ -54,9 +54,14 @@ pub(super) enum Step {
 }
 
 /// What came of a quit so far.
+#[derive(Default)]
 pub struct Quit {
     /// The bytes of the files that were deleted.
     pub bytes: u64,
+    /// The originals that too few members have proved.
+    pub set_aside: Vec<SetAside>,
+    /// The names of those that stay in another album instead.
+    pub unsent: Vec<String>,
     /// Whether nothing is left to do.
     pub is_finished: bool,
 }
@@ -65,6 +70,9 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     for (key, value) in node.db().scan(SPACE, b"")? {
         if let (Ok(id), Ok(step)) = (key.try_into(), serde_json::from_slice(&value)) {
             node.album_states.quits.insert(AlbumId(id), step);
+            if step != Step::Returning {
+                node.engine.begin_quitting(node.now(), AlbumId(id));
+            }
         }
     }
     let offered = node.db().scan(OFFERED, b"")?.into_iter();
@@ -141,6 +149,7 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
             tracing::warn!("{}", failure.message);
         }
     }
+    node.engine.end_quitting(node.now(), id);
     node.album_states.emptied.remove(&id);
     node.album_states.offered.remove(&id);
     node.delete(OFFERED, &id.0);
@@ -179,20 +188,35 @@ fn broke_off() -> Failure {
 
 /// Quits an album, as far as that can be done now. It goes on if the caller is dropped.
 pub async fn quit(handle: &Handle, id: AlbumId) -> Result<Quit, Failure> {
-    let handle = handle.clone();
+    quit_with_progress(handle, id, &nobody()).await
+}
+
+/// For work on which no command waits.
+fn nobody() -> ProgressSender {
+    tokio::sync::mpsc::channel(1).0
+}
+
+/// As [`quit`]. If `progress` is closed, what is set aside is told as news.
+pub async fn quit_with_progress(
+    handle: &Handle,
+    id: AlbumId,
+    progress: &ProgressSender,
+) -> Result<Quit, Failure> {
+    let (handle, progress) = (handle.clone(), progress.clone());
     let work = async move {
         let turn = handle.with(|node| node.album_states.turn.clone()).await?;
         let _turn = turn.lock().await;
         stored(handle.with(move |node| begin(node, id)).await?).await?;
-        let bytes = take_steps(&handle, id, HEARD_WAIT).await?;
+        let quit = take_steps(&handle, id, HEARD_WAIT, &progress).await?;
         let is_finished = handle.with(move |node| !unfinished(node).contains(&id)).await?;
-        Ok(Quit { bytes, is_finished })
+        Ok(Quit { is_finished, ..quit })
     };
     tokio::spawn(Box::pin(work)).await.map_err(|_| broke_off())?
 }
 
 fn begin(node: &mut Node, id: AlbumId) -> Durable {
     node.entered_albums.remove(&id);
+    node.engine.begin_quitting(node.now(), id);
     let mut writes = vec![Write::Delete { space: "entered", key: id.0.to_vec() }];
     if node.current_album.take_if(|current| *current == id).is_some() {
         writes.push(Write::Delete { space: "node", key: b"album".to_vec() });
@@ -206,13 +230,34 @@ pub(super) async fn carry_on(handle: &Handle, id: AlbumId) -> Result<(), Failure
     let turn = handle.with(|node| node.album_states.turn.clone()).await?;
     let _turn = turn.lock().await;
     handle.with(move |node| take_lines_back(node, id)).await?;
-    Box::pin(take_steps(handle, id, Duration::ZERO)).await.map(drop)
+    // After a crash in the middle of the proofs, all that is left would be set aside for lack of links.
+    if handle
+        .with(move |node| step_of(node, &id) == Some(Step::Begun) && crate::keep::is_starting(node))
+        .await?
+    {
+        return Ok(());
+    }
+    Box::pin(take_steps(handle, id, Duration::ZERO, &nobody())).await.map(drop)
 }
 
-/// Returns the bytes that were freed. The user may enter the album again at any time, so each closure looks at the step anew.
-async fn take_steps(handle: &Handle, id: AlbumId, patience: Duration) -> Result<u64, Failure> {
+/// The user may enter the album again at any time, so each closure looks at the step anew.
+async fn take_steps(
+    handle: &Handle,
+    id: AlbumId,
+    patience: Duration,
+    progress: &ProgressSender,
+) -> Result<Quit, Failure> {
+    let mut quit = Quit::default();
+    let read = move |node: &mut Node| (step_of(node, &id), node.album_states.emptied.contains(&id));
+    let pass = match handle.with(read).await? {
+        (Some(Step::Begun), false) => Some(Pass::WithProofs),
+        (Some(Step::Said), false) => Some(Pass::Leftovers),
+        _ => None,
+    };
+    if let Some(pass) = pass {
+        Emptying::plan(handle, id).await?.run(pass, progress, &mut quit).await?;
+    }
     let deadline = Instant::now() + patience;
-    // On a full disk the line is written in a later turn, when the files have made room.
     if let Some(durable) = handle.with(move |node| say_line(node, id)).await?
         && stored(durable).await.is_ok()
     {
@@ -221,17 +266,14 @@ async fn take_steps(handle: &Handle, id: AlbumId, patience: Duration) -> Result<
     while handle.with(move |node| may_be_heard_soon(node, id)).await? && Instant::now() < deadline {
         sleep(POLL_INTERVAL).await;
     }
-    let read = move |node: &mut Node| (step_of(node, &id), node.album_states.emptied.contains(&id));
     match handle.with(read).await? {
-        (Some(Step::Heard), _) => drop_album(handle, id).await,
+        (Some(Step::Heard), _) => drop_album(handle, id, progress, &mut quit).await?,
         (Some(Step::Begun | Step::Said), false) => {
-            let files = list_files(handle, id).await?;
-            let bytes = delete_files(handle, id, files).await?;
             handle.with(move |node| has_quit(node, &id) && node.album_states.emptied.insert(id)).await?;
-            Ok(bytes)
         }
-        _ => Ok(0),
+        _ => {}
     }
+    Ok(quit)
 }
 
 fn move_on(node: &mut Node, id: AlbumId, from: Step, to: Step) {
@@ -323,76 +365,19 @@ pub fn files_only_of(node: &Node, album: &Album, files: &BTreeSet<BlobHash>) -> 
     let mut unnamed = files.clone();
     album.keep_named(&mut unnamed, &[]);
     let mut named: BTreeSet<BlobHash> = files.difference(&unnamed).copied().collect();
-    others_of(node, album.id()).for_each(|other| other.keep_named(&mut named, &[]));
+    let others =
+        node.engine.albums().filter(|other| other.id() != album.id() && !has_quit(node, &other.id()));
+    others.for_each(|other| other.keep_named(&mut named, &[]));
     named
 }
 
-fn others_of(node: &Node, id: AlbumId) -> impl Iterator<Item = &Album> {
-    node.engine.albums().filter(move |other| other.id() != id && !has_quit(node, &other.id()))
-}
-
-/// Stops the downloads of the album's originals, and lists the files that go with it, whether they are here or not.
-async fn list_files(handle: &Handle, id: AlbumId) -> Result<BTreeSet<BlobHash>, Failure> {
-    // If this cannot be stored, it holds all the same, and is done again at the next start.
-    let _ = change_policy(handle, move |policy| _ = policy.previews_only.insert(id)).await;
-    let blobs = handle.blobs.clone();
-    let mut files = blocking(move || stored_files(&blobs)).await?;
-    let choose = move |node: &mut Node| {
-        require_all_albums(node)?;
-        let Some(album) = node.engine.album(&id) else { return Ok(BTreeSet::new()) };
-        // The index also knows of files that are not here.
-        files.extend(album.blobs().map(|(blob, _)| blob).chain(album.gone().iter().map(|it| it.image.hash)));
-        Ok::<_, Failure>(files_only_of(node, album, &files))
-    };
-    let files = handle.with(choose).await??;
-    let unpinned = files.clone();
-    let _ = change_policy(handle, move |policy| policy.pinned.retain(|blob| !unpinned.contains(blob))).await;
-    Ok(files)
-}
-
-/// The files of the home, whole or begun.
-fn stored_files(blobs: &Blobs) -> Result<BTreeSet<BlobHash>, Failure> {
-    let whole = blobs.list().map_err(|error| file_failure(&error))?.into_iter().map(|(hash, _)| hash);
-    let begun = blobs.parts().map_err(|error| file_failure(&error))?.into_iter().map(|part| part.hash);
-    Ok(whole.chain(begun).map(BlobHash).collect())
-}
-
-fn file_failure(error: &dyn std::fmt::Display) -> Failure {
-    let message = format!("the album's files cannot be deleted: {error}");
-    Failure::new(Code::Denied, message, "check the disk; calotype tries again while it runs")
-}
-
-/// An album that is being read again after a failed write may name any file.
-fn require_all_albums(node: &Node) -> Result<(), Failure> {
-    match node.entered_albums.iter().all(|id| node.engine.album(id).is_some()) {
-        true => Ok(()),
-        false => Err(Failure::new(Code::Busy, "an album is being read again", "quitting goes on by itself")),
-    }
-}
-
-/// Deletes those of the files that no other album has taken up meanwhile. Returns their bytes.
-async fn delete_files(handle: &Handle, id: AlbumId, files: BTreeSet<BlobHash>) -> Result<u64, Failure> {
-    let mut bytes = 0;
-    for group in Vec::from_iter(files).chunks(FILES_PER_TURN) {
-        let mut group = group.to_vec();
-        let delete = move |node: &mut Node| {
-            require_all_albums(node)?;
-            group.retain(|blob| has_quit(node, &id) && !others_of(node, id).any(|it| it.names_blob(blob)));
-            let bytes: u64 = group.iter().filter_map(|blob| node.handle.blobs.size(&blob.0)).sum();
-            node.album_states.deleted_files.extend(&group);
-            crate::purge::delete(node, &group).map_err(|error| file_failure(&error))?;
-            Ok::<_, Failure>((bytes, group))
-        };
-        let (freed, deleted) = handle.with(delete).await??;
-        let index = crate::find::index::of(handle);
-        blocking(move || index.forget(&deleted)).await.map_err(|error| file_failure(&error))?;
-        bytes += freed;
-    }
-    Ok(bytes)
-}
-
 /// Deletes the album's files, and then its ops, which tell after a crash what files are left.
-async fn drop_album(handle: &Handle, id: AlbumId) -> Result<u64, Failure> {
+async fn drop_album(
+    handle: &Handle,
+    id: AlbumId,
+    progress: &ProgressSender,
+    quit: &mut Quit,
+) -> Result<(), Failure> {
     let is_due = move |node: &Node| step_of(node, &id) == Some(Step::Heard);
     // An earlier try may have closed it and then failed.
     let reopen = move |node: &mut Node| match is_due(node) && node.engine.album(&id).is_none() {
@@ -400,7 +385,7 @@ async fn drop_album(handle: &Handle, id: AlbumId) -> Result<u64, Failure> {
         false => Ok(()),
     };
     handle.with(reopen).await??;
-    let files = list_files(handle, id).await?;
+    let emptying = Emptying::plan(handle, id).await?.run(Pass::Leftovers, progress, quit).await?;
     let close = move |node: &mut Node| {
         if is_due(node) {
             node.engine.close(node.now(), id);
@@ -408,7 +393,6 @@ async fn drop_album(handle: &Handle, id: AlbumId) -> Result<u64, Failure> {
         }
     };
     handle.with(close).await?;
-    let bytes = delete_files(handle, id, files.clone()).await?;
     let forget_choices = move |policy: &mut engine::Policy| {
         policy.previews_only.remove(&id);
         policy.freed.retain(|(album, _)| *album != id);
@@ -419,8 +403,11 @@ async fn drop_album(handle: &Handle, id: AlbumId) -> Result<u64, Failure> {
     if let Some(durable) = handle.with(move |node| is_due(node).then(|| forget_album(node, id))).await? {
         stored(durable).await?;
     }
-    tokio::spawn(delete_late_files(handle.clone(), id, files));
-    Ok(bytes)
+    tokio::spawn(async move {
+        sleep(LAST_DOWNLOADS).await;
+        emptying.run(Pass::Leftovers, &nobody(), &mut Quit::default()).await.map(drop)
+    });
+    Ok(())
 }
 
 fn delete_values(db: &store::Db, id: AlbumId) -> Result<(), Failure> {
@@ -444,21 +431,4 @@ fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
         tracing::info!("the album's checkpoint stays until the next start: {error}");
     }
     store_step(node, id, Step::Gone, vec![Write::DropAlbum { album: id.0 }])
-}
-
-/// Deletes what downloads have brought after the album was closed.
-async fn delete_late_files(
-    handle: Handle,
-    id: AlbumId,
-    mut files: BTreeSet<BlobHash>,
-) -> Result<u64, Failure> {
-    sleep(LAST_DOWNLOADS).await;
-    let blobs = handle.blobs.clone();
-    let here = blocking(move || stored_files(&blobs)).await?;
-    files.retain(|blob| here.contains(blob));
-    let choose = move |node: &mut Node| {
-        others_of(node, id).for_each(|other| other.keep_named(&mut files, &[]));
-        files
-    };
-    delete_files(&handle, id, handle.with(choose).await?).await
 }

@@ -9,7 +9,6 @@ use messages::{Failure, Progress};
 
 use super::{change_policy, is_holder_near, is_starting, proofs};
 use crate::ProgressSender;
-use crate::blobs::blocking;
 use crate::run::{Handle, Node};
 
 /// Files are freed in groups of about this many bytes. Between them the work can be stopped.
@@ -61,7 +60,7 @@ pub async fn free_now(
         }
         let total = spares.iter().fold(0, |sum: u64, spare| sum.saturating_add(spare.size));
         let (mut freed, mut done) = (Freed::default(), 0u64);
-        for group in groups(&spares).take_while(|_| !progress.is_closed()) {
+        for group in groups(&spares, |spare| spare.size).take_while(|_| !progress.is_closed()) {
             let _ = progress.try_send(Progress::new("checking the other copies", done, total, "bytes"));
             free_group(&handle, group, &mut freed).await?;
             done = group.iter().fold(done, |sum, spare| sum.saturating_add(spare.size));
@@ -90,15 +89,16 @@ async fn wait_for_first_links(handle: &Handle, spares: &[Spare]) -> Result<(), F
     Ok(())
 }
 
-pub(super) fn groups(mut spares: &[Spare]) -> impl Iterator<Item = &[Spare]> {
+/// Splits files into groups for one request for proofs each.
+pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterator<Item = &[T]> {
     std::iter::from_fn(move || {
         let mut bytes = 0u64;
-        let fits = |spare: &&Spare| {
-            let sum = bytes.saturating_add(spare.size);
+        let fits = |file: &&T| {
+            let sum = bytes.saturating_add(size_of(file));
             std::mem::replace(&mut bytes, sum) < GROUP_BYTES
         };
-        let count = spares.iter().take(proofs::BLOBS_MAX).take_while(fits).count();
-        spares.split_off(..count).filter(|group| !group.is_empty())
+        let count = files.iter().take(proofs::BLOBS_MAX).take_while(fits).count();
+        files.split_off(..count).filter(|group| !group.is_empty())
     })
 }
 
@@ -107,35 +107,18 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
     let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, node.keep.limits.copies.into());
-    let mut freeing = handle.with(begin).await?;
-    loop {
-        let next = move |node: &mut Node| {
-            let question = node.engine.next_question(&mut freeing).zip(node.net.clone());
-            (freeing, question)
-        };
-        let question;
-        (freeing, question) = handle.with(next).await?;
-        let Some((question, net)) = question else { break };
-        for (blob, is_right) in proofs::ask(handle, &net, &question).await {
-            let peer = question.peer;
-            match is_right {
-                true => freeing.note_proof(&question, &blob),
-                false => handle.enqueue(move |node| node.engine.note_wrong_proof(&peer, &blob)),
-            }
+    let freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
+    let end = move |node: &mut Node| {
+        let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing));
+        if let Some(error) = deleted.error {
+            tracing::warn!("cannot free a file: {error}");
         }
-    }
-    let (proven, freeing) = handle.with(move |node| (node.engine.proven(&freeing), freeing)).await?;
-    let store = handle.blobs.clone();
-    let delete = move |blob: BlobHash| {
-        let size = store.size(&blob.0).unwrap_or(0);
-        store.remove(&blob.0).inspect_err(|error| tracing::warn!("cannot free a file: {error}")).ok()?;
-        Some((blob, size))
+        node.engine.end_freeing(node.now(), freeing, &deleted.gone);
+        (deleted.gone, deleted.bytes)
     };
-    let deleted: Vec<(BlobHash, u64)> =
-        blocking(move || proven.into_iter().filter_map(delete).collect()).await;
-    let (deleted, sizes): (Vec<BlobHash>, Vec<u64>) = deleted.into_iter().unzip();
-    freed.bytes += sizes.iter().sum::<u64>();
-    freed.blobs.extend(&deleted);
-    freed.refused.extend(group.iter().map(|spare| spare.blob).filter(|blob| !deleted.contains(blob)));
-    handle.with(move |node| node.engine.end_freeing(node.now(), freeing, &deleted)).await
+    let (gone, bytes) = handle.with(end).await?;
+    freed.bytes += bytes;
+    freed.refused.extend(group.iter().map(|spare| spare.blob).filter(|blob| !gone.contains(blob)));
+    freed.blobs.extend(gone);
+    Ok(())
 }

@@ -1,8 +1,10 @@
 //! Keeps less than everything: the user's limit and policy, and the deleting of originals that others hold. The engine decides
 //! (`engine::Policy`, `engine::Freeing`); this folder stores the choices, measures the disk and talks to the holders.
 //!
-//! `tending` is the task that watches the room, `freeing` deletes, and `proofs` has the request by which a holder shows its copy.
+//! `tending` is the task that watches the room, and `freeing` makes room. `proofs` has the request by which a holder shows its copy.
+//! `deleting` deletes, also for purges and quits.
 
+mod deleting;
 mod freeing;
 pub(crate) mod proofs;
 mod tending;
@@ -22,6 +24,8 @@ use crate::blobs::blocking;
 use crate::explain_read_error;
 use crate::run::{Handle, Node, clock_ms};
 
+pub(crate) use deleting::delete;
+pub(crate) use freeing::groups;
 pub use freeing::{Freed, free_now};
 pub use tending::borrow;
 pub(crate) use tending::run;
@@ -60,6 +64,13 @@ impl Default for Keep {
             tending: Arc::default(),
             provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),
         }
+    }
+}
+
+impl Keep {
+    /// Waits until nothing is being freed. Nothing is freed until the result is dropped.
+    pub(crate) fn pause(&self) -> impl Future<Output = impl Send + use<>> + use<> {
+        self.tending.clone().lock_owned()
     }
 }
 

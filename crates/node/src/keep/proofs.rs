@@ -3,16 +3,19 @@
 //! A *proof* is a hash of the whole file, with a key made of the asker's random number and the prover's device. So it cannot be
 //! made in advance, from a damaged file, or by asking somebody else.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, BlobHash, Digest, PublicKey};
-use engine::Question;
+use engine::{Engine, Freeing, Question};
+use messages::Failure;
 use net::{Net, ReplyError, Responder};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
+use super::Keep;
 use crate::blobs::{blocking, discard_if_damaged};
 use crate::random_bytes;
 use crate::run::{Handle, Node};
@@ -66,19 +69,28 @@ async fn prove(handle: &Handle, blob: BlobHash, nonce: Digest, prover: PublicKey
     proof
 }
 
-/// Answers a request with one frame for each file. One that cannot be read gets no answer.
-pub(crate) fn answer(node: &Node, peer: PublicKey, body: &[u8], reply: Responder) {
-    let request = serde_json::from_slice::<Request>(body).ok();
-    let Some(Request { album, nonce, blobs, .. }) =
-        request.filter(|it| it.v == 1 && it.blobs.len() <= BLOBS_MAX)
-    else {
-        return;
-    };
-    let Some(me) = node.account.as_ref().map(|account| account.certificate.device) else { return };
-    let vouched = blobs.into_iter().map(|blob| node.engine.vouches_for(peer, &album, &blob).then_some(blob));
-    let sending =
-        send_proofs(node.handle.clone(), node.keep.provers.clone(), vouched.collect(), (nonce, me), reply);
-    tokio::spawn(async { sending.await.unwrap_or_else(|error| tracing::debug!("proofs: {error}")) });
+impl Keep {
+    /// Answers a request with one frame for each file. One that cannot be read gets no answer.
+    pub(crate) fn answer(
+        &self,
+        engine: &mut Engine,
+        handle: &Handle,
+        peer: PublicKey,
+        body: &[u8],
+        reply: Responder,
+    ) {
+        let request = serde_json::from_slice::<Request>(body).ok();
+        let Some(Request { album, nonce, blobs, .. }) =
+            request.filter(|it| it.v == 1 && it.blobs.len() <= BLOBS_MAX)
+        else {
+            return;
+        };
+        let Some(me) = engine.me().map(|me| me.author.certificate.device) else { return };
+        let vouched = engine.on_asked_to_prove(peer, &album, &blobs);
+        let blobs = blobs.iter().map(|blob| vouched.get(blob).copied()).collect();
+        let sending = send_proofs(handle.clone(), self.provers.clone(), blobs, (nonce, me), reply);
+        tokio::spawn(async { sending.await.unwrap_or_else(|error| tracing::debug!("proofs: {error}")) });
+    }
 }
 
 async fn send_proofs(
@@ -104,8 +116,39 @@ async fn send_proofs(
     reply.finish().await
 }
 
-/// Asks for proofs. Returns the files for which one came, each with whether it is right.
-pub(super) async fn ask(handle: &Handle, net: &Net, question: &Question) -> Vec<(BlobHash, bool)> {
+/// Asks all who could prove the marked files, but not the `silent` devices. One that lets the time run out is added to these.
+pub(crate) async fn gather(
+    handle: &Handle,
+    mut freeing: Freeing,
+    silent: &mut BTreeSet<PublicKey>,
+) -> Result<Freeing, Failure> {
+    loop {
+        let next = move |node: &mut Node| {
+            let question = node.engine.next_question(&mut freeing).zip(node.net.clone());
+            (freeing, question)
+        };
+        let question;
+        (freeing, question) = handle.with(next).await?;
+        let Some((question, net)) = question else { return Ok(freeing) };
+        let peer = question.peer;
+        if silent.contains(&peer) {
+            continue;
+        }
+        let Some(verdicts) = ask(handle, &net, &question).await else {
+            silent.insert(peer);
+            continue;
+        };
+        for (blob, is_right) in verdicts {
+            match is_right {
+                true => freeing.note_proof(&question, &blob),
+                false => handle.enqueue(move |node| node.engine.note_wrong_proof(&peer, &blob)),
+            }
+        }
+    }
+}
+
+/// Returns the files for which a proof came, each with whether it is right. `None` if nothing came in time.
+async fn ask(handle: &Handle, net: &Net, question: &Question) -> Option<Vec<(BlobHash, bool)>> {
     let Question { peer, album, blobs } = question.clone();
     let bytes: u64 = blobs.iter().filter_map(|blob| handle.blobs.size(&blob.0)).sum();
     let nonce = Digest(random_bytes());
@@ -122,7 +165,10 @@ pub(super) async fn ask(handle: &Handle, net: &Net, question: &Question) -> Vec<
     };
     // The proofs that have come count, however the answer ends.
     let wait = ANSWER_WAIT + Duration::from_secs(bytes / SLOWEST_BYTES_PER_S);
-    let _ = tokio::time::timeout(wait, read_answer).await;
+    let is_late = tokio::time::timeout(wait, read_answer).await.is_err();
+    if is_late && proofs.is_empty() {
+        return None;
+    }
     let mut verdicts = Vec::new();
     for (blob, theirs) in question.blobs.iter().zip(proofs) {
         if let Some(theirs) = theirs
@@ -131,5 +177,5 @@ pub(super) async fn ask(handle: &Handle, net: &Net, question: &Question) -> Vec<
             verdicts.push((*blob, theirs == ours));
         }
     }
-    verdicts
+    Some(verdicts)
 }

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crdt::id::BlobHash;
 use engine::{Intake, Room, Spare};
 use messages::Failure;
-use store::Blobs;
+use store::{ASIDE_DAYS, Blobs};
 use terminal::human;
 
 use super::freeing::{Freed, free_group, groups};
@@ -20,6 +20,8 @@ use crate::run::{Handle, Node};
 use crate::{disk_room, news, random_bytes};
 
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Time between two looks at what was set aside.
+const ASIDE_INTERVAL: Duration = Duration::from_secs(3600);
 const FILL_PERCENT: u64 = 90;
 const FREE_PERCENT: u64 = 95;
 /// Milliseconds after its last use for which an original stays even above the limit.
@@ -151,6 +153,19 @@ pub(crate) async fn run(handle: Handle) {
     tokio::select! {
         () = storing => {}
         () = tending => {}
+        () = expire_aside(&handle.blobs) => {}
+    }
+}
+
+async fn expire_aside(blobs: &Blobs) {
+    let mut ran = Duration::ZERO;
+    loop {
+        let aside = blobs.aside();
+        for folder in blocking(move || aside.expire(SystemTime::now(), ran)).await {
+            tracing::warn!("deleted {}, which was set aside {ASIDE_DAYS} days ago", folder.display());
+        }
+        tokio::time::sleep(ASIDE_INTERVAL).await;
+        ran = ASIDE_INTERVAL;
     }
 }
 
@@ -227,7 +242,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
             (began.elapsed() * PAUSE_PER_WORK, spares, Freed { refused, ..Freed::default() })
         };
         let (least_pause, spares, mut freed) = handle.with(plan).await?;
-        let (began, mut groups) = (Instant::now(), groups(&spares));
+        let (began, mut groups) = (Instant::now(), groups(&spares, |spare| spare.size));
         while began.elapsed() < ROUND_MAX
             && let Some(group) = groups.next()
         {

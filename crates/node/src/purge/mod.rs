@@ -5,14 +5,13 @@ mod index_rows;
 mod reports;
 
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
 use crdt::{Album, Change};
-use engine::Event;
+use engine::Engine;
 use engine::purge::{Progress, Purger};
 use tokio::sync::Notify;
 
@@ -45,6 +44,27 @@ pub(crate) struct Purging {
 }
 
 impl Purging {
+    pub(crate) fn purger(&self) -> &Purger {
+        &self.purger
+    }
+
+    fn delete(
+        &mut self,
+        engine: &mut Engine,
+        handle: &Handle,
+        now: u64,
+        blobs: &[BlobHash],
+    ) -> Result<(), Box<dyn std::error::Error>> {
+        let mut deleted = crate::keep::delete(handle, self.purger.permit(engine, blobs));
+        self.index_rows.add(blobs);
+        if !deleted.has_copies_left {
+            deleted.gone.iter().for_each(|blob| self.purger.note_deleted(*blob));
+        }
+        deleted.gone.retain(|blob| engine.is_here(blob));
+        self.purger.tell_gone(engine, now, &deleted.gone);
+        deleted.error.map_or(Ok(()), Err)
+    }
+
     fn turn_ms(&self) -> u64 {
         (self.purger.delay().unwrap_or(0) / 20).clamp(TURN_MS.0, TURN_MS.1)
     }
@@ -158,8 +178,11 @@ fn turn(node: &mut Node) -> bool {
         store_timers(node);
     }
     let blobs = &sweep.blobs[..sweep.blobs.len().min(BLOBS_PER_TURN)];
-    let result = if blobs.is_empty() { Ok(()) } else { delete(node, blobs) };
-    node.purging.index_rows.add(blobs);
+    let mut result = Ok(());
+    if !blobs.is_empty() {
+        node.helper_service.clear_stage();
+        result = node.purging.delete(&mut node.engine, &node.handle, now, blobs);
+    }
     if let Err(error) = &result {
         warn_once(node, error);
     }
@@ -176,33 +199,4 @@ fn warn_once(node: &mut Node, error: &dyn std::fmt::Display) {
 fn store_timers(node: &mut Node) {
     node.purging.stored_at = node.now();
     node.put_json("node", TIMERS_KEY, node.purging.purger.timers());
-}
-
-/// If one blob fails, the others are still deleted. Their rows in the index are left to the caller.
-pub(crate) fn delete(node: &mut Node, blobs: &[BlobHash]) -> Result<(), Box<dyn std::error::Error>> {
-    let store = node.handle.blobs.clone();
-    let copies = store.remove_copies(&blobs.iter().map(|blob| blob.0).collect());
-    node.helper_service.clear_stage();
-    let mut result = Ok(());
-    for blob in blobs {
-        // The system frees a file's room when it is closed, which for a film takes long. So that happens on another thread.
-        let large_file = store.path(&blob.0).filter(|_| store.size(&blob.0) > Some(64 << 20)).map(File::open);
-        node.handle.parts.close(*blob);
-        match store.remove_part(&blob.0).and_then(|had_part| Ok(store.remove(&blob.0)? || had_part)) {
-            Ok(was_here) => {
-                if was_here || node.engine.is_here(blob) {
-                    node.engine.handle(node.now(), Event::BlobGone { blob: *blob });
-                }
-                if copies.is_ok() {
-                    node.purging.purger.note_deleted(*blob);
-                }
-            }
-            Err(error) => result = Err(error),
-        }
-        if let Some(file) = large_file {
-            tokio::task::spawn_blocking(move || drop(file));
-        }
-    }
-    copies?;
-    Ok(result?)
 }

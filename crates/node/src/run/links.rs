@@ -93,7 +93,7 @@ impl Node {
                 returning::album_list::answer(self, peer, reply);
             }
             net::Event::Request { peer, body, reply } if crate::keep::proofs::is_request(&body) => {
-                crate::keep::proofs::answer(self, peer, &body, reply);
+                self.keep.answer(&mut self.engine, &self.handle, peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } if ::find::exchange::is_request(&body) => {
                 sharing::answer(self, peer, &body, reply);
