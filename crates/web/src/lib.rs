@@ -5,6 +5,7 @@
 //! request to the node (the running peer), with the rights of the user who is logged in. `guests` has another gate, and a short
 //! list of routes. `limits` says how much anybody may take. The page's own files are in `assets/`.
 
+#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use std::sync::Arc;

@@ -27,6 +27,7 @@ impl Lab {
             let hashes: Vec<_> =
                 deleted_rows.iter().filter_map(|row| store::unhex(&row.text(0).ok()?)).collect();
             let blobs = blobs.clone();
+            #[expect(deprecated, reason = "these are files of jobs, not of albums")]
             let removed = blocking(move || hashes.iter().try_for_each(|hash| blobs.remove(hash).map(drop)));
             removed.await?.map_err(|error| explained(&error))?;
         }

@@ -187,6 +187,7 @@ impl Blobs {
     }
 
     /// Removes a blob. Returns false if it was not here. The caller must know that nothing names it any more.
+    #[deprecated = "this may be the last copy of a photo: the node deletes only by `keep::delete`, with a permit"]
     pub fn remove(&self, hash: &Hash) -> Result<bool, BlobError> {
         self.lists.forget(hash);
         let remove =

@@ -1,6 +1,7 @@
 //! The store from outside: real files, killed processes, full and torn disks.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
+#![expect(deprecated, reason = "`Blobs::remove` is tested here")]
 
 mod aside;
 mod backup;

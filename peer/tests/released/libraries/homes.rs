@@ -137,5 +137,7 @@ fn bytes_travel_in_verified_chunks() {
     let report = hers.fsck(&mut |_| true).unwrap();
     assert_eq!((report.checked, report.bad), (2, vec![blob.hash]));
     let good = !his.set_aside(&blob.hash).unwrap();
-    assert!(!hers.has(&blob.hash) && good && his.remove(&blob.hash).unwrap());
+    #[expect(deprecated, reason = "it was released, and must go on working")]
+    let is_removed = his.remove(&blob.hash).unwrap();
+    assert!(!hers.has(&blob.hash) && good && is_removed);
 }

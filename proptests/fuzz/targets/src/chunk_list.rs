@@ -147,6 +147,7 @@ fn receive_blob(blobs: &Blobs, bytes: &[u8], size: u64, steps: &[u8]) {
         }
     }
     blobs.remove_part(&hash).unwrap();
+    #[expect(deprecated, reason = "no album names it")]
     blobs.remove(&hash).unwrap();
     assert!(blobs.list().unwrap().is_empty() && blobs.parts().unwrap().is_empty());
 }
