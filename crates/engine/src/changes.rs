@@ -79,6 +79,10 @@ fn update_wanted_blobs(
             for named in transfer::blobs_of_fact(album, fact) {
                 if !album.names_blob(&named.blob) {
                     transfer.drop_unnamed(now, album.id(), &named.blob);
+                    // A peer that had the removal first has not asked about it, and may still count a copy here.
+                    if !named.is_preview && !transfer.is_here(&named.blob) {
+                        transfer.tell_of(album.id(), named.blob);
+                    }
                 }
             }
         }

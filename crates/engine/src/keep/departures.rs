@@ -1,4 +1,4 @@
-//! Stops counting the copies of a device that has quit an album or purged a file. It may switch off before it has told anybody of
+//! Stops counting the copies of a device that has left an album or purged a file. It may switch off before it has told anybody of
 //! its deletions, but the op that caused them reaches all members (docs/internals/protocol.md §21, §23).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -69,6 +69,7 @@ impl Engine {
     pub(crate) fn note_departures(&mut self, id: AlbumId, ops: &[Arc<Op>]) {
         let Some(replica) = self.albums.get_mut(&id) else { return };
         let mut quitting: BTreeSet<ActorId> = BTreeSet::new();
+        let mut removed: BTreeSet<UserId> = BTreeSet::new();
         let mut purged: BTreeMap<ActorId, BTreeSet<BlobHash>> = BTreeMap::new();
         for (op, fact) in ops.iter().flat_map(|op| op.facts.iter().map(move |it| (op, &it.fact))) {
             match fact {
@@ -76,17 +77,24 @@ impl Engine {
                 Fact::Purge { image, expired: false, .. } => {
                     purged.entry(op.header.actor).or_default().insert(*image);
                 }
+                // Nobody hears what they delete until they are let in again.
+                Fact::Role { user, role: Role::None, .. }
+                    if replica.album.is_valid(&op.hash) == Some(true) =>
+                {
+                    removed.insert(*user);
+                }
                 _ => {}
             }
         }
         if replica.quitters.has_lines || !quitting.is_empty() {
             replica.quitters = Quitters::of(&replica.album);
         }
-        if quitting.is_empty() && purged.is_empty() {
+        if quitting.is_empty() && removed.is_empty() && purged.is_empty() {
             return;
         }
         let (album, devices) = (&replica.album, devices_by_actor(&replica.album));
-        for device in quitting.iter().filter_map(|actor| devices.get(actor)) {
+        let removed = self.transfer.receipts.devices_of(&removed);
+        for device in quitting.iter().filter_map(|actor| devices.get(actor)).chain(&removed) {
             self.transfer.receipts.note_album(device, id, false);
             self.transfer.ask_stock_again(device, id);
         }

@@ -107,6 +107,10 @@ impl Receipts {
         }
     }
 
+    pub(super) fn devices_of(&self, users: &BTreeSet<UserId>) -> Vec<PublicKey> {
+        self.holders.iter().filter(|it| users.contains(&it.user)).map(|it| it.device).collect()
+    }
+
     pub(crate) fn has(&self, device: &PublicKey, blob: &BlobHash) -> bool {
         self.place_of(device).is_some_and(|place| self.bits_of(blob) & (1 << place) != 0)
     }
@@ -177,6 +181,8 @@ impl Engine {
     /// Whether members can go on fetching from a device.
     pub(super) fn stays_in(&self, album: &Album, user: &UserId, device: &PublicKey) -> bool {
         membership(album, user, device) == Membership::Member
+            // Guards refuse a device for all albums if it was revoked in one.
+            && !self.albums().any(|album| album.device_revoked(user, device))
             && !self.albums.get(&album.id()).is_some_and(|replica| replica.quitters.includes(user, device))
     }
 

@@ -138,6 +138,13 @@ impl Engine {
         let answers = answers.into_iter().chain(std::iter::repeat(false));
         let mut copies = Vec::new();
         for (blob, is_held) in asked_blobs.into_iter().zip(answers) {
+            // A no may only mean that this album does not name the blob there, while another does.
+            if !is_held && self.transfer.receipts.has(&peer, &blob) {
+                let others = self.albums.iter().filter(|(id, _)| **id != album && holder.albums.contains(id));
+                for (id, _) in others.filter(|(_, replica)| replica.album.names_blob(&blob)) {
+                    holder.to_check.entry(*id).or_default().insert(blob);
+                }
+            }
             self.transfer.receipts.note(&peer, &blob, is_held);
             let want = self.transfer.wants.get(&blob).filter(|_| holder.is_asked(&blob));
             let Some(want) = want else {
