@@ -181,3 +181,33 @@ fn receipts_follow_the_holders_and_outlast_a_restart() {
     world.with_engine(1, |engine, _| stored.iter().for_each(|(key, value)| engine.load_receipts(key, value)));
     assert_eq!(count(&world), 2);
 }
+
+#[test]
+fn who_asks_for_a_proof_does_not_count_until_it_has_kept_the_file() {
+    let (mut world, album, blobs) = world_with_photos(3, 2, 1);
+    let count = |world: &World| world.engine(1).copies_in(world.album(1, album)).count(&blobs[0]);
+    let (asker, freeing) = (world.peers[0].key(), world.with_engine(0, |it, _| it.begin_freeing(&blobs, 1)));
+    world.with_engine(1, |engine, _| engine.on_asked_to_prove(asker, &album, &blobs));
+    world.run(2_000);
+    assert_eq!(count(&world), 1);
+    world.with_engine(0, |engine, now| engine.end_freeing(now, freeing, &[]));
+    world.run(2_000);
+    assert_eq!(count(&world), 2);
+}
+
+#[test]
+fn who_has_quit_or_purged_does_not_count_though_it_went_off_without_another_word() {
+    for quits in [true, false] {
+        let (mut world, album, blobs) = world_with_photos(4, 2, 1);
+        let purge = crdt::fact::Fact::Purge { image: blobs[0], at: people::AT, expired: false };
+        let (by, other, fact) = if quits { (1, 0, people::chat(engine::QUIT_LINE)) } else { (0, 1, purge) };
+        world.write(by, album, fact);
+        world.run(2_000);
+        world.crash(by);
+        assert_eq!(
+            world.engine(other).copies_in(world.album(other, album)).count(&blobs[0]),
+            1,
+            "quits: {quits}"
+        );
+    }
+}

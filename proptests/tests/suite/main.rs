@@ -4,6 +4,7 @@
 
 mod crowd;
 mod keep;
+mod losses;
 mod mutants;
 mod purge;
 mod scenarios;
