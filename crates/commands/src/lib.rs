@@ -13,6 +13,7 @@
 //! Each folder has the commands of one feature, and what they share. `images/rate_image.rs` is a short command to read first.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
+#![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use crate::api::Result;
@@ -69,7 +70,7 @@ use images::{
     add_image, export, export_web, get_images, get_metadata, image_choice, open, rate_image, remove_image,
     save, select, show, watch_folder,
 };
-use keep::{borrow, free_space, holders, pin, storage, unpin};
+use keep::{borrow, delete_set_aside, free_space, holders, pin, storage, unpin};
 use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};
 use people::{
     add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,

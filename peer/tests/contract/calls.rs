@@ -172,6 +172,7 @@ pub const CALLS: &[Call] = &[
     at("alice", "move-image", Good::Elsewhere("copying.rs: and back by one undo"), &["--to", "trip"]),
     call("delete-album", &["trip"], &["trip"]),
     call("quit-album", &["trip", "--yes"], &["trip", "--yes"]),
+    call("delete-set-aside", &["--yes"], &["nowhere", "--yes"]),
     call("config", &["show", "--origin"], &["hide"]),
     at("carol", "fsck", Good::Prints(&[]), &["--deep"]),
     at("carol", "backup", Good::Prints(&["stick"]), &["exported"]),

@@ -1,6 +1,10 @@
 //! `quit-album`: ends the user's membership, and deletes the album on this machine (`node::albums`). Without `--yes` the node first
 //! answers with a [`QuitQuestion`]; the door asks it, and sends the request again.
 
+use engine::OtherUse;
+use node::albums::SetAside;
+use store::ASIDE_DAYS;
+
 use super::entering::refresh_album_list;
 use super::list::pick_known_album;
 use crate::prelude::*;
@@ -12,8 +16,9 @@ const SYNC_MS: u64 = 3_000;
 /// End your membership of an album, and free its room
 ///
 /// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
-/// other members. It warns of images that none of them has, and asks whether you are sure; /undo cannot take it back. An owner
-/// can quit an album only after /deleteAlbum. /leaveAlbum only closes an album.
+/// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside for 30 days
+/// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after /deleteAlbum.
+/// /leaveAlbum only closes an album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype quit-album trip --yes
@@ -64,9 +69,12 @@ pub struct QuitQuestion {
     pub deleted: bool,
     /// About how many bytes would be freed.
     pub bytes: u64,
-    /// The names of the images whose files would go, and that no other member's machine is known to have.
+    /// The names of the images, also in the trash, that no other member's machine is known to have. They would be set aside.
     pub last_copies: Vec<String>,
-    /// The same for files that stay here, for another album.
+    /// So would these: other machines had them, but too few of those can prove it now.
+    #[serde(default)]
+    pub unconfirmed: Vec<String>,
+    /// Those of both kinds that stay here, in another album.
     pub unsent: Vec<String>,
 }
 
@@ -76,8 +84,14 @@ pub struct QuitReport {
     pub album_id: String,
     /// The bytes of the files that were deleted.
     pub bytes: u64,
-    /// The names of the images whose files were deleted, and that no other member's machine was known to have.
+    /// The names of the images that were set aside, and that no other member's machine was known to have.
     pub last_copies: Vec<String>,
+    /// All originals that too few members have proved, but for those in `unsent`.
+    #[serde(default)]
+    pub set_aside: Vec<SetAside>,
+    /// The names of those that stay here, in another album.
+    #[serde(default)]
+    pub unsent: Vec<String>,
     /// Whether the members still have to hear of it. The album's history stays on this machine until then.
     pub pending: bool,
     /// Whether the user stays in the member list, because the album's history was not on this machine.
@@ -113,10 +127,21 @@ impl Command for QuitAlbum {
             }
             _ => {}
         }
-        let quit = node::albums::quit(node, id).await?;
-        let QuitQuestion { album, album_id, here, last_copies, .. } = question;
-        let (bytes, pending) = (quit.bytes, !quit.is_finished);
-        Ok(Reply::Quit(QuitReport { album, album_id, bytes, last_copies, pending, still_member: !here }))
+        let mut quit = node::albums::quit_with_progress(node, id, progress_sender).await?;
+        quit.set_aside.sort_by(|a, b| a.name.cmp(&b.name));
+        quit.unsent.sort();
+        let QuitQuestion { album, album_id, here, mut last_copies, .. } = question;
+        last_copies.retain(|name| quit.set_aside.binary_search_by(|file| file.name.cmp(name)).is_ok());
+        Ok(Reply::Quit(QuitReport {
+            album,
+            album_id,
+            bytes: quit.bytes,
+            last_copies,
+            set_aside: quit.set_aside,
+            unsent: if is_shared { quit.unsent } else { Vec::new() },
+            pending: !quit.is_finished,
+            still_member: !here,
+        }))
     }
 }
 
@@ -153,44 +178,46 @@ impl QuitQuestion {
             let album = listed.map_or_else(|| human::short_id(&id.hex()), |listed| listed.name.clone());
             return Self { album, album_id: id.hex(), ..Self::default() };
         };
-        let removed = album.gone().into_iter().map(|gone| (gone.image.hash, gone.image.size));
-        let sizes: BTreeMap<BlobHash, u64> =
-            album.blobs().chain(removed).filter(|(file, _)| node.engine.is_here(file)).collect();
-        let going = node::albums::files_only_of(node, album, &sizes.keys().copied().collect());
-        // The user's other machines do not count: members fetch nothing from those once the membership has ended.
-        let copies = node.engine.copies_in(album);
-        let mut leaving = node::albums::quitters(album);
-        leaving.extend(node.user());
-        let is_only_here = |file: &BlobHash| {
-            sizes.contains_key(file) && copies.elsewhere(file).all(|holder| leaving.contains(&holder.user))
-        };
-        let (mut last_copies, mut unsent) = (Vec::new(), Vec::new());
-        for view in album.images().filter(|view| is_only_here(&view.image.hash)) {
-            if going.contains(&view.image.hash) { &mut last_copies } else { &mut unsent }.push(view.name);
+        let (engine, plan) = (&node.engine, node::albums::plan_quit(node, album));
+        let (name, deleted) = (album.name().to_owned(), album.is_deleted());
+        let mut question = Self { album: name, album_id: id.hex(), here: true, deleted, ..Self::default() };
+        let is_going =
+            |file: &BlobHash| engine.is_here(file) && plan.other_use(engine, file) == OtherUse::None;
+        let mut freed: BTreeMap<BlobHash, u64> = plan.files().filter(|(file, _)| is_going(file)).collect();
+        // Proofs read every file, so they are asked for only once the user is sure. The question goes by who could give them.
+        let (copies, provers) = (engine.copies_in(album), BTreeSet::from_iter(engine.provers_for_quit(id)));
+        let (needed, me) = (usize::from(node::keep::limits(node).copies), node.user());
+        for original in plan.originals().filter(|original| engine.is_here(&original.blob)) {
+            let holders = || copies.elsewhere(&original.blob);
+            if holders().filter(|holder| provers.contains(&holder.device)).count() >= needed {
+                continue;
+            }
+            freed.remove(&original.blob);
+            let names = match plan.other_use(engine, &original.blob) {
+                OtherUse::Shown => &mut question.unsent,
+                _ if holders().all(|holder| Some(holder.user) == me) => &mut question.last_copies,
+                _ => &mut question.unconfirmed,
+            };
+            names.push(original.name.clone());
         }
-        Self {
-            album: album.name().to_owned(),
-            album_id: id.hex(),
-            here: true,
-            deleted: album.is_deleted(),
-            bytes: going
-                .iter()
-                .filter_map(|file| sizes.get(file))
-                .fold(0, |sum, size| size.saturating_add(sum)),
-            last_copies,
-            unsent: if has_other_members(node, album) { unsent } else { Vec::new() },
+        if !has_other_members(node, album) {
+            question.unsent.clear();
         }
+        for names in [&mut question.last_copies, &mut question.unconfirmed, &mut question.unsent] {
+            names.sort();
+        }
+        Self { bytes: freed.into_values().fold(0, u64::saturating_add), ..question }
     }
 
     fn unasked_failure(&self) -> Failure {
-        let last_copies = match self.last_copies.is_empty() {
-            true => String::new(),
-            false => format!(" with the last known copy of {}", images_text(&self.last_copies)),
-        };
-        let message = format!(
-            "this deletes {} on this machine{last_copies}, and nobody can be asked here whether you are sure",
-            self.album
-        );
+        let mut message = format!("this deletes {} on this machine", self.album);
+        if !self.last_copies.is_empty() {
+            message += &format!(" with the last known copy of {}", images_text(&self.last_copies));
+        }
+        if !self.unconfirmed.is_empty() {
+            message += &format!(", leaves other copies of {} unconfirmed", images_text(&self.unconfirmed));
+        }
+        message += ", and nobody can be asked here whether you are sure";
         Failure::new(Code::Usage, message, "say so with --yes")
     }
 }
@@ -219,9 +246,18 @@ impl Show for QuitQuestion {
                 images_text(&self.last_copies)
             );
         }
+        if !self.unconfirmed.is_empty() {
+            out += &format!(
+                "Unconfirmed: too few members are online who could prove a copy of {}.\n",
+                images_text(&self.unconfirmed)
+            );
+        }
+        if !self.last_copies.is_empty() || !self.unconfirmed.is_empty() {
+            out += &format!("These are set aside for {ASIDE_DAYS} days, and then deleted.\n");
+        }
         if !self.unsent.is_empty() {
             out += &format!(
-                "No other member is known to have {}. They stay in another album of yours.\n",
+                "No other member can prove a copy of {}. They stay in another album of yours.\n",
                 images_text(&self.unsent)
             );
         }
@@ -237,6 +273,19 @@ impl Show for QuitReport {
         let mut notes = String::new();
         if !self.last_copies.is_empty() {
             notes += &format!("no other member was known to have {}\n", images_text(&self.last_copies));
+        }
+        if !self.set_aside.is_empty() {
+            let names: Vec<String> = self.set_aside.iter().map(|file| file.name.clone()).collect();
+            notes += &format!(
+                "set aside for {ASIDE_DAYS} days, as too few members proved a copy: {}; /storage shows where\n",
+                images_text(&names)
+            );
+        }
+        if !self.unsent.is_empty() {
+            notes += &format!(
+                "not proved by others, but in another album of yours: {}\n",
+                images_text(&self.unsent)
+            );
         }
         if self.pending {
             notes += "no other member knows it yet; they hear of it, and get your last changes, when calotype runs here \

@@ -1,6 +1,7 @@
 //! The commands about what this machine keeps, and who else has it.
 
 pub(crate) mod borrow;
+pub(crate) mod delete_set_aside;
 pub(crate) mod free_space;
 pub(crate) mod holders;
 pub(crate) mod pin;

@@ -3,6 +3,7 @@
 use clap::ValueEnum;
 use node::keep;
 
+use super::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 
 /// The smallest limit. The database alone takes some megabytes.
@@ -132,6 +133,9 @@ pub struct StorageUse {
     pub disk_room: u64,
     /// The largest first.
     pub albums: Vec<AlbumUse>,
+    /// Originals of albums that were quit, of which no member proved a copy.
+    #[serde(default)]
+    pub set_aside: Vec<SetAsideFolder>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -192,6 +196,7 @@ impl Command for Storage {
         let blobs = node.blobs.clone();
         let (other_bytes, disk_room) =
             blocking(move || (blobs.other_bytes(), blobs.room_for_originals())).await;
+        let set_aside = SetAsideFolder::all(node).await;
         let read = move |node: &mut Node| {
             let all: Vec<&Album> = node.engine.albums().collect();
             let mut bytes = other_bytes;
@@ -199,7 +204,8 @@ impl Command for Storage {
                 (0..all.len()).map(|index| use_of(node, all[index], &all[..index], &mut bytes)).collect();
             albums.sort_by(|a, b| (b.bytes, &a.album).cmp(&(a.bytes, &b.album)));
             let keep::Limits { bytes: limit, copies } = keep::limits(node);
-            Reply::Storage(StorageUse { bytes, limit, copies, other_bytes, disk_room, albums })
+            let other_bytes = other_bytes.saturating_sub(set_aside.iter().map(|folder| folder.bytes).sum());
+            Reply::Storage(StorageUse { bytes, limit, copies, other_bytes, disk_room, albums, set_aside })
         };
         node.with(read).await
     }
@@ -280,12 +286,16 @@ impl Show for StorageUse {
                 rows.push(row("  trash".to_owned(), album.trash_bytes, "/emptyTrash deletes it".to_owned()));
             }
         }
+        if !self.set_aside.is_empty() {
+            let bytes = self.set_aside.iter().fold(0, |sum: u64, folder| sum.saturating_add(folder.bytes));
+            rows.push(row("set aside".to_owned(), bytes, "no member proved a copy when you quit".to_owned()));
+        }
         rows.push(row("database and other".to_owned(), self.other_bytes, String::new()));
         let limit =
             self.limit.map_or("no limit".to_owned(), |limit| format!("limit {}", human::bytes(limit)));
         let remark = format!("{limit}; the disk has room for {} more", human::bytes(self.disk_room));
         rows.push(row("all".to_owned(), self.bytes, remark));
-        let mut notes = String::new();
+        let mut notes: String = self.set_aside.iter().map(SetAsideFolder::advice).collect();
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);
         }

@@ -147,6 +147,7 @@ commands! {
     pin: typed Pin(Arguments) asks Pin answers Pinned(PinnedImages);
     unpin: typed Unpin(Unpin);
     free_space: in_album FreeSpace asks FreeSpace answers Freed(FreedSpace);
+    delete_set_aside: typed DeleteSetAside(Arguments) asks DeleteSetAside answers SetAsideDeleted(DeletedSetAside);
 
     // Members and chat.
     add_user: typed AddUser(AddUser) changes AddUser;

@@ -26,6 +26,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         deleted: true,
         bytes: 4_100_000,
         last_copies: names(),
+        unconfirmed: vec!["lake.jpg".into()],
         unsent: vec!["moon.jpg".into()],
     };
     let quit = QuitReport {
@@ -33,6 +34,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         album_id: album_id(),
         bytes: 4_100_000,
         last_copies: names(),
+        set_aside: vec![node::albums::SetAside { name: HOSTILE_TEXT.into(), path: HOSTILE_TEXT.into() }],
+        unsent: vec!["moon.jpg".into()],
         pending: true,
         still_member: false,
     };

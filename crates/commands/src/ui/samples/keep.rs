@@ -66,6 +66,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 other_bytes,
                 disk_room: 9_000_000_000,
                 albums,
+                set_aside: vec![crate::api::SetAsideFolder {
+                    name: "lake".into(),
+                    path: "/home/alice/calotype/set-aside/lake".into(),
+                    files: vec!["moon.jpg".into(), HOSTILE_TEXT.into()],
+                    bytes: 4_100_000,
+                    days_left: 29,
+                }],
             }),
         ),
         (
@@ -78,5 +85,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             }),
         ),
         ("free-space", Reply::Freed(freed)),
+        (
+            "delete-set-aside",
+            Reply::SetAsideDeleted(crate::api::DeletedSetAside {
+                deleted: vec!["moon.jpg".into()],
+                bytes: 4_100_000,
+            }),
+        ),
     ]
 }

@@ -1,0 +1,126 @@
+//! `delete-set-aside`: deletes the originals that a quit has set aside. Also how `storage` and `status` show them.
+
+use crate::prelude::*;
+
+/// Most names of a folder that people are shown. `--json` has all.
+const NAMES_SHOWN: usize = 10;
+
+/// Delete now what /quitAlbum has set aside
+///
+/// A quit keeps the originals of which no member has proved a copy for 30 days, as ordinary files; /storage shows them. They may be
+/// the last copies. Without --yes this names them, and deletes nothing.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype delete-set-aside trip --yes
+  /deleteSetAside")]
+pub struct Arguments {
+    /// Name of one folder that /storage shows (default: all)
+    #[arg(value_name = "NAME")]
+    pub folder: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let folder = Some(self.folder.join(" ")).filter(|_| !self.folder.is_empty());
+        Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: context.flags.yes }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DeleteSetAside {
+    pub folder: Option<String>,
+    pub is_confirmed: bool,
+}
+
+/// What is set aside of one album, or of its trash.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SetAsideFolder {
+    pub name: String,
+    pub path: String,
+    pub files: Vec<String>,
+    pub bytes: u64,
+    pub days_left: u64,
+}
+
+impl From<store::AsideFolder> for SetAsideFolder {
+    fn from(store::AsideFolder { path, names, bytes, days_left }: store::AsideFolder) -> Self {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Self { name, path: path.display().to_string(), files: names, bytes, days_left }
+    }
+}
+
+impl SetAsideFolder {
+    pub(crate) async fn all(node: &Handle) -> Vec<Self> {
+        let aside = node.blobs.aside();
+        blocking(move || aside.folders().into_iter().map(Self::from).collect()).await
+    }
+
+    pub(crate) fn advice(&self) -> String {
+        format!(
+            "set aside from {}, deleted in {}: {}\n  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
+            clean(&self.name),
+            human::count(self.days_left, "day", "days"),
+            human::list_names(&self.files, NAMES_SHOWN),
+            as_argument(&self.path),
+            as_argument(&self.name)
+        )
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct DeletedSetAside {
+    /// The names of the files.
+    pub deleted: Vec<String>,
+    pub bytes: u64,
+}
+
+impl DeleteSetAside {
+    fn delete_in(self, aside: &store::Aside) -> Result<DeletedSetAside> {
+        let mut folders = aside.folders();
+        if let Some(name) = &self.folder {
+            folders.retain(|folder| !name.is_empty() && folder.path.ends_with(name));
+            if folders.is_empty() {
+                let message = format!("nothing is set aside from {name}");
+                return Err(Failure::new(Code::NotFound, message, "/storage shows what is"));
+            }
+        }
+        let deleted: Vec<String> = folders.iter().flat_map(|folder| folder.names.clone()).collect();
+        if !self.is_confirmed && !deleted.is_empty() {
+            let names = human::list_names(&deleted, NAMES_SHOWN);
+            let message = format!("this deletes what may be the last copies of {names}");
+            return Err(Failure::new(Code::Usage, message, "if you are sure, add --yes"));
+        }
+        for folder in &folders {
+            aside.delete(&folder.path).map_err(|error| {
+                let message = format!("cannot delete {}: {error}", folder.path.display());
+                Failure::new(
+                    Code::Denied,
+                    message,
+                    "close the programs that use it, and check its permissions",
+                )
+            })?;
+        }
+        Ok(DeletedSetAside { deleted, bytes: folders.iter().map(|folder| folder.bytes).sum() })
+    }
+}
+
+impl Command for DeleteSetAside {
+    const ACCESS: Access = Access::Terminal;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let aside = node.blobs.aside();
+        blocking(move || self.delete_in(&aside)).await.map(Reply::SetAsideDeleted)
+    }
+}
+
+impl Show for DeletedSetAside {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        match self.deleted.len() as u64 {
+            0 => "nothing is set aside\n".to_owned(),
+            count => {
+                format!("deleted {} ({})\n", human::count(count, "file", "files"), human::bytes(self.bytes))
+            }
+        }
+        .into()
+    }
+}
