@@ -3,7 +3,7 @@
 import { home } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
-import { change, showError } from "../core/feedback.js";
+import { change, progress, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { go } from "../core/router.js";
 import { bytes, count } from "../core/text.js";
@@ -11,6 +11,9 @@ import { bytes, count } from "../core/text.js";
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string, role?: string}, deleted?: boolean}} Target */
 
 const NAMES_SHOWN = 5;
+
+/** @param {string[]} names */
+const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.length > NAMES_SHOWN ? ", …" : "");
 
 /** @param {string} value */
 export const nameField = (value) => field("Name of the album", "name", { value, placeholder: "Summer by the lake" });
@@ -70,13 +73,24 @@ async function quit({ api, me }) {
   if (!question) return;
   /** @type {string[]} */
   const lost = question.last_copies;
-  const names = lost.slice(0, NAMES_SHOWN).join(", ") + (lost.length > NAMES_SHOWN ? ", …" : "");
+  /** @type {string[]} */
+  const unconfirmed = question.unconfirmed;
   const text = [
     h("p", null, `You are no member any more, and its photos leave this machine. That frees about ${bytes(question.bytes)}.`),
-    lost.length > 0 && h("p", { class: "problem" }, `No other machine has ${count(lost.length, "photo")}, which would be lost for ever: ${names}`),
+    lost.length > 0 && h("p", { class: "problem" }, `No other machine has ${count(lost.length, "photo")}: ${firstNames(lost)}`),
+    unconfirmed.length > 0 && h("p", { class: "problem" }, `Too few members are online to confirm ${count(unconfirmed.length, "photo")}: ${firstNames(unconfirmed)}`),
+    h("p", null, "Photos of which no member proves a copy now are set aside on this machine for 30 days, and then deleted."),
   ];
   if (!(await confirm({ title: `Quit ${me.album}?`, text, yes: "Quit the album", danger: true }))) return;
-  if (await change(api, api.run("quit-album", { consent: { "last-copies": lost.length } }), `You have quit ${me.album}`)) go("#/albums");
+  const work = progress("Checking the other copies");
+  const onProgress = (/** @type {{done: number, total: number}} */ { done, total }) => work.set(done, total);
+  const report = await api.run("quit-album", { consent: { "last-copies": lost.length } }, null, { onProgress }).catch(showError);
+  work.end();
+  if (!report) return;
+  /** @type {{name: string}[]} */
+  const aside = report.set_aside;
+  const note = aside.length > 0 ? `. Set aside for 30 days: ${firstNames(aside.map(({ name }) => name))}` : "";
+  if (await change(api, report, `You have quit ${me.album}${note}`)) go("#/albums");
 }
 
 /**

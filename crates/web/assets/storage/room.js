@@ -9,7 +9,8 @@ import { bytes, count } from "../core/text.js";
 import { legendRow } from "./safety.js";
 
 /** @typedef {{album: string, keep: string, bytes: number, originals: number, originals_here: number, original_bytes: number, preview_bytes: number, trash_bytes: number}} AlbumUse */
-/** @typedef {{bytes: number, limit: number | null, copies: number, other_bytes: number, disk_room: number, albums: AlbumUse[]}} StorageUse */
+/** @typedef {{bytes: number, limit: number | null, copies: number, other_bytes: number, disk_room: number, albums: AlbumUse[], set_aside: SetAside[]}} StorageUse */
+/** @typedef {{name: string, path: string, files: string[], bytes: number, days_left: number}} SetAside */
 /** @typedef {import("../core/api.js").Api} Api */
 
 const GIGABYTE = 1e9;
@@ -53,6 +54,10 @@ async function freeSpace(api, copies) {
   work.end();
 }
 
+/** @param {SetAside} folder */
+const asideNote = ({ name, path, files, days_left: days }) =>
+  h("p", { class: "muted" }, `Set aside from ${name}, deleted in ${count(days, "day")}: ${count(files.length, "photo")}. To keep them, add this folder to an album: ${path}`);
+
 /** @param {{colour: string, share: number}} part */
 function barPart({ colour, share }) {
   const element = h("span");
@@ -69,6 +74,7 @@ export function room({ api, me, signal }, onChange) {
   let use;
   const [used, limitText, originals] = [h("p", { class: "room-used" }), h("p", { class: "muted" }), h("p", { class: "room-used" })];
   const bar = h("div", { class: "room-bar" });
+  const aside = h("div", { class: "room-aside" });
   const legend = h("ul", { class: "legend", "aria-label": "What takes the room" });
   const originalsBar = h("progress", { "aria-label": "Originals on this machine" });
   const keep = (/** @type {string} */ kept, /** @type {string} */ text) => change(api, api.run("storage", { set: { keep: kept } }), text).then(onChange);
@@ -87,12 +93,15 @@ export function room({ api, me, signal }, onChange) {
       { label: "Its previews", colour: "#6fb1c9", size: own?.preview_bytes ?? 0 },
       { label: "Its trash", colour: "#c98a7d", size: own?.trash_bytes ?? 0 },
       { label: "Other albums", colour: "#9a8fc7", size: others },
+      { label: "Set aside", colour: "#c9b26f", size: use.set_aside.reduce((sum, folder) => sum + folder.bytes, 0) },
       { label: "Database and other files", colour: "#9a9ca1", size: use.other_bytes },
     ].filter(({ size }) => size > 0);
     const whole = Math.max(use.limit ?? 0, parts.reduce((sum, { size }) => sum + size, 0));
     fill(used, h("strong", null, bytes(use.bytes)), use.limit ? ` of ${bytes(use.limit)} used` : " used, no limit");
     fill(bar, parts.map(({ colour, size }) => barPart({ colour, share: size / whole })));
     fillList(legend, parts.map(({ label, colour, size }) => ({ label, colour, text: bytes(size) })), legendRow);
+    fillList(aside, use.set_aside, asideNote);
+    aside.hidden = use.set_aside.length === 0;
     const isAbove = use.limit && use.bytes > use.limit;
     fill(limitText, `${bytes(use.disk_room)} free on the disk.`, Boolean(isAbove) && " Above the limit: originals go once other machines have them.");
     const [here, all] = [own?.originals_here ?? 0, own?.originals ?? 0];
@@ -107,7 +116,7 @@ export function room({ api, me, signal }, onChange) {
   const element = h(
     "div",
     { class: "room" },
-    h("section", { class: "card column" }, h("h2", null, "Room on this machine"), used, bar, legend, limitText, h("div", { class: "row" }, setLimit)),
+    h("section", { class: "card column" }, h("h2", null, "Room on this machine"), used, bar, legend, aside, limitText, h("div", { class: "row" }, setLimit)),
     h(
       "section",
       { class: "card column" },
