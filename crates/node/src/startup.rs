@@ -214,7 +214,7 @@ impl RunningNode {
 
     /// Sets how long the files of images that others have purged stay on this machine. Until this is called, they all stay.
     pub fn delay_purges(&self, delay: Duration) {
-        self.handle.enqueue(move |node| crate::purge::set_delay(node, delay));
+        self.handle.enqueue(move |node| node.purging.set_delay(delay));
     }
 
     /// The path of the control socket as it was when the node started.

@@ -5,9 +5,12 @@
 use std::collections::BTreeSet;
 
 use crdt::id::BlobHash;
+use engine::Engine;
+use store::Db;
 
+use super::Purging;
 use crate::blobs::blocking;
-use crate::run::{Handle, Node};
+use crate::run::Handle;
 
 /// The key of the mark among the node's small values.
 const MARK_KEY: &[u8] = b"purge-index-mark";
@@ -35,42 +38,48 @@ fn add_hash(sum: u64, [a, b, c, d, e, f, g, h, ..]: [u8; 32]) -> u64 {
     sum.wrapping_add(u64::from_le_bytes([a, b, c, d, e, f, g, h]))
 }
 
-/// For rows that were stored after their files had been deleted.
-pub(crate) fn forget_rows_soon(node: &mut Node, files: &[BlobHash]) {
-    if !files.is_empty() {
-        node.purging.index_rows.add(files);
-        node.purging.wake.notify_one();
+impl Purging {
+    /// For rows that were stored after their files had been deleted.
+    pub(crate) fn forget_rows_soon(&mut self, files: &[BlobHash]) {
+        if !files.is_empty() {
+            self.index_rows.add(files);
+            self.wake.notify_one();
+        }
+    }
+
+    fn due_with_mark(&mut self, engine: &Engine, db: &Db) -> Option<(Vec<BlobHash>, u64)> {
+        if !self.index_rows.is_any_due() {
+            return None;
+        }
+        // The purges count too, since a file can be added and purged a second time.
+        let mut mark = self.index_rows.sum;
+        for album in engine.albums() {
+            mark = self.purger.ops_of(&album.id()).map(|op| op.0).fold(mark, add_hash);
+        }
+        let stored = db.get("node", MARK_KEY).ok().flatten();
+        if stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()) == Some(mark) {
+            self.index_rows.due.clear();
+            return None;
+        }
+        Some((self.index_rows.due.iter().copied().collect(), mark))
     }
 }
 
 /// Removes the rows that are due. After a failure they stay due.
 pub(super) async fn forget(handle: &Handle) {
-    let Ok(Some((files, mark))) = handle.with(due_with_mark).await else { return };
+    let due = handle.with(|node| {
+        let db = node.db().clone();
+        node.purging.due_with_mark(&node.engine, &db)
+    });
+    let Ok(Some((files, mark))) = due.await else { return };
     let index = crate::find::index::of(handle);
     let result = blocking(move || index.forget(&files).map(|()| files)).await;
-    let note = move |node: &mut Node| match result {
+    let noted = super::with(handle, move |purging, _, _| match result {
         Ok(files) => {
-            files.iter().for_each(|file| _ = node.purging.index_rows.due.remove(file));
-            node.put_json("node", MARK_KEY, &mark);
+            files.iter().for_each(|file| _ = purging.index_rows.due.remove(file));
+            purging.effects.store("node", MARK_KEY, &mark);
         }
-        Err(error) => super::warn_once(node, &error),
-    };
-    let _ = handle.with(note).await;
-}
-
-fn due_with_mark(node: &mut Node) -> Option<(Vec<BlobHash>, u64)> {
-    if !node.purging.index_rows.is_any_due() {
-        return None;
-    }
-    // The purges count too, since a file can be added and purged a second time.
-    let mut mark = node.purging.index_rows.sum;
-    for album in node.engine.albums() {
-        mark = node.purging.purger.ops_of(&album.id()).map(|op| op.0).fold(mark, add_hash);
-    }
-    let stored = node.db().get("node", MARK_KEY).ok().flatten();
-    if stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()) == Some(mark) {
-        node.purging.index_rows.due.clear();
-        return None;
-    }
-    Some((node.purging.index_rows.due.iter().copied().collect(), mark))
+        Err(error) => purging.warn_once(&error),
+    });
+    let _ = noted.await;
 }

@@ -1,5 +1,7 @@
 //! Deletes the files of purged images. `engine::purge` decides which, and when; this file gives it its turns, stores its timers
 //! and deletes. `index_rows` takes them out of the index, and `reports` asks other devices how far they are.
+//!
+//! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
 mod index_rows;
 mod reports;
@@ -9,18 +11,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::fact::Fact;
-use crdt::id::{AlbumId, BlobHash, HeaderHash};
+use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::{Album, Change};
 use engine::Engine;
 use engine::purge::{Progress, Purger};
+use messages::{Failure, News};
+use store::{Db, Write};
 use tokio::sync::Notify;
 
 use crate::news;
 use crate::run::{Handle, Node, clock_ms};
 
-pub(crate) use index_rows::forget_rows_soon;
+pub(crate) use reports::is_request;
 pub use reports::{Report, ask_members, report_of};
-pub(crate) use reports::{answer, is_request, on_link_up};
 
 /// The key of the timers among the node's small values.
 const TIMERS_KEY: &[u8] = b"purge-timers";
@@ -41,11 +44,112 @@ pub(crate) struct Purging {
     stored_at: u64,
     /// Whether the user was told that a file cannot be deleted.
     has_warned: bool,
+    effects: Effects,
+}
+
+/// What the node has to do after a method of [`Purging`].
+#[derive(Default)]
+struct Effects {
+    writes: Vec<Write>,
+    warning: Option<String>,
+    /// The stage may have kept the pixels of a deleted file.
+    clears_stage: bool,
+}
+
+impl Effects {
+    fn store(&mut self, space: &'static str, key: &[u8], value: &impl serde::Serialize) {
+        let value = serde_json::to_vec(value).expect("plain data has a JSON text");
+        self.writes.push(Write::Put { space, key: key.to_vec(), value });
+    }
+}
+
+/// Does work on the node's loop, with the engine and its time, and then carries out the effects.
+async fn with<T: Send + 'static>(
+    handle: &Handle,
+    work: impl FnOnce(&mut Purging, &mut Engine, u64) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    let on_loop = |node: &mut Node| {
+        let now = node.now();
+        let result = work(&mut node.purging, &mut node.engine, now);
+        let Effects { writes, warning, clears_stage } = std::mem::take(&mut node.purging.effects);
+        for batch in writes.chunks(store::BATCH_WRITES_MAX) {
+            node.write_later("keep how far purges are", batch.to_vec());
+        }
+        if let Some(text) = warning {
+            news::warn(node, text);
+        }
+        if clears_stage {
+            node.helper_service.clear_stage();
+        }
+        node.carry_out();
+        result
+    };
+    handle.with(on_loop).await
 }
 
 impl Purging {
+    /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
+    pub(crate) fn load(db: &Db, now: u64) -> Self {
+        let timers = db.get("node", TIMERS_KEY).ok().flatten();
+        let timers = timers.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        let purger = Purger::new(now, timers.unwrap_or_default());
+        Purging { purger, reports: reports::Reports::load(db), ..Purging::default() }
+    }
+
+    pub(crate) fn set_delay(&mut self, delay: Duration) {
+        self.purger.set_delay(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX));
+        self.wake.notify_one();
+    }
+
     pub(crate) fn purger(&self) -> &Purger {
         &self.purger
+    }
+
+    /// Called with the durable changes of an album.
+    pub(crate) fn on_changes(
+        &self,
+        album: &Album,
+        changes: &[Change],
+        by_me: bool,
+        name_of: impl Fn(&UserId) -> String,
+    ) -> Option<News> {
+        if !album.knows_purges() {
+            return None;
+        }
+        self.wake.notify_one();
+        if by_me { None } else { news_of_purges(album, changes, name_of) }
+    }
+
+    fn progress(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> Progress {
+        match self.purger.progress(engine, album, op) {
+            Progress::Deleted if self.index_rows.is_any_due() => Progress::Hidden,
+            progress => progress,
+        }
+    }
+
+    /// Returns whether more is to be deleted at once.
+    fn turn(&mut self, engine: &mut Engine, handle: &Handle, now: u64, device: Option<PublicKey>) -> bool {
+        let sweep = self.purger.step(engine, now, device, clock_ms());
+        let is_stale = self.purger.timers().is_any_running() && now >= self.stored_at + self.turn_ms();
+        if sweep.has_new_timers || is_stale {
+            self.store_timers(now);
+        }
+        let Some(blobs) = sweep.blobs.chunks(BLOBS_PER_TURN).next() else { return false };
+        self.effects.clears_stage = true;
+        let result = self.delete(engine, handle, now, blobs).inspect_err(|error| self.warn_once(error));
+        result.is_ok() && blobs.len() < sweep.blobs.len()
+    }
+
+    fn warn_once(&mut self, error: &dyn std::fmt::Display) {
+        if !std::mem::replace(&mut self.has_warned, true) {
+            self.effects.warning =
+                Some(format!("a file of a purged image cannot be deleted, and is tried again: {error}"));
+        }
+    }
+
+    fn store_timers(&mut self, now: u64) {
+        self.stored_at = now;
+        self.effects.store("node", TIMERS_KEY, self.purger.timers());
     }
 
     fn delete(
@@ -70,19 +174,6 @@ impl Purging {
     }
 }
 
-/// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
-pub(crate) fn load(node: &mut Node) {
-    let timers = node.db().get("node", TIMERS_KEY).ok().flatten();
-    let timers = timers.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-    node.purging.purger = Purger::new(node.now(), timers.unwrap_or_default());
-    node.purging.reports = reports::Reports::load(node.db());
-}
-
-pub(crate) fn set_delay(node: &mut Node, delay: Duration) {
-    node.purging.purger.set_delay(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX));
-    node.purging.wake.notify_one();
-}
-
 /// The setting `purge_delay`.
 pub fn delay(node: &Node) -> Duration {
     Duration::from_millis(node.purging.purger.delay().unwrap_or(u64::MAX))
@@ -95,10 +186,7 @@ pub fn time_left(node: &Node, op: &HeaderHash) -> Duration {
 
 /// How far this machine is with the purge in an op.
 pub fn progress(node: &Node, album: &AlbumId, op: &HeaderHash) -> Progress {
-    match node.purging.purger.progress(&node.engine, album, op) {
-        Progress::Deleted if node.purging.index_rows.is_any_due() => Progress::Hidden,
-        progress => progress,
-    }
+    node.purging.progress(&node.engine, album, op)
 }
 
 /// Whether a purge or a quit has deleted this blob after a command stored it, and before that command could add its image.
@@ -107,17 +195,8 @@ pub fn has_taken(node: &Node, blob: &BlobHash) -> bool {
         && !node.handle.blobs.has(&blob.0)
 }
 
-/// Called with the durable changes of an album.
-pub(crate) fn on_changes(node: &Node, id: AlbumId, changes: &[Change], by_me: bool) {
-    let Some(album) = node.engine.album(&id).filter(|album| album.knows_purges()) else { return };
-    node.purging.wake.notify_one();
-    if !by_me {
-        tell_of_purges(node, album, changes);
-    }
-}
-
 /// Curators can call a purge back only if they hear of it in time.
-fn tell_of_purges(node: &Node, album: &Album, changes: &[Change]) {
+fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -> String) -> Option<News> {
     let new_facts = changes.iter().filter_map(|change| match change {
         Change::Live { id } => {
             album.fact(id).filter(|it| matches!(it.fact, Fact::Purge { .. })).map(|it| it.id)
@@ -126,31 +205,33 @@ fn tell_of_purges(node: &Node, album: &Album, changes: &[Change]) {
     });
     let ids: BTreeSet<_> = new_facts.collect();
     if ids.is_empty() {
-        return;
+        return None;
     }
     let purges: Vec<_> = album.purges().into_iter().filter(|purge| ids.contains(&purge.id)).collect();
-    let users: BTreeSet<String> = purges.iter().map(|purge| node.name_of(&purge.user)).collect();
-    if !users.is_empty() {
+    let users: BTreeSet<String> = purges.iter().map(|purge| name_of(&purge.user)).collect();
+    (!users.is_empty()).then(|| {
         let text = format!(
             "{} purged {} from {}; /purges tells when the files are deleted here",
             terminal::human::list_names(&Vec::from_iter(users), 3),
             terminal::human::count(purges.len() as u64, "image", "images"),
             album.name()
         );
-        news::report(node, Some(album.name().to_owned()), messages::News::Warning { text });
-    }
+        News::Warning { text }
+    })
 }
 
 /// Gives the purger its turns, for as long as the node runs.
 pub(crate) async fn run(handle: Handle) {
     let Ok(wake) = handle.with(|node| node.purging.wake.clone()).await else { return };
-    let next_turn = |node: &mut Node| {
-        reports::ask_if_due(node);
-        node.engine.albums().any(Album::knows_purges).then(|| node.purging.turn_ms())
+    let next_turn = |it: &mut Purging, engine: &mut Engine, now| {
+        (it.due_questions(engine, now), engine.albums().any(Album::knows_purges).then(|| it.turn_ms()))
     };
     loop {
         sweep(&handle).await;
-        let Ok(next_turn_ms) = handle.with(next_turn).await else { return };
+        let Ok((questions, next_turn_ms)) = with(&handle, next_turn).await else { return };
+        for (peer, question) in questions {
+            tokio::spawn(reports::ask(handle.clone(), peer, question));
+        }
         tokio::time::sleep(Duration::from_millis(TURN_MS.0)).await;
         match next_turn_ms {
             Some(ms) => {
@@ -163,40 +244,10 @@ pub(crate) async fn run(handle: Handle) {
 
 /// Deletes all that is due now.
 pub async fn sweep(handle: &Handle) {
-    while handle.with(turn).await.unwrap_or(false) {}
+    let Ok((device, own_handle)) = handle.with(|node| (node.device(), node.handle.clone())).await else {
+        return;
+    };
+    let turn = move |it: &mut Purging, engine: &mut Engine, now| it.turn(engine, &own_handle, now, device);
+    while with(handle, turn.clone()).await.unwrap_or(false) {}
     index_rows::forget(handle).await;
-}
-
-/// Returns whether more is to be deleted at once. Deciding and deleting are one turn of the node's loop, so that no edit can name
-/// a blob in between.
-fn turn(node: &mut Node) -> bool {
-    let (now, device) = (node.now(), node.device());
-    let sweep = node.purging.purger.step(&mut node.engine, now, device, clock_ms());
-    let state = &node.purging;
-    let is_stale = state.purger.timers().is_any_running() && now >= state.stored_at + state.turn_ms();
-    if sweep.has_new_timers || is_stale {
-        store_timers(node);
-    }
-    let blobs = &sweep.blobs[..sweep.blobs.len().min(BLOBS_PER_TURN)];
-    let mut result = Ok(());
-    if !blobs.is_empty() {
-        node.helper_service.clear_stage();
-        result = node.purging.delete(&mut node.engine, &node.handle, now, blobs);
-    }
-    if let Err(error) = &result {
-        warn_once(node, error);
-    }
-    node.carry_out();
-    result.is_ok() && blobs.len() < sweep.blobs.len()
-}
-
-fn warn_once(node: &mut Node, error: &dyn std::fmt::Display) {
-    if !std::mem::replace(&mut node.purging.has_warned, true) {
-        news::warn(node, format!("a file of a purged image cannot be deleted, and is tried again: {error}"));
-    }
-}
-
-fn store_timers(node: &mut Node) {
-    node.purging.stored_at = node.now();
-    node.put_json("node", TIMERS_KEY, node.purging.purger.timers());
 }

@@ -1,18 +1,19 @@
 //! The request `purged` (docs/internals/protocol.md §20), both sides: a linked member's device tells how far it is with some
 //! purges, and what its clock shows. The answers are stored, so that they can be looked up while the device is off.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crdt::id::{AlbumId, HeaderHash, PublicKey};
+use engine::Engine;
 use engine::purge::Progress;
 use engine::wire::{RefusalCode, encode_answer};
-use net::{Net, Policy as _, Responder};
+use net::Responder;
 use serde::{Deserialize, Serialize};
-use store::{Db, Write};
+use store::Db;
 use tokio::task::JoinSet;
 
+use super::Purging;
 use crate::run::{Handle, Node, clock_ms};
 
 /// How each request begins.
@@ -27,7 +28,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(10);
 const SPACE: &str = "purged";
 
 #[derive(Serialize, Deserialize)]
-struct Question {
+pub(super) struct Question {
     album: AlbumId,
     ops: Vec<HeaderHash>,
 }
@@ -76,58 +77,99 @@ pub fn report_of(node: &Node, op: HeaderHash, device: PublicKey) -> Option<Repor
     node.purging.reports.by_op.get(&(op, device)).copied()
 }
 
-pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, hello: &[u8]) {
-    match crate::devices::knows_purges(hello) {
-        true => node.purging.reports.older.remove(&peer),
-        false => node.purging.reports.older.insert(peer),
-    };
-    node.purging.reports.asked_at.retain(|(device, _), _| *device != peer);
-    node.purging.wake.notify_one();
-}
+impl Purging {
+    pub(crate) fn on_link_up(&mut self, peer: PublicKey, hello: &[u8]) {
+        match crate::devices::knows_purges(hello) {
+            true => self.reports.older.remove(&peer),
+            false => self.reports.older.insert(peer),
+        };
+        self.reports.asked_at.retain(|(device, _), _| *device != peer);
+        self.wake.notify_one();
+    }
 
-/// Asks the linked devices that were not asked lately.
-pub(super) fn ask_if_due(node: &mut Node) {
-    let (now, pause_ms) = (node.now(), node.purging.turn_ms() * TURNS_PER_QUESTION);
-    node.purging.reports.asked_at.retain(|_, at| now < *at + pause_ms);
-    let albums: Vec<AlbumId> =
-        node.engine.albums().filter(|it| it.knows_purges()).map(|it| it.id()).collect();
-    for album in albums {
-        for (net, peer, question) in questions(node, album) {
-            if let Entry::Vacant(at) = node.purging.reports.asked_at.entry((peer, album)) {
-                at.insert(now);
-                tokio::spawn(ask(node.handle.clone(), net, peer, question));
+    /// For the linked devices that were not asked lately.
+    pub(super) fn due_questions(&mut self, engine: &Engine, now: u64) -> Vec<(PublicKey, Question)> {
+        let pause_ms = self.turn_ms() * TURNS_PER_QUESTION;
+        self.reports.asked_at.retain(|_, at| now < *at + pause_ms);
+        let albums = engine.albums().filter(|album| album.knows_purges());
+        let mut questions: Vec<_> = albums.flat_map(|album| self.questions(engine, album.id())).collect();
+        questions.retain(|(peer, question)| !self.reports.asked_at.contains_key(&(*peer, question.album)));
+        self.reports.asked_at.extend(questions.iter().map(|(peer, question)| ((*peer, question.album), now)));
+        questions
+    }
+
+    /// What to ask each linked member. While a timer runs here they are also asked without any op, as witnesses of the time.
+    fn questions(&mut self, engine: &Engine, album: AlbumId) -> Vec<(PublicKey, Question)> {
+        let mut questions = Vec::new();
+        for (peer, _) in engine.standing(&album) {
+            let progress =
+                |op: &HeaderHash| self.reports.by_op.get(&(*op, peer)).and_then(|report| report.progress);
+            let mut ops: Vec<HeaderHash> = self.purger.ops_of(&album).collect();
+            ops.retain(|op| progress(op) != Some(Progress::Deleted));
+            ops.sort_by_cached_key(progress);
+            ops.truncate(OPS_MAX);
+            if self.reports.older.contains(&peer) {
+                self.note_progress(peer, ops.into_iter().map(|op| (op, None)));
+            } else if !ops.is_empty() || self.purger.timers().is_any_running() {
+                questions.push((peer, Question { album, ops }));
             }
         }
+        questions
+    }
+
+    fn on_answer(&mut self, now: u64, peer: PublicKey, ops: Vec<HeaderHash>, frame: &[u8]) {
+        if let Ok(reply) = serde_json::from_slice::<Reply>(frame) {
+            if self.purger.timers().is_any_running() {
+                self.purger.meet(now, peer, clock_ms(), reply.now);
+                self.store_timers(now);
+            }
+            self.note_progress(peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
+        }
+    }
+
+    fn note_progress(&mut self, peer: PublicKey, ops: impl Iterator<Item = (HeaderHash, Option<Progress>)>) {
+        for (op, progress) in ops {
+            if self.reports.by_op.get(&(op, peer)).is_none_or(|known| known.progress != progress) {
+                let report = Report { progress, at_ms: clock_ms() };
+                self.reports.by_op.insert((op, peer), report);
+                self.effects.store(SPACE, &[op.0, peer.0].concat(), &report);
+            }
+        }
+    }
+
+    /// Answers the request of a linked device.
+    pub(crate) fn answer(
+        &self,
+        engine: &Engine,
+        may_read: impl Fn(&AlbumId) -> bool,
+        body: &[u8],
+        mut responder: Responder,
+    ) {
+        let frame = match serde_json::from_slice::<Question>(body) {
+            Ok(Question { album, ops }) if ops.len() <= OPS_MAX && may_read(&album) => {
+                let purged = ops.iter().map(|op| self.progress(engine, &album, op)).collect();
+                serde_json::to_vec(&Reply { now: clock_ms(), purged }).expect("plain data has a JSON text")
+            }
+            _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
+        };
+        tokio::spawn(async move {
+            if responder.send(&frame).await.is_ok() {
+                let _ = responder.finish().await;
+            }
+        });
     }
 }
 
 /// Asks the linked members of an album now, and waits at most `wait` for their answers.
 pub async fn ask_members(handle: &Handle, album: AlbumId, wait: Duration) {
-    let questions = handle.with(move |node| questions(node, album)).await.unwrap_or_default();
-    let asking = questions.into_iter().map(|(net, peer, question)| ask(handle.clone(), net, peer, question));
+    let questions =
+        super::with(handle, move |it, engine, _| it.questions(engine, album)).await.unwrap_or_default();
+    let asking = questions.into_iter().map(|(peer, question)| ask(handle.clone(), peer, question));
     let _ = tokio::time::timeout(wait, asking.collect::<JoinSet<()>>().join_all()).await;
 }
 
-/// What to ask each linked member. While a timer runs here they are also asked without any op, as witnesses of the time.
-fn questions(node: &mut Node, album: AlbumId) -> Vec<(Net, PublicKey, Question)> {
-    let Some(net) = node.net.clone() else { return Vec::new() };
-    let mut questions = Vec::new();
-    for (peer, _) in node.engine.standing(&album) {
-        let progress = |op: &HeaderHash| report_of(node, *op, peer).and_then(|report| report.progress);
-        let mut ops: Vec<HeaderHash> = node.purging.purger.ops_of(&album).collect();
-        ops.retain(|op| progress(op) != Some(Progress::Deleted));
-        ops.sort_by_cached_key(progress);
-        ops.truncate(OPS_MAX);
-        if node.purging.reports.older.contains(&peer) {
-            note_progress(node, peer, ops.into_iter().map(|op| (op, None)));
-        } else if !ops.is_empty() || node.purging.purger.timers().is_any_running() {
-            questions.push((net.clone(), peer, Question { album, ops }));
-        }
-    }
-    questions
-}
-
-async fn ask(handle: Handle, net: Net, peer: PublicKey, question: Question) {
+pub(super) async fn ask(handle: Handle, peer: PublicKey, question: Question) {
+    let Ok(Some(net)) = handle.with(|node| node.net.clone()).await else { return };
     let text = serde_json::to_string(&question).expect("plain data has a JSON text");
     let answer = async {
         let mut replies = net.request(peer, text.replacen('{', REQUEST_START, 1).into_bytes()).await.ok()?;
@@ -137,55 +179,9 @@ async fn ask(handle: Handle, net: Net, peer: PublicKey, question: Question) {
         Some(frame)
     };
     let Ok(Some(frame)) = tokio::time::timeout(ANSWER_WAIT, answer).await else { return };
-    let _ = handle.with(move |node| on_answer(node, peer, question.ops, &frame)).await;
-}
-
-fn on_answer(node: &mut Node, peer: PublicKey, ops: Vec<HeaderHash>, frame: &[u8]) {
-    if let Ok(reply) = serde_json::from_slice::<Reply>(frame) {
-        if node.purging.purger.timers().is_any_running() {
-            let now = node.now();
-            node.purging.purger.meet(now, peer, clock_ms(), reply.now);
-            super::store_timers(node);
-        }
-        note_progress(node, peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
-    }
-}
-
-fn note_progress(
-    node: &mut Node,
-    peer: PublicKey,
-    ops: impl Iterator<Item = (HeaderHash, Option<Progress>)>,
-) {
-    let mut writes = Vec::new();
-    for (op, progress) in ops {
-        if report_of(node, op, peer).is_none_or(|known| known.progress != progress) {
-            let report = Report { progress, at_ms: clock_ms() };
-            node.purging.reports.by_op.insert((op, peer), report);
-            let value = serde_json::to_vec(&report).expect("plain data has a JSON text");
-            writes.push(Write::Put { space: SPACE, key: [op.0, peer.0].concat(), value });
-        }
-    }
-    if !writes.is_empty() {
-        node.write_later("keep what a device has confirmed", writes);
-    }
+    let _ = super::with(&handle, move |it, _, now| it.on_answer(now, peer, question.ops, &frame)).await;
 }
 
 pub(crate) fn is_request(body: &[u8]) -> bool {
     body.starts_with(REQUEST_START.as_bytes())
-}
-
-/// Answers the request of a linked device.
-pub(crate) fn answer(node: &Node, peer: PublicKey, body: &[u8], mut responder: Responder) {
-    let frame = match serde_json::from_slice::<Question>(body) {
-        Ok(Question { album, ops }) if ops.len() <= OPS_MAX && node.gate.may_read(&peer, &album) => {
-            let purged = ops.iter().map(|op| super::progress(node, &album, op)).collect();
-            serde_json::to_vec(&Reply { now: clock_ms(), purged }).expect("plain data has a JSON text")
-        }
-        _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
-    };
-    tokio::spawn(async move {
-        if responder.send(&frame).await.is_ok() {
-            let _ = responder.finish().await;
-        }
-    });
 }

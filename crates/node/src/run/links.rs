@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use crdt::id::{AlbumId, PublicKey};
 use engine::{CallId, Event, LinkTraits};
 use net::Net;
+use net::Policy as _;
 use tokio::sync::mpsc;
 
 use super::Node;
@@ -57,7 +58,7 @@ impl Node {
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 self.feed(Event::Linked { peer, certificate, traits });
                 returning::on_link_up(self, peer, &hello);
-                purge::on_link_up(self, peer, &hello);
+                self.purging.on_link_up(peer, &hello);
                 sharing::on_link_up(self, peer, &hello);
             }
             net::Event::LinkDown { peer, reason } => {
@@ -87,7 +88,8 @@ impl Node {
                 self.serve_rows(peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } if purge::is_request(&body) => {
-                purge::answer(self, peer, &body, reply);
+                let may_read = |album: &_| self.gate.may_read(&peer, album);
+                self.purging.answer(&self.engine, may_read, &body, reply);
             }
             net::Event::Request { peer, body, reply } if body == returning::album_list::REQUEST => {
                 returning::album_list::answer(self, peer, reply);

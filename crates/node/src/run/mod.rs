@@ -152,8 +152,13 @@ impl Node {
                 Action::Changed { album, changes, mine } => {
                     albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
-                    crate::purge::on_changes(self, album, &changes, mine);
                     crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
+                    let name_of = |user: &_| self.name_of(user);
+                    if let Some(album) = self.engine.album(&album)
+                        && let Some(news) = self.purging.on_changes(album, &changes, mine, name_of)
+                    {
+                        crate::news::report(self, Some(album.name().to_owned()), news);
+                    }
                     version_audit::note_new_versions(self, album, &changes);
                     crate::find::sharing::wake(&self.handle);
                 }

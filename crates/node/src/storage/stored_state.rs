@@ -26,7 +26,7 @@ impl Node {
         }
         self.load_devices()?;
         self.load_album_contents()?;
-        crate::purge::load(self);
+        self.purging = crate::purge::Purging::load(self.db(), self.now());
         crate::albums::load(self).map_err(explain_read_error)?;
         let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
         self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);

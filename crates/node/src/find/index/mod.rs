@@ -104,7 +104,7 @@ async fn keep_bytes(handle: &Handle, kind: Kind, rows: Vec<Row<Vec<u8>>>) -> Res
     // A purge may have come while the rows were made. One that comes after this check finds them.
     let forget_purged = move |node: &mut Node| {
         files.retain(|file| crate::purge::has_taken(node, file));
-        crate::purge::forget_rows_soon(node, &files);
+        node.purging.forget_rows_soon(&files);
     };
     let handle = handle.clone();
     blocking(move || {
