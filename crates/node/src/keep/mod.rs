@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
-use engine::Policy;
+use engine::{Engine, Policy};
 use messages::Failure;
 use serde::{Deserialize, Serialize};
-use store::Write;
+use store::{Blobs, Db, Write};
 use tokio::sync::{Mutex, Semaphore};
 
 use crate::blobs::blocking;
@@ -50,6 +50,8 @@ pub(crate) struct Keep {
     limits: Limits,
     /// Whether the disk, and not the limit, decides what fits.
     is_disk_the_limit: bool,
+    has_told_of_disk: bool,
+    has_told_of_limit: bool,
     /// Held while room is measured or made.
     tending: Arc<Mutex<tending::Tending>>,
     /// Lets only few peers have files read for proofs at once.
@@ -61,6 +63,8 @@ impl Default for Keep {
         Keep {
             limits: Limits { bytes: None, copies: 1 },
             is_disk_the_limit: true,
+            has_told_of_disk: false,
+            has_told_of_limit: false,
             tending: Arc::default(),
             provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),
         }
@@ -68,6 +72,37 @@ impl Default for Keep {
 }
 
 impl Keep {
+    /// Reads the choices and receipts. It comes before the albums, so that nothing is wanted that is not kept.
+    pub(crate) fn load(
+        &mut self,
+        db: &Db,
+        blobs: &Blobs,
+        engine: &mut Engine,
+        now: u64,
+    ) -> Result<(), Failure> {
+        for (key, value) in db.scan(RECEIPTS, b"").map_err(explain_read_error)? {
+            engine.load_receipts(&key, &value);
+        }
+        let mut policy = Policy::default();
+        for (key, value) in db.scan(CHOICES, b"").map_err(explain_read_error)? {
+            let Some((kind, ids)) = key.split_first() else { continue };
+            match (kind, ids.as_chunks::<32>().0) {
+                (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
+                (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
+                (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
+                _ if key == LIMITS_KEY => self.limits = serde_json::from_slice(&value).unwrap_or(self.limits),
+                _ => {}
+            }
+        }
+        engine.set_policy(now, policy);
+        self.measure_at_start(blobs, engine, now);
+        Ok(())
+    }
+
+    pub(crate) fn is_disk_tight(&self, engine: &Engine) -> bool {
+        self.is_disk_the_limit && engine.lacks_room_for_any()
+    }
+
     /// Waits until nothing is being freed. Nothing is freed until the result is dropped.
     pub(crate) fn pause(&self) -> impl Future<Output = impl Send + use<>> + use<> {
         self.tending.clone().lock_owned()
@@ -83,10 +118,6 @@ pub fn waits_for_disk(node: &Node, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
 }
 
-pub(crate) fn is_disk_tight(node: &Node) -> bool {
-    node.keep.is_disk_the_limit && node.engine.lacks_room_for_any()
-}
-
 /// Whether a device that has a file is linked, or may be in a moment because the node has just started.
 pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
     let engine = &node.engine;
@@ -98,29 +129,6 @@ pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
 /// Whether links with members who are online may still be missing.
 pub fn is_starting(node: &Node) -> bool {
     node.net.is_some() && node.now() < FIRST_LINKS_MS
-}
-
-/// Reads the choices and receipts. It comes before the albums, so that nothing is wanted that is not kept.
-pub(crate) fn load(node: &mut Node) -> Result<(), Failure> {
-    for (key, value) in node.db().scan(RECEIPTS, b"").map_err(explain_read_error)? {
-        node.engine.load_receipts(&key, &value);
-    }
-    let mut policy = Policy::default();
-    for (key, value) in node.db().scan(CHOICES, b"").map_err(explain_read_error)? {
-        let Some((kind, ids)) = key.split_first() else { continue };
-        match (kind, ids.as_chunks::<32>().0) {
-            (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
-            (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
-            (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
-            _ if key == LIMITS_KEY => {
-                node.keep.limits = serde_json::from_slice(&value).unwrap_or(limits(node))
-            }
-            _ => {}
-        }
-    }
-    node.engine.set_policy(node.now(), policy);
-    tending::measure_at_start(node);
-    Ok(())
 }
 
 /// The keys under which a policy is stored: a letter for the kind, then the ids.

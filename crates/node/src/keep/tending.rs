@@ -9,12 +9,13 @@ use std::future::Future;
 use std::time::{Duration, Instant, SystemTime};
 
 use crdt::id::BlobHash;
-use engine::{Intake, Room, Spare};
+use engine::{Engine, Intake, Room, Spare};
 use messages::Failure;
 use store::{ASIDE_DAYS, Blobs};
 use terminal::human;
 
 use super::freeing::{Freed, free_group, groups};
+use super::{Keep, Limits};
 use crate::blobs::blocking;
 use crate::run::{Handle, Node};
 use crate::{disk_room, news, random_bytes};
@@ -49,8 +50,6 @@ pub(super) struct Tending {
     asking: Pace,
     /// Originals whose holders gave no proof. They wait until all others have had their turn.
     refused: BTreeSet<BlobHash>,
-    /// Whether the user was told that the limit is reached, and that the disk is nearly full.
-    told: (bool, bool),
 }
 
 /// Says when work is due that looks at all files: soon after something has changed, and else ever more seldom.
@@ -85,8 +84,7 @@ struct Look {
 }
 
 impl Look {
-    fn at(node: &Node) -> Self {
-        let (engine, limits) = (&node.engine, node.keep.limits);
+    fn at(engine: &Engine, limits: Limits) -> Self {
         let (intake, policy) = (engine.intake(), engine.policy());
         let choices = [policy.previews_only.len(), policy.pinned.len(), limits.copies.into()];
         let choices =
@@ -113,25 +111,74 @@ impl Tending {
     }
 }
 
-/// Tells the engine what fits, if the home takes `used` bytes and the disk has `on_disk` for originals.
-fn set_room(node: &mut Node, look: &Look, used: u64, on_disk: u64) {
-    let up_to = |percent| look.limit.map_or(u64::MAX, |limit| share(limit, percent).saturating_sub(used));
-    node.keep.is_disk_the_limit = on_disk < up_to(FILL_PERCENT);
-    let room = Room { originals: up_to(FILL_PERCENT).min(on_disk), previews: up_to(100) };
-    node.engine.set_room(node.now(), look.intake.settled, room);
+impl Keep {
+    /// Tells the engine what fits, if the home takes `used` bytes and the disk has `on_disk` for originals.
+    fn set_room(&mut self, engine: &mut Engine, now: u64, look: &Look, used: u64, on_disk: u64) {
+        let up_to = |percent| look.limit.map_or(u64::MAX, |limit| share(limit, percent).saturating_sub(used));
+        self.is_disk_the_limit = on_disk < up_to(FILL_PERCENT);
+        let room = Room { originals: up_to(FILL_PERCENT).min(on_disk), previews: up_to(100) };
+        engine.set_room(now, look.intake.settled, room);
+    }
+
+    pub(super) fn measure_at_start(&mut self, blobs: &Blobs, engine: &mut Engine, now: u64) {
+        let look = Look::at(engine, self.limits);
+        let used = self.tending.try_lock().map_or(0, |mut tending| tending.used(blobs, &look));
+        self.set_room(engine, now, &look, used, blobs.room_for_originals());
+    }
+
+    /// The originals to free now: those that are not kept and not used, and as many more as the limit is passed by.
+    fn choose(
+        &self,
+        engine: &Engine,
+        now: u64,
+        mut excess: u64,
+        is_disk_short: bool,
+        refused: &BTreeSet<BlobHash>,
+    ) -> Vec<Spare> {
+        if excess == 0 && !engine.may_have_unkept() {
+            return Vec::new();
+        }
+        let copies = self.limits.copies.into();
+        let mut spares = engine.spare_originals(now);
+        spares.retain(|spare| {
+            let is_unneeded = !spare.is_kept && (spare.used_at.is_none() || is_disk_short);
+            let goes = (is_unneeded || excess > 0)
+                && spare.used_at.is_none_or(|at| now >= at + IN_USE_MS)
+                && !refused.contains(&spare.blob)
+                && engine.has_provers(&spare.blob, copies);
+            excess = excess.saturating_sub(if goes { spare.size } else { 0 });
+            goes
+        });
+        spares
+    }
+
+    /// Returns why originals are left out, if the user is to be told that now.
+    fn new_shortage(&mut self, engine: &Engine, limit: Option<u64>) -> Option<Shortage> {
+        let is_disk_tight = self.is_disk_tight(engine);
+        let was_disk_tight = std::mem::replace(&mut self.has_told_of_disk, is_disk_tight);
+        if is_disk_tight {
+            return (!was_disk_tight).then_some(Shortage::Disk);
+        }
+        let is_new = engine.lacks_room_for_any() && !std::mem::replace(&mut self.has_told_of_limit, true);
+        limit.filter(|_| is_new).map(Shortage::Limit)
+    }
 }
 
-pub(super) fn measure_at_start(node: &mut Node) {
-    let (look, blobs, tending) = (Look::at(node), node.handle.blobs.clone(), node.keep.tending.clone());
-    let used = tending.try_lock().map_or(0, |mut tending| tending.used(&blobs, &look));
-    set_room(node, &look, used, blobs.room_for_originals());
+enum Shortage {
+    Disk,
+    Limit(u64),
 }
 
 /// Applies a new limit to the downloads.
 pub(super) async fn measure_now(handle: &Handle) -> Result<(), Failure> {
-    let (look, blobs) = (handle.with(|node| Look::at(node)).await?, handle.blobs.clone());
+    let (look, blobs) =
+        (handle.with(|node| Look::at(&node.engine, node.keep.limits)).await?, handle.blobs.clone());
     let (used, on_disk) = blocking(move || (blobs.home_bytes(), blobs.room_for_originals())).await;
-    handle.with(move |node| set_room(node, &look, used, on_disk)).await
+    let apply = move |node: &mut Node| {
+        let now = node.now();
+        node.keep.set_room(&mut node.engine, now, &look, used, on_disk);
+    };
+    handle.with(apply).await
 }
 
 pub(crate) async fn run(handle: Handle) {
@@ -180,12 +227,12 @@ pub async fn borrow(handle: &Handle, blobs: Vec<BlobHash>) -> Result<bool, Failu
         let round = tokio::time::timeout(ROOM_WAIT, to_the_end(round(handle.clone(), blobs.clone()))).await;
         has_room = !matches!(round, Ok(Ok(false)));
     }
-    handle.with(move |node| hurry(node, &blobs)).await?;
+    handle.with(move |node| hurry(node.now(), &mut node.engine, &blobs)).await?;
     Ok(has_room)
 }
 
-fn hurry(node: &mut Node, blobs: &[BlobHash]) {
-    blobs.iter().for_each(|blob| node.engine.hurry(node.now(), *blob));
+fn hurry(now: u64, engine: &mut Engine, blobs: &[BlobHash]) {
+    blobs.iter().for_each(|blob| engine.hurry(now, *blob));
 }
 
 /// Runs work as a task, which goes on if its caller is dropped.
@@ -203,9 +250,9 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
     let read = move |node: &mut Node| {
         // They must not make room for each other.
         let (here, absent): (Vec<_>, Vec<_>) = blobs.into_iter().partition(|blob| node.engine.is_here(blob));
-        hurry(node, &here);
+        hurry(node.now(), &mut node.engine, &here);
         let sizes = absent.into_iter().filter_map(|blob| node.engine.stated_size(blob));
-        (Look::at(node), sizes.fold(0, u64::saturating_add))
+        (Look::at(&node.engine, node.keep.limits), sizes.fold(0, u64::saturating_add))
     };
     let (look, needed) = handle.with(read).await?;
     let blobs = handle.blobs.clone();
@@ -220,15 +267,24 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
     let excess = look.limit.filter(is_too_much).map_or(0, |limit| will_use - share(limit, FILL_PERCENT));
     let mut has_room = look.limit.is_none_or(|limit| will_use <= limit);
     if asked_for.is_empty() {
-        let (limit, told, is_asking_due) = (look.limit, tending.told, tending.asking.is_due(stamp));
+        let is_asking_due = tending.asking.is_due(stamp);
         let tend = move |node: &mut Node| {
-            set_room(node, &look, used, on_disk);
-            let asked = is_asking_due.then(|| node.engine.ask_older_programs(node.now()));
-            (tell_user(node, limit, told), asked)
+            let now = node.now();
+            node.keep.set_room(&mut node.engine, now, &look, used, on_disk);
+            match node.keep.new_shortage(&node.engine, look.limit) {
+                Some(Shortage::Disk) => disk_room::on_originals_left_out(node),
+                Some(Shortage::Limit(limit)) => {
+                    let limit = human::bytes(limit);
+                    let text = format!(
+                        "the limit of {limit} is reached: calotype goes on with previews; see /storage"
+                    );
+                    news::warn(node, text);
+                }
+                None => {}
+            }
+            is_asking_due.then(|| node.engine.ask_older_programs(now))
         };
-        let asked;
-        (tending.told, asked) = handle.with(tend).await?;
-        if let Some(count) = asked {
+        if let Some(count) = handle.with(tend).await? {
             tending.asking.note_run(stamp, (PAUSE_PER_QUESTION * count as u32).min(PAUSE_MAX));
         }
     }
@@ -238,7 +294,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         let refused = std::mem::take(&mut tending.refused);
         let plan = move |node: &mut Node| {
             let began = Instant::now();
-            let spares = choose(node, excess, is_disk_short, &refused);
+            let spares = node.keep.choose(&node.engine, node.now(), excess, is_disk_short, &refused);
             (began.elapsed() * PAUSE_PER_WORK, spares, Freed { refused, ..Freed::default() })
         };
         let (least_pause, spares, mut freed) = handle.with(plan).await?;
@@ -255,42 +311,6 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
             (tending.refused, tending.freeing.idle_pause) = (freed.refused, Duration::ZERO);
         }
     }
-    handle.with(move |node| hurry(node, &asked_for)).await?;
+    handle.with(move |node| hurry(node.now(), &mut node.engine, &asked_for)).await?;
     Ok(has_room)
-}
-
-/// The originals to free now: those that are not kept and not used, and as many more as the limit is passed by.
-fn choose(node: &Node, mut excess: u64, is_disk_short: bool, refused: &BTreeSet<BlobHash>) -> Vec<Spare> {
-    if excess == 0 && !node.engine.may_have_unkept() {
-        return Vec::new();
-    }
-    let (now, copies) = (node.now(), node.keep.limits.copies.into());
-    let mut spares = node.engine.spare_originals(now);
-    spares.retain(|spare| {
-        let is_unneeded = !spare.is_kept && (spare.used_at.is_none() || is_disk_short);
-        let goes = (is_unneeded || excess > 0)
-            && spare.used_at.is_none_or(|at| now >= at + IN_USE_MS)
-            && !refused.contains(&spare.blob)
-            && node.engine.has_provers(&spare.blob, copies);
-        excess = excess.saturating_sub(if goes { spare.size } else { 0 });
-        goes
-    });
-    spares
-}
-
-/// Says once that originals are left out. Returns what has been told.
-fn tell_user(node: &mut Node, limit: Option<u64>, told: (bool, bool)) -> (bool, bool) {
-    let (is_tight, is_disk) = (node.engine.lacks_room_for_any(), node.keep.is_disk_the_limit);
-    if is_tight && is_disk && !told.1 {
-        disk_room::on_originals_left_out(node);
-    }
-    let is_at_limit = is_tight && !is_disk;
-    if let Some(limit) = limit.filter(|_| is_at_limit && !told.0) {
-        let limit = human::bytes(limit);
-        news::warn(
-            node,
-            format!("the limit of {limit} is reached: calotype goes on with previews; see /storage"),
-        );
-    }
-    (told.0 || is_at_limit, is_tight && is_disk)
 }

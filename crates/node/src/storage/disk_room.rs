@@ -91,7 +91,7 @@ pub fn no_room_for(node: &Node, room: Room) -> Option<NoRoomFor> {
     if node.disk_room.ops.is_present || room == Room::Nothing {
         Some(NoRoomFor::Changes)
     } else {
-        let is_short = node.disk_room.downloads.is_present || crate::keep::is_disk_tight(node);
+        let is_short = node.disk_room.downloads.is_present || node.keep.is_disk_tight(&node.engine);
         (is_short || room == Room::Edits).then_some(NoRoomFor::Images)
     }
 }

@@ -16,7 +16,8 @@ impl Node {
     /// Reads all that earlier runs have stored.
     pub(crate) fn open_albums(&mut self) -> Result<(), Failure> {
         self.list_image_files()?;
-        crate::keep::load(self)?;
+        let (db, now) = (self.db().clone(), self.now());
+        self.keep.load(&db, &self.handle.blobs, &mut self.engine, now)?;
         self.load_entered_albums()?;
         self.load_blocked()?;
         self.load_seen_op_counts()?;
