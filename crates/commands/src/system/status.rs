@@ -6,6 +6,7 @@ use node::strategy_name;
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
+use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::transfers::{Amount, Transfers};
@@ -65,6 +66,9 @@ pub struct NodeState {
     /// The unsafe ones that no machine of a member has, by album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<LostImages>,
+    /// Number of files that quits have set aside, and that are deleted unless somebody adds them again.
+    #[serde(default)]
+    pub set_aside: u64,
     /// Number of images whose originals are fetched only when they are needed.
     #[serde(default)]
     pub previews_only: u64,
@@ -132,6 +136,7 @@ impl Command for Status {
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
+        let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
         let read_state = move |node: &mut Node| {
             let Transfers { missing, coming, unsent, has_new_images } =
                 Transfers::of(node, node.engine.albums());
@@ -196,6 +201,7 @@ impl Command for Status {
                 unsafe_images,
                 unlocated_images,
                 lost,
+                set_aside,
                 previews_only,
                 versions: node.version_counts(),
                 inexact,
@@ -244,6 +250,10 @@ impl Show for NodeState {
         let images = |count| human::count(count, "image", "images");
         let without_copy =
             self.lost.iter().fold(self.unlocated_images, |sum, it| sum.saturating_add(it.count));
+        let set_aside = match self.set_aside {
+            0 => String::new(),
+            n => format!("{} of albums that you have quit, to be deleted; see /storage", images(n)),
+        };
         let unlocated = match self.unlocated_images {
             0 => String::new(),
             n => format!(
@@ -271,6 +281,7 @@ impl Show for NodeState {
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("missing", unlocated),
             ("copies", copies),
+            ("set aside", set_aside),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),

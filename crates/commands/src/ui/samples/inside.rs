@@ -130,6 +130,7 @@ pub(super) fn status(inexact: Vec<String>) -> Reply {
             count: 1,
             names: vec!["lake.jpg".into()],
         }],
+        set_aside: 2,
         previews_only: 0,
         versions: VersionCounts {
             verified: 12,
