@@ -226,3 +226,18 @@ fn the_profiles_are_few_and_a_release_is_optimised_throughout() {
     }
     assert!(table_count <= 30, "{table_count} profile tables");
 }
+
+/// The program's crates deny the lint, so `Blobs::remove` compiles only where that is lifted.
+#[test]
+fn only_one_function_can_delete_an_original() {
+    let code = shipped_code();
+    let files_with = |text: &str| -> BTreeSet<&str> {
+        let files = code.iter().filter(|(path, code)| !path.starts_with("lab/") && code.contains(text));
+        files.map(|(path, _)| path.as_str()).collect()
+    };
+    let denying = files_with("#![deny(deprecated");
+    for folder in ["crates/node", "crates/commands", "crates/web", "peer"] {
+        assert!(denying.contains(&*format!("{folder}/src/lib.rs")), "{folder}");
+    }
+    assert_eq!(&files_with("(deprecated") - &denying, ["crates/node/src/keep/deleting.rs"].into());
+}

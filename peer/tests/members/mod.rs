@@ -14,5 +14,6 @@ mod meet;
 mod newer;
 pub mod passwords;
 mod peers;
+mod quitting;
 mod roles;
 mod swarm;
