@@ -171,8 +171,8 @@ fn node_does_not_grow() {
 /// A feature's logic is methods of its own type, which get what they need. Lower these ceilings when the counts fall.
 #[test]
 fn no_further_function_takes_the_whole_node() {
-    const TAKING_MAX: usize = 189;
-    const CHANGING_MAX: usize = 81;
+    const TAKING_MAX: usize = 164;
+    const CHANGING_MAX: usize = 64;
     let code = shipped_code();
     let of_node = code.iter().filter(|(path, _)| path.starts_with("crates/node/"));
     let functions = of_node.flat_map(|(_, code)| code.split("fn ").skip(1));
