@@ -154,6 +154,7 @@ impl Engine {
         for holding in blobs {
             if replica.album.names_blob(&holding.blob) {
                 self.transfer.receipts.note(&peer, &holding.blob, holding.whole);
+                self.transfer.check_if_asked(&peer, album, holding.blob);
                 self.transfer.on_told(now, peer, holding);
             } else if !holding.whole {
                 self.transfer.forget_copy(&peer, &holding.blob);

@@ -67,6 +67,14 @@ impl Transfer {
         }
     }
 
+    /// What a peer tells can overtake its older answer about the same blob. So that is asked once more.
+    pub(crate) fn check_if_asked(&mut self, peer: &PublicKey, album: AlbumId, blob: BlobHash) {
+        let is_asked = |holder: &Holder| holder.asking.values().any(|blobs| blobs.contains(&blob));
+        if !self.wants.contains_key(&blob) && self.holders.get(peer).is_some_and(is_asked) {
+            self.check_copy(peer, album, blob);
+        }
+    }
+
     /// Notes that a linked device is not a member's, or no longer. It is not asked about this album any more.
     pub(crate) fn stop_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
         let wanted_blobs = self.wanted_blobs_of(album);
