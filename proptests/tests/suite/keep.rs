@@ -133,7 +133,7 @@ fn free_at_random(seed: u64) -> usize {
 
 #[test]
 fn no_last_copy_goes_whoever_frees_at_whatever_moment() {
-    let deleted: usize = (0..40).map(free_at_random).sum();
+    let deleted: usize = (0..80).map(free_at_random).sum();
     assert!(deleted > 40, "only {deleted} copies were freed, so little was tested");
 }
 
