@@ -56,7 +56,8 @@ class Steps:
             self.add: 8,
             self.leave_one_copy: 7,
             self.switch_off: 7,
-            self.expire_trash: 1,
+            self.purge_by_mistake: 4,
+            self.expire_trash: 2,
             self.remove_user: 1,
             self.revoke_device: 3,
             self.let_back_in: 4,
@@ -64,6 +65,8 @@ class Steps:
             self.back_up_or_restore: 6,
             self.meet: 2,
         }
+        # With the one, purges reach every disk; with the other they can be called back.
+        world.set_purge_delay(self.chance.choice(["1s", "7d"]))
         world.start_central()
         for machine in world.machines.values():
             machine.start()
@@ -207,6 +210,12 @@ class Steps:
 
     def meet(self, _machine: Machine, _album: Album) -> None:
         self.world.meet()
+
+    def purge_by_mistake(self, machine: Machine, album: Album) -> None:
+        if names := self.world.names(machine, album, "get-images", "trash"):
+            self.world.run(machine, album, "purge", self.chance.choice(names))
+            caller = self.chance.choice([it for it in album.members if it.node])
+            self.command(caller, album, {"undo": 1, "restore PURGED": 2, "purges --call-back PURGE": 2})
 
     def expire_trash(self, _machine: Machine, album: Album) -> None:
         owner = album.owner

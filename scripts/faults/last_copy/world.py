@@ -16,7 +16,8 @@ from promises import Album, Photo, Promises
 USER_OF = {"alice": "alice", "bob": "bob", "carol": "carol", "laptop": "carol"}
 OWNER_OF = {"trip": "alice", "family": "bob"}
 PASSWORD = ("--password-file", "password")
-SETTINGS = 'lan = false\nmdns = false\ninternet = false\nverify = false\npurge_delay = "1s"\n'
+SETTINGS = "lan = false\nmdns = false\ninternet = false\nverify = false\n"
+SETTINGS_FILE = ".config/calotype/config.toml"
 # How long news may be on its way before a check fails.
 SETTLE_S = 20
 
@@ -50,8 +51,8 @@ class World:
     def make_homes(self) -> None:
         """Accounts are dear, so this is done once, and each seed gets a copy."""
         (self.folder / "run").mkdir(mode=0o700)
-        (self.folder / ".config/calotype").mkdir(parents=True)
-        (self.folder / ".config/calotype/config.toml").write_text(SETTINGS)
+        (self.folder / SETTINGS_FILE).parent.mkdir(parents=True)
+        (self.folder / SETTINGS_FILE).write_text(SETTINGS)
         (self.folder / "password").write_text("a password of tests\n")
         self.start_central()
         alice, bob, carol, laptop = self.machines.values()
@@ -69,6 +70,10 @@ class World:
         self.meet()
         for machine in alice, bob, carol, laptop, self.central:
             machine.stop()
+
+    def set_purge_delay(self, delay: str) -> None:
+        self.log(f"the delay of purges is {delay}")
+        (self.folder / SETTINGS_FILE).write_text(f'{SETTINGS}purge_delay = "{delay}"\n')
 
     def start_central(self) -> None:
         self.central.start("central", "--data", "central-data", "--no-mdns")
