@@ -10,6 +10,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -47,6 +48,8 @@ def arguments() -> argparse.Namespace:
 
 def inside(given: argparse.Namespace, folder: Path) -> None:
     """Makes the homes, or plays the seed that the folder is named after. The last line is the tally, or what went wrong."""
+    # The first process of a namespace gets no signal for which it has no handler.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     names = [*USER_OF, "central"]
     if folder.name == HOMES:
