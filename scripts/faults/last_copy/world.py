@@ -131,7 +131,7 @@ class World:
         error = reply.get("error", {})
         # `storage` lists whole folders under this key.
         set_aside = reply.get("set_aside", []) if call.words[0] == "quit-album" else []
-        told = {key: names_in(reply, key) for key in ("freed", "copied", "purged", "last_copies", "unsent") if reply.get(key)}
+        told = {key: names for key in ("freed", "copied", "purged", "last_copies", "unsent") if (names := names_in(reply, key))}
         outcome = error.get("message", "ok") if reply else "killed"
         self.log(f"{call.machine.name}@{call.album.name}: {' '.join(call.words)} -> {outcome} {told or ''}")
         if error.get("code") in ("usage", "internal"):
@@ -187,4 +187,6 @@ class World:
 
 
 def names_in(reply: Json, key: str) -> list[str]:
-    return [it if isinstance(it, str) else it["name"] for it in reply[key]]
+    """A mere number, as a purge gives of last copies, names nothing."""
+    items = reply.get(key)
+    return [it if isinstance(it, str) else it["name"] for it in items] if isinstance(items, list) else []
