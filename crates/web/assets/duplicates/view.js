@@ -36,6 +36,7 @@ export async function show(root, context) {
   const wanted = new Set(recall(`all-kept.${api.id}`)?.split(" ").filter(Boolean));
   /** @type {Entry[][]} */
   let groups = [];
+  /** @type {{total: number, compared: Pick<import("../../replies.js").Compared, "images" | "waiting" | "undecided">}} */
   let answer = { total: 0, compared: { images: 0, waiting: 0, undecided: 0 } };
   let [limit, loads] = [GROUPS_STEP, 0];
   const shown = () => groups.filter((copies) => !wanted.has(keyOf(copies)));
