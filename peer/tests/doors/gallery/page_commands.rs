@@ -169,8 +169,11 @@ fn albums_are_made_filled_and_kept_in_order() {
     assert_eq!(browser.run("purges", json!({}), &[])["total"], 2);
 
     browser.command_in(&in_best, "delete-album", json!({}), None);
-    assert_eq!(browser.command_in(&in_best, "quit-album", json!({}), None)["deleted"], true);
-    browser.command_in(&in_best, "quit-album", json!({"consent": {"last-copies": 0}}), None);
+    let question = browser.command_in(&in_best, "quit-album", json!({}), None);
+    // The other album has purged what the two had in common.
+    let last_copies = question["last_copies"].as_array().unwrap().len();
+    assert!(question["deleted"] == true && last_copies > 0, "{question}");
+    browser.command_in(&in_best, "quit-album", json!({"consent": {"last-copies": last_copies}}), None);
     assert_eq!(browser.get("api/home").json()["albums"][0]["name"], "trip");
 }
 
