@@ -26,8 +26,8 @@ impl LaterTwins {
         self.0.len()
     }
 
-    pub(crate) fn has(&self, view: &ImageView) -> bool {
-        self.0.contains_key(&view.id)
+    pub(crate) fn has(&self, entry: &FactId) -> bool {
+        self.0.contains_key(entry)
     }
 
     pub(crate) fn views(&self) -> impl Iterator<Item = &ImageView> {

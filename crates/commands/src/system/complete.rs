@@ -58,7 +58,7 @@ impl Names {
         Ok(match self.kind {
             NameKind::Image => {
                 let hidden = LaterTwins::of(album()?);
-                album()?.images().filter(|image| !hidden.has(image)).map(|image| image.name).collect()
+                album()?.images().filter(|image| !hidden.has(&image.id)).map(|image| image.name).collect()
             }
             NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),

@@ -6,6 +6,7 @@ use node::strategy_name;
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
+use crate::images::twins::LaterTwins;
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
@@ -143,7 +144,8 @@ impl Command for Status {
             let download_rate =
                 Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
             let only_copies = node.engine.albums().flat_map(|album| {
-                album.images().filter(|view| {
+                let twins = LaterTwins::of(album);
+                album.images().filter(move |view| !twins.has(&view.id)).filter(|view| {
                     let (engine, blob) = (&node.engine, &view.image.hash);
                     engine.is_here(blob)
                         && !engine.held_elsewhere(blob)
@@ -156,7 +158,9 @@ impl Command for Status {
                 let copies = node.engine.copies_in(album);
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
                 let mut names = Vec::new();
-                for (id, image, _) in album.entries_from(&BlobHash([0; 32])) {
+                let twins = LaterTwins::of(album);
+                for (id, image, _) in album.entries_from(&BlobHash([0; 32])).filter(|(id, ..)| !twins.has(id))
+                {
                     match copies.count(&image.hash) {
                         // An entry that was added without a file.
                         0 if image.shape.is_none() => continue,

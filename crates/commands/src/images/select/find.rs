@@ -107,7 +107,7 @@ impl SelectFlags {
         let views = shown
             .into_iter()
             .flat_map(views_of)
-            .filter(|view| !hidden.has(view))
+            .filter(|view| !hidden.has(&view.id))
             .skip(offset)
             .take(limit)
             .collect();
@@ -122,7 +122,7 @@ impl SelectFlags {
         let (views, total) =
             album.images_where(&|image| !stacks.is_beneath(&image.file), self.reverse, 0, end);
         let views =
-            views.into_iter().filter(|view| !hidden.has(view)).skip(self.offset).take(limit).collect();
+            views.into_iter().filter(|view| !hidden.has(&view.id)).skip(self.offset).take(limit).collect();
         SelectedImages { views, total: (total - twin_count) as u64, offset: self.offset as u64 }
     }
 

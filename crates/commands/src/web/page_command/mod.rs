@@ -207,8 +207,12 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             let (copies, limit, offset) = (flags.get("copies")?, flags.limit(200)?, flags.get("offset")?);
             flags.finish()?;
             let chosen = page.if_chosen(Input::select)?.unwrap_or_default();
-            Holders { album: page.album()?, names, select: SelectFlags { copies, limit, offset, ..chosen } }
-                .into()
+            Holders {
+                album: page.album()?,
+                names,
+                select: SelectFlags { copies, limit, offset, twins: true, ..chosen },
+            }
+            .into()
         }
         "pin" => {
             Pin { album: page.album()?, which: page.files()?, pinned: page.get_or("pinned", true)? }.into()
