@@ -47,6 +47,7 @@ fn people_see_twins_once_with_what_both_wrote() {
     assert_eq!(alice.json(&["list"])["albums"][0]["images"], 3);
     let status = alice.json(&["status"]);
     assert_eq!(status["safe_images"].as_u64().unwrap() + status["unsafe_images"].as_u64().unwrap(), 2);
+    assert!(!says("duplicates").contains('~') && says("duplicates --json").contains("x.bmp~"));
     let info = says(&format!("info {}", alice.json(&["get-images"])["images"][0]["hash"].as_str().unwrap()));
     assert!(["of-alice", "of-bob", "3.50"].iter().all(|word| info.contains(word)), "{info}");
     assert!(says("export out").contains("wrote 2 files"));

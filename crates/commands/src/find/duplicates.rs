@@ -88,7 +88,9 @@ impl Command for Duplicates {
         let found = duplicates::find(node, id, progress_sender).await?;
         let read_groups = move |node: &mut Node| {
             let album = album_here(node, id)?;
-            let matching = choice.matching(node, album, &found.groups)?;
+            let mut matching = choice.matching(node, album, &found.groups)?;
+            matching.iter_mut().for_each(|group| choice.select.fold_twins(album, group));
+            let only_twins = matching.extract_if(.., |group| group.len() < 2).count();
             let (total, offset) = (matching.len() as u64, choice.select.offset as u64);
             let spare_bytes = matching.iter().map(|group| spare_bytes(group)).fold(0, u64::saturating_add);
             let groups = choice.page(matching);
@@ -99,7 +101,7 @@ impl Command for Duplicates {
                 images: placed_entries(node, album, groups.into_iter().flatten().collect()),
                 total,
                 offset,
-                in_album: found.groups.len() as u64,
+                in_album: (found.groups.len() - only_twins) as u64,
                 spare_bytes,
                 compared: found.compared,
                 undecided: undecided::pairs(album, &found),

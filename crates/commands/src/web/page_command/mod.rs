@@ -124,7 +124,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             MapWindow { album: page.album()?, level: page.get("level")?, window: page.get("window")? }.into()
         }
         "duplicates" => {
-            let select = SelectFlags { limit: page.limit(50)?, ..SelectFlags::default() };
+            let select = SelectFlags { limit: page.limit(50)?, twins: true, ..SelectFlags::default() };
             Duplicates { album: page.album()?, names, select }.into()
         }
         "keep-best" => KeepCopies { album: page.album()?, groups: page.get("groups")? }.into(),
