@@ -364,7 +364,7 @@ fn who_waits_in_vain_has_his_words() {
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
     let has_account = |user: &str| {
-        wait_for("an account", || {
+        crate::world::catch_moment("an account", || {
             let text = std::fs::read_to_string(world.path(user).join("account.json")).ok()?;
             text.contains("\"confirmed\": true").then_some(())
         });
