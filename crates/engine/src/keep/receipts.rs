@@ -33,12 +33,21 @@ pub struct KnownHolder {
     pub user: UserId,
     /// When its receipts were last known to hold, in milliseconds since 1970.
     pub confirmed_ms: u64,
-    /// Albums that it has quit or not entered. Its copies do not count there, whatever it holds for another album.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    lacks: BTreeSet<AlbumId>,
+    /// Whether it has an album, as far as that was heard. Its copies count only there, whatever it holds for another.
+    #[serde(default)]
+    albums: BTreeMap<AlbumId, bool>,
+    /// False if an older program stored it, which did not note the albums: then it counts in each until it is heard of.
+    #[serde(default)]
+    lists_all_albums: bool,
     /// It has said something since it was last given a date.
     #[serde(skip)]
     has_spoken: bool,
+}
+
+impl KnownHolder {
+    fn has_album(&self, album: &AlbumId) -> bool {
+        self.albums.get(album).copied().unwrap_or(!self.lists_all_albums)
+    }
 }
 
 #[derive(Default)]
@@ -69,7 +78,14 @@ impl Receipts {
         if self.place_of(&device).is_some() {
             return;
         }
-        let holder = KnownHolder { device, user, confirmed_ms: 0, lacks: BTreeSet::new(), has_spoken: true };
+        let holder = KnownHolder {
+            device,
+            user,
+            confirmed_ms: 0,
+            albums: BTreeMap::new(),
+            lists_all_albums: true,
+            has_spoken: true,
+        };
         if self.holders.len() < HOLDERS_MAX {
             return self.holders.push(holder);
         }
@@ -100,9 +116,7 @@ impl Receipts {
     /// Notes whether a device has an album that is here.
     pub(crate) fn note_album(&mut self, device: &PublicKey, album: AlbumId, has_it: bool) {
         let Some(place) = self.place_of(device) else { return };
-        let lacks = &mut self.holders[place].lacks;
-        let is_news = if has_it { lacks.remove(&album) } else { lacks.insert(album) };
-        if is_news {
+        if self.holders[place].albums.insert(album, has_it) != Some(has_it) {
             self.dates_stored_ms = None;
         }
     }
@@ -173,8 +187,8 @@ impl Engine {
     /// Who has the files of an album, by the receipts.
     pub fn copies_in(&self, album: &Album) -> Copies<'_> {
         let holders = self.transfer.receipts.holders.iter().enumerate();
-        let members = holders
-            .filter(|(_, it)| !it.lacks.contains(&album.id()) && self.stays_in(album, &it.user, &it.device));
+        let members =
+            holders.filter(|(_, it)| it.has_album(&album.id()) && self.stays_in(album, &it.user, &it.device));
         Copies { engine: self, members: members.fold(0, |bits, (place, _)| bits | (1 << place)) }
     }
 
