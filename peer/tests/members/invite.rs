@@ -356,10 +356,12 @@ fn who_waits_in_vain_has_his_words() {
     let at = ["--central", &central.address];
     let alice = world.up("alice", &[&at[..], &["--register"]].concat());
     world.home("alice").ok(&["create-album", "trip"]);
-    let code = code(&world.home("alice"), "viewer");
+    // Who has knocked before the interrupt comes holds the code's seat, so each gets a code.
+    let codes = ["bob", "carol", "dora"].map(|user| (user, code(&world.home("alice"), "viewer")));
     assert_eq!(alice.end(), 0);
     let begins = |user: &str, more: &[&str]| {
-        let words = ["join", &code, "--user", user, "--password-file", "pw"];
+        let (_, code) = codes.iter().find(|(guest, _)| *guest == user).unwrap();
+        let words = ["join", code.as_str(), "--user", user, "--password-file", "pw"];
         let mut command = world.home(user).command(&[&at[..], &words, more].concat());
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
