@@ -21,6 +21,8 @@ pub struct Model {
     pub named: BTreeSet<Photo>,
     /// A released program loses photos when it quits, which no other machine can prevent.
     pub excuses_released_quits: bool,
+    /// Machines whose disks were replaced by a backup.
+    restored: BTreeSet<PeerIndex>,
     fault: Option<String>,
     pub freed_count: usize,
     pub counts_checked: usize,
@@ -102,7 +104,11 @@ impl Family {
                 };
                 let is_live = album.names_blob(&file);
                 let is_falsely_lost = is_live && copies.count(&file) == 0 && holders.iter().any(is_in_reach);
-                if is_falsely_lost || counted.iter().any(|it| !holders.contains(it)) {
+                // The lost disk may have been the only one that knew of a quit, and the quitter takes no link any more.
+                let can_know = |it: &PeerIndex| {
+                    !self.model.restored.contains(&at) || self.world.net.link(at, *it).is_some()
+                };
+                if is_falsely_lost || counted.iter().any(|it| !holders.contains(it) && can_know(it)) {
                     let place = if is_live { "album" } else { "trash" };
                     return Err(format!(
                         "{name} in {place} {which} is on {holders:?}, but {at} counts {counted:?}"
@@ -156,5 +162,6 @@ impl Family {
             is_back || !before.contains(file)
         });
         self.model.owed = owed;
+        self.model.restored.insert(at);
     }
 }
