@@ -56,7 +56,7 @@ test("the question names what goes from the album, and a photo without any copy 
   await expect(page.getByRole("dialog")).toContainText("night.jpg is in the album, not in the trash");
   await shot(page, "trash-in-album");
   await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
-  await expect(page.getByText("gone from every machine")).toBeVisible();
+  await expect(page.getByText("Deleted 2 photos for good")).toBeVisible();
 
   await album.run(alice, "undo");
   await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
