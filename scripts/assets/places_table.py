@@ -25,6 +25,20 @@ SCRIPTS = ("LATIN", "CYRILLIC", "GREEK", "CJK", "KATAKANA", "HIRAGANA", "HANGUL"
 # A country has its name in these languages, and in its own.
 LANGUAGES = ["en", "de", "es", "fr", "it", "nl", "pl", "pt", "ru", "ja", "ko", "zh"]
 SHORT_NAMES = {"US": ["USA"], "GB": ["UK", "Great Britain"], "AE": ["UAE"], "CZ": ["Czech Republic"]}
+# GeoNames has most towns under their English names, but not these. It does not say which of the other names is the English one.
+ENGLISH_NAMES = {
+    "BE": {"Brugge": "Bruges", "Gent": "Ghent", "Ieper": "Ypres"},
+    "BY": {"Homyel'": "Gomel", "Hrodna": "Grodno", "Mahilyow": "Mogilev"},
+    "CA": {"Montréal": "Montreal", "Québec": "Quebec City"},
+    "CH": {"Luzern": "Lucerne", "Zürich": "Zurich", "Sitten": "Sion"},
+    "DE": {"Köln": "Cologne", "Hannover": "Hanover"},
+    "DK": {"Århus": "Aarhus"},
+    "ES": {"Sevilla": "Seville", "Donostia / San Sebastián": "San Sebastián", "Gasteiz / Vitoria": "Vitoria-Gasteiz"},
+    "FR": {"Dunkerque": "Dunkirk"},
+    "GR": {"Thessaloníki": "Thessaloniki", "Irákleion": "Heraklion", "Pátra": "Patras", "Ródos": "Rhodes", "Kórinthos": "Corinth"},
+    "IT": {"Siracusa": "Syracuse", "Mantova": "Mantua"},
+    "SA": {"Makkah": "Mecca", "Madinah": "Medina"},
+}
 
 
 def geonames(name: str) -> list[dict[str, Any]]:
@@ -75,7 +89,8 @@ def main() -> None:
         band, north = divmod(round((town["latitude"] + 90) * STEPS_PER_DEGREE), BAND_STEPS)
         east = round((town["longitude"] + 180) * STEPS_PER_DEGREE) % (360 * STEPS_PER_DEGREE)
         is_known = town["population"] >= OTHER_NAMES_POPULATION_MIN or (town["countrycode"], town["name"]) in capitals
-        names = line(town["name"], filter(is_typed, town["alternatenames"] if is_known else []))
+        shown = ENGLISH_NAMES.get(town["countrycode"], {}).get(town["name"], town["name"])
+        names = line(shown, [town["name"], *filter(is_typed, town["alternatenames"] if is_known else [])])
         size = round(math.sqrt(town["population"]))
         rows.append((band * 360 * STEPS_PER_DEGREE + east, north, size, numbers[town["countrycode"]], names))
     keys, norths, sizes, town_countries, town_lines = zip(*sorted(rows), strict=True)
