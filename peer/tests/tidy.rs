@@ -23,7 +23,10 @@ const WALLS: [(&str, &[&str]); 7] = [
     ("crates/filters", &["blake3", "multiversion", "painting", "rayon", "strsim", "thiserror"]),
     (
         "crates/find",
-        &["caseless", "crdt", "flate2", "serde", "serde_json", "thiserror", "unicode-normalization"],
+        &[
+            "caseless", "country-boundaries", "crdt", "flate2", "serde", "serde_json", "thiserror",
+            "unicode-normalization",
+        ],
     ),
     ("crates/painting", &["multiversion"]),
 ];

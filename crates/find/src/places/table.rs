@@ -18,7 +18,7 @@ use super::position::{Area, KM_PER_DEGREE, Position};
 use crate::words::fold;
 
 const TABLE: &[u8] = include_bytes!("../../places/towns.deflate");
-const STEPS_PER_DEGREE: f64 = 1000.0;
+pub(super) const STEPS_PER_DEGREE: f64 = 1000.0;
 const STEPS_AROUND: u32 = 360_000;
 const BAND_STEPS: u32 = 250;
 
@@ -66,6 +66,9 @@ impl Row {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TownId(u32);
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct CountryId(pub(super) u8);
+
 /// The towns by which people know a position. Often they are the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Whereabouts {
@@ -95,9 +98,9 @@ impl Town<'_> {
     }
 }
 
-/// The names of a town or a country.
+/// The names of a town, a region or a country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Names<'a>(&'a str);
+pub struct Names<'a>(pub(super) &'a str);
 
 impl<'a> Names<'a> {
     /// The one that is shown, which is the English one if there is any.
@@ -109,6 +112,12 @@ impl<'a> Names<'a> {
     pub fn all(self) -> impl Iterator<Item = &'a str> {
         self.0.split('\t')
     }
+
+    /// For each name with which a folded text begins, the words after it.
+    pub fn rests(self, folded: &str) -> impl Iterator<Item = &str> {
+        let rests = self.all().filter_map(move |name| folded.strip_prefix(&fold(name)));
+        rests.filter(move |rest| rest.len() < folded.len() && (rest.is_empty() || rest.starts_with(' ')))
+    }
 }
 
 impl Towns {
@@ -118,8 +127,7 @@ impl Towns {
     }
 
     fn read() -> Option<Self> {
-        let mut bytes = Vec::with_capacity(2 * TABLE.len());
-        flate2::bufread::DeflateDecoder::new(TABLE).read_to_end(&mut bytes).ok()?;
+        let bytes = inflate(TABLE)?;
         let mut rest = bytes.iter();
         let mut numbers = std::iter::from_fn(|| read_leb128(&mut rest));
         let count = numbers.next()? as usize;
@@ -144,13 +152,34 @@ impl Towns {
         let row = self.row(town);
         Town {
             names: self.line(town.0 as usize),
-            country: self.line(self.rows.len() + usize::from(row.country)),
+            country: self.country(CountryId(row.country)),
             position: row.position(),
         }
     }
 
-    /// The towns of a position; `None` far from any.
+    pub(super) fn country_of(&self, town: TownId) -> CountryId {
+        CountryId(self.row(town).country)
+    }
+
+    pub(super) fn country(&self, country: CountryId) -> Names<'_> {
+        self.line(self.rows.len() + usize::from(country.0))
+    }
+
+    /// Each town with the square root of its population.
+    pub(super) fn sizes(&self) -> impl Iterator<Item = (TownId, u16)> {
+        (0..).map(TownId).zip(self.rows.iter().map(|row| row.size))
+    }
+
+    /// The towns of a position, on whichever side of a border; `None` far from any.
     pub fn at(&self, position: Position) -> Option<Whereabouts> {
+        self.at_among(position, |_| true)
+    }
+
+    pub(super) fn at_among(
+        &self,
+        position: Position,
+        is_possible: impl Fn(TownId) -> bool,
+    ) -> Option<Whereabouts> {
         // Over these distances the Earth is flat enough.
         let km_per_degree_east = KM_PER_DEGREE * position.latitude.to_radians().cos();
         let distance_squared = |town: TownId| {
@@ -171,14 +200,15 @@ impl Towns {
         };
         let nearest_within = |km: f64| {
             let towns = self.in_bands_of(around(km)).map(|town| (distance_squared(town), town));
-            let nearest = towns.min_by(|(one, _), (other, _)| one.total_cmp(other));
-            nearest.filter(|(distance, _)| *distance <= km * km).map(|(_, town)| town)
+            let towns = towns.filter(|(distance, town)| *distance <= km * km && is_possible(*town));
+            towns.min_by(|(one, _), (other, _)| one.total_cmp(other)).map(|(_, town)| town)
         };
         let nearest = nearest_within(NEAR_KM).or_else(|| nearest_within(NEAREST_KM_MAX));
         let candidates =
             self.in_bands_of(around(NEAR_KM)).chain(self.cities_in_bands_of(around(REACH_KM_MAX)));
-        let reaching =
-            candidates.filter(|town| distance_squared(*town) <= self.row(*town).reach_km().powi(2));
+        let reaching = candidates.filter(|town| {
+            distance_squared(*town) <= self.row(*town).reach_km().powi(2) && is_possible(*town)
+        });
         // A city does not reach across a border: Kehl is not in France.
         let has_same_country =
             |town: &TownId| nearest.is_none_or(|near| self.row(near).country == self.row(*town).country);
@@ -240,7 +270,13 @@ fn band_of(latitude: f64) -> u32 {
     ((latitude.min(90.0) + 90.0) * STEPS_PER_DEGREE).round() as u32 / BAND_STEPS
 }
 
-fn read_leb128(bytes: &mut std::slice::Iter<'_, u8>) -> Option<u32> {
+pub(super) fn inflate(table: &[u8]) -> Option<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(2 * table.len());
+    flate2::bufread::DeflateDecoder::new(table).read_to_end(&mut bytes).ok()?;
+    Some(bytes)
+}
+
+pub(super) fn read_leb128(bytes: &mut std::slice::Iter<'_, u8>) -> Option<u32> {
     let (mut number, mut shift) = (0, 0);
     loop {
         let byte = bytes.next()?;
