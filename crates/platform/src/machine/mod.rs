@@ -1,5 +1,6 @@
 //! Facts about this machine.
 
+mod awake;
 pub mod firewall;
 #[cfg(target_os = "macos")]
 mod macos;
@@ -9,6 +10,7 @@ mod windows;
 use std::path::Path;
 use std::time::Duration;
 
+pub use awake::StayAwake;
 #[cfg(target_os = "macos")]
 pub use macos::id;
 #[cfg(windows)]
