@@ -79,6 +79,7 @@ fn run(folder: &Path, address: &str) -> Option<(Child, String)> {
         .env("MINIO_ROOT_USER", KEY)
         .env("MINIO_ROOT_PASSWORD", SECRET)
         .env("MINIO_BROWSER", "off")
+        .env("MINIO_UPDATE", "off")
         .env("HOME", folder)
         .stdout(Stdio::null())
         .stderr(Stdio::piped())

@@ -1,0 +1,215 @@
+//! Where a store is, as people type it. An address holds no secret, and may be shown.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use messages::{Code, Failure};
+use rusty_s3::UrlStyle;
+use serde::{Deserialize, Serialize};
+use url::{Host, Url};
+
+use crate::Result;
+use crate::http::is_public_ip;
+
+const USUAL_REGION: &str = "us-east-1";
+/// The last labels of names that only a local network knows.
+const LOCAL_DOMAINS: [&str; 7] = ["localhost", "local", "localdomain", "lan", "home", "internal", "arpa"];
+
+/// The top folder of a store. [`Address::parse`] reads what `Display` writes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Address {
+    /// A folder of this machine.
+    Folder(PathBuf),
+    /// A folder in an S3 bucket.
+    Bucket {
+        /// The bucket's name.
+        name: String,
+        /// Without slashes at its ends; may be empty.
+        folder: String,
+        /// The server's URL. `None` is Amazon.
+        endpoint: Option<String>,
+        /// The region that requests are signed for.
+        region: String,
+    },
+    /// The URL of a folder in a WebDAV share.
+    WebDav(String),
+}
+
+impl Address {
+    /// Reads a path, `s3://BUCKET/FOLDER?endpoint=URL&region=REGION`, or a URL of WebDAV or of a Nextcloud share. `variable` reads
+    /// the environment, which says what is left out about a bucket.
+    pub fn parse(
+        place: &str,
+        endpoint: Option<&str>,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Address> {
+        let forms = "name a folder, s3://BUCKET/FOLDER, or the https:// address of a WebDAV folder";
+        match split_scheme(place) {
+            Some((scheme, rest)) if scheme == "s3" => parse_bucket(rest, endpoint, variable),
+            _ if endpoint.is_some() => {
+                Err(usage("only a bucket has an endpoint", "write s3://BUCKET/FOLDER"))
+            }
+            Some((scheme, _)) if scheme == "http" || scheme == "https" => {
+                let url = parse_url(place)?;
+                Ok(Address::WebDav(nextcloud_share(&url).map_or(url, |(dav, _)| dav).into()))
+            }
+            Some((scheme, _)) => Err(usage(format!("addresses with {scheme}:// cannot be used"), forms)),
+            None if place.trim().is_empty() => Err(usage("the address is empty", forms)),
+            None => Ok(Address::Folder(place.into())),
+        }
+    }
+
+    /// `folder`, `s3` or `webdav`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Address::Folder(_) => "folder",
+            Address::Bucket { .. } => "s3",
+            Address::WebDav(_) => "webdav",
+        }
+    }
+
+    /// Whether it is reached by HTTPS and is outside private networks, as far as its text tells.
+    pub fn is_public(&self) -> bool {
+        let url = match self {
+            Address::Folder(_) => return false,
+            Address::Bucket { name, endpoint, region, .. } => {
+                locate_bucket(name, endpoint.as_deref(), region).map(|bucket| bucket.base_url().clone())
+            }
+            Address::WebDav(url) => parse_url(url),
+        };
+        match url.as_ref().ok().filter(|url| url.scheme() == "https").and_then(Url::host) {
+            Some(Host::Domain(name)) => name
+                .trim_end_matches('.')
+                .rsplit_once('.')
+                .is_some_and(|(_, last)| !LOCAL_DOMAINS.contains(&last)),
+            Some(Host::Ipv4(ip)) => is_public_ip(ip.into()),
+            Some(Host::Ipv6(ip)) => is_public_ip(ip.into()),
+            None => false,
+        }
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Address::Folder(path) => path.display().fmt(out),
+            Address::WebDav(url) => url.fmt(out),
+            Address::Bucket { name, folder, endpoint, region } => {
+                write!(out, "s3://{name}{}{folder}", if folder.is_empty() { "" } else { "/" })?;
+                if let Some(endpoint) = endpoint {
+                    write!(out, "?endpoint={endpoint}")?;
+                }
+                if region != USUAL_REGION {
+                    write!(out, "{}region={region}", if endpoint.is_some() { '&' } else { '?' })?;
+                }
+                Ok(())
+            }
+        }
+    }
+}
+
+pub(crate) fn usage(why: impl Into<String>, hint: &str) -> Failure {
+    Failure::new(Code::Usage, why, hint)
+}
+
+/// The scheme in lower case, and what follows it. One letter is a drive of Windows.
+pub(crate) fn split_scheme(place: &str) -> Option<(String, &str)> {
+    let (scheme, rest) = place.trim().split_once("://")?;
+    (scheme.len() > 1 && is_label(scheme)).then(|| (scheme.to_ascii_lowercase(), rest))
+}
+
+fn is_label(text: &str) -> bool {
+    text.starts_with(|sign: char| sign.is_ascii_alphanumeric())
+        && text.chars().all(|sign| sign.is_ascii_alphanumeric() || "-._".contains(sign))
+}
+
+/// Reads the URL of a folder, and ends it with a slash. Errors do not repeat it, because it may hold a password.
+pub(crate) fn parse_url(text: &str) -> Result<Url> {
+    let hint = "write it as https://HOST/FOLDER or http://HOST:PORT";
+    let mut url =
+        Url::parse(text).map_err(|error| usage(format!("that is no address of a server: {error}"), hint))?;
+    if !matches!(url.scheme(), "http" | "https") {
+        return Err(usage("the server's address does not begin with https:// or http://", hint));
+    }
+    if !url.username().is_empty() || url.password().is_some() {
+        let hint = "leave them out, and put USER:PASSWORD into the file of secrets";
+        return Err(usage("the address has a user or a password in it", hint));
+    }
+    if url.query().is_some() || url.fragment().is_some() {
+        let hint = "use the address that the provider gives for WebDAV or S3";
+        return Err(usage("an address with ? or # is that of a web page", hint));
+    }
+    url.set_path(&format!("{}/", url.path().trim_end_matches('/')));
+    Ok(url)
+}
+
+/// For the link of a share of Nextcloud or ownCloud: its WebDAV address, and its token, which is the user there. The other
+/// address, `public.php/dav/files/TOKEN`, would show the token, and needs Nextcloud 29.
+pub(crate) fn nextcloud_share(url: &Url) -> Option<(Url, String)> {
+    const TOKEN_LENGTH_MIN: usize = 15;
+    let link = url.path().split_once("/s/").filter(|(base, _)| !base.contains("dav"));
+    let (base, rest) = url.path().split_once("/public.php/dav/files/").or(link)?;
+    let (token, folder) = rest.split_once('/')?;
+    if token.len() < TOKEN_LENGTH_MIN || !token.chars().all(|sign| sign.is_ascii_alphanumeric()) {
+        return None;
+    }
+    let mut dav = url.clone();
+    dav.set_path(&format!("{}/public.php/webdav/{folder}", base.trim_end_matches("/index.php")));
+    Some((dav, token.to_owned()))
+}
+
+fn parse_bucket(
+    text: &str,
+    endpoint: Option<&str>,
+    variable: impl Fn(&str) -> Option<String>,
+) -> Result<Address> {
+    let (path, query) = text.split_once('?').unwrap_or((text, ""));
+    let (name, folder) = path.split_once('/').unwrap_or((path, ""));
+    if folder.split('/').any(|part| [".", ".."].contains(&part)) || folder.contains(char::is_control) {
+        return Err(no_bucket());
+    }
+    let (mut endpoint, mut region) = (endpoint.map(str::to_owned), None);
+    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+        match pair.split_once('=') {
+            Some(("endpoint", value)) => endpoint = endpoint.or(Some(value.to_owned())),
+            Some(("region", value)) => region = Some(value.to_owned()),
+            _ => return Err(no_bucket()),
+        }
+    }
+    let setting =
+        |names: [&str; 2]| names.into_iter().filter_map(&variable).find(|value| !value.trim().is_empty());
+    let endpoint = match endpoint.or_else(|| setting(["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"])) {
+        // Providers show their endpoints without a scheme.
+        Some(host) if !host.contains("://") => Some(parse_url(&format!("https://{}", host.trim()))?),
+        url => url.as_deref().map(parse_url).transpose()?,
+    };
+    let endpoint = endpoint.map(|url| url.as_str().trim_end_matches('/').replace('&', "%26"));
+    let region = region.or_else(|| setting(["AWS_REGION", "AWS_DEFAULT_REGION"]));
+    let region = region.unwrap_or_else(|| USUAL_REGION.into());
+    locate_bucket(name, endpoint.as_deref(), &region)?;
+    Ok(Address::Bucket {
+        name: name.to_owned(),
+        folder: folder.trim_matches('/').to_owned(),
+        endpoint,
+        region,
+    })
+}
+
+fn no_bucket() -> Failure {
+    usage(
+        "that is no bucket",
+        "write s3://BUCKET, s3://BUCKET/FOLDER or s3://BUCKET/FOLDER?endpoint=URL&region=REGION",
+    )
+}
+
+/// The bucket's name becomes a part of either the path or the host name.
+pub(crate) fn locate_bucket(name: &str, endpoint: Option<&str>, region: &str) -> Result<rusty_s3::Bucket> {
+    if !is_label(name) || !is_label(region) {
+        return Err(no_bucket());
+    }
+    let amazon = format!("https://s3.{region}.amazonaws.com");
+    // Amazon's certificates cover one label before the region, so a name with a dot goes into the path.
+    let style = if endpoint.is_some() || name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
+    rusty_s3::Bucket::new(parse_url(endpoint.unwrap_or(&amazon))?, style, name.to_owned(), region.to_owned())
+        .map_err(|_| no_bucket())
+}

@@ -1,0 +1,98 @@
+//! What lets one into a bucket or a share. It comes from a file or the environment, never from arguments, which others can see.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::Result;
+use crate::address::{nextcloud_share, parse_url, split_scheme, usage};
+
+/// The default is none, as for a folder or an open share.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Credentials {
+    /// The user's name, or the id of an S3 key.
+    pub user: String,
+    /// The password, or the secret of an S3 key.
+    pub secret: String,
+    /// The session token of a temporary S3 key.
+    pub token: Option<String>,
+}
+
+impl fmt::Debug for Credentials {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("Credentials").finish_non_exhaustive()
+    }
+}
+
+impl Credentials {
+    /// Those for `place` as it was typed: from the text of a `file` if there is one, else from the environment.
+    ///
+    /// The file has `USER:SECRET`, or the two on a line each, or is one of Amazon's: a profile, or the CSV of a new key. For the
+    /// link of a Nextcloud share it has only the password.
+    pub fn find(
+        place: &str,
+        file: Option<&str>,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Credentials> {
+        let Some((scheme, _)) = split_scheme(place) else { return Ok(Credentials::default()) };
+        let setting = |name: &str| variable(name).filter(|value| !value.trim().is_empty());
+        let password = setting("CALOTYPE_WEBDAV_PASSWORD").unwrap_or_default();
+        if let Some((_, token)) = parse_url(place).ok().as_ref().and_then(nextcloud_share) {
+            let secret = file.and_then(|text| lines(text).pop()).unwrap_or(&password);
+            return Ok(Credentials::new(&token, secret));
+        }
+        match file {
+            Some(text) => Credentials::parse(text).ok_or_else(|| {
+                let hint = "write one line into it, in UTF-8: USER:PASSWORD, or for a bucket KEY_ID:SECRET";
+                usage("the file of secrets does not have one user and one secret", hint)
+            }),
+            None if scheme == "s3" => Credentials::from_aws_settings(setting).ok_or_else(|| {
+                let hint = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to those of the object store";
+                usage("there are no keys for the object store", hint)
+            }),
+            None => Ok(Credentials::new(&setting("CALOTYPE_WEBDAV_USER").unwrap_or_default(), &password)),
+        }
+    }
+
+    fn new(user: &str, secret: &str) -> Credentials {
+        Credentials { user: user.trim().to_owned(), secret: secret.to_owned(), token: None }
+    }
+
+    fn from_aws_settings(setting: impl Fn(&str) -> Option<String>) -> Option<Credentials> {
+        let (user, secret) = (setting("AWS_ACCESS_KEY_ID")?, setting("AWS_SECRET_ACCESS_KEY")?);
+        Some(Credentials { user, secret, token: setting("AWS_SESSION_TOKEN") })
+    }
+
+    fn parse(text: &str) -> Option<Credentials> {
+        // UTF-16, as PowerShell writes it.
+        if text.contains('\0') {
+            return None;
+        }
+        let lines = lines(text);
+        let setting = |name: &str| {
+            let pairs = lines.iter().filter_map(|line| line.trim_start_matches("export ").split_once('='));
+            let mut values = pairs.filter(|(key, _)| key.trim().eq_ignore_ascii_case(name));
+            // Of several profiles none is guessed: the wrong key might be passed on to other people.
+            let (_, value) = values.next().filter(|_| values.next().is_none())?;
+            Some(value.trim().trim_matches(['"', '\'']).to_owned())
+        };
+        if text.to_ascii_uppercase().contains("AWS_ACCESS_KEY_ID") {
+            return Credentials::from_aws_settings(setting);
+        }
+        let (user, secret) = match lines[..] {
+            [line] => line.split_once(':')?,
+            ["Access key ID,Secret access key", line] => line.split_once(',')?,
+            [user, secret] => (user, secret),
+            _ => return None,
+        };
+        Some(Credentials::new(user, secret.trim()))
+    }
+}
+
+fn lines(text: &str) -> Vec<&str> {
+    text.trim_start_matches('\u{feff}')
+        .split(['\n', '\r'])
+        .map(str::trim)
+        .filter(|line| !line.is_empty())
+        .collect()
+}

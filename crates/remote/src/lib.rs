@@ -1,0 +1,286 @@
+//! Storage outside the home. A [`Store`] keeps named files in a folder, an S3 bucket or a WebDAV share, and knows nothing of
+//! their meaning. [`http`] is the client that both programs use for every server.
+
+mod address;
+mod bucket;
+mod credentials;
+mod folder;
+pub mod http;
+mod server;
+mod silence;
+mod webdav;
+mod xml;
+
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+pub use hyper::body::Bytes;
+use messages::{Code, Failure};
+
+pub use address::Address;
+pub use credentials::Credentials;
+
+/// A failure that may pass by itself has `retry_after_ms`.
+pub type Result<T> = std::result::Result<T, Failure>;
+
+/// The most files in a listing.
+const FILES_MAX: usize = 500_000;
+/// The most folders or pages that are read for a listing.
+const PAGES_MAX: usize = 2_000;
+/// The longest name, with its folders. It is the limit of S3.
+const NAME_BYTES_MAX: usize = 1024;
+
+/// How a [`Store`] is reached.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// For an address that somebody else has chosen: allows only HTTPS, and only to hosts outside private networks.
+    pub public_only: bool,
+    /// How long to go on asking a server that does not answer, or wants to be asked more slowly.
+    pub retry_for: Duration,
+    /// A transfer is given up when no byte has moved for so long.
+    pub silence: Duration,
+    /// Those to trust instead of the system's.
+    pub certificates: Option<trust::Certificates>,
+    /// The variable in which people can name a certificate, for hints.
+    pub certificates_variable: &'static str,
+}
+
+impl Default for Options {
+    fn default() -> Options {
+        Options {
+            public_only: false,
+            retry_for: Duration::from_secs(15),
+            silence: Duration::from_secs(60),
+            certificates: None,
+            certificates_variable: "SSL_CERT_FILE",
+        }
+    }
+}
+
+/// A file in a listing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// From the store's top folder on, such as `log/abc`.
+    pub name: String,
+    /// Its length, if the store tells.
+    pub bytes: Option<u64>,
+    /// When it was written, by the store's clock.
+    pub modified: Option<SystemTime>,
+}
+
+/// Files under names like `packs/ab/abc`. Clones are cheap, and share their connections.
+#[derive(Clone)]
+pub struct Store {
+    address: Arc<Address>,
+    backend: Backend,
+}
+
+#[derive(Clone)]
+enum Backend {
+    Folder(Arc<folder::Folder>),
+    Bucket(Arc<bucket::Bucket>),
+    WebDav(Arc<webdav::Share>),
+}
+
+/// What is wanted of a file. A back end returns less if the file ends before.
+#[derive(Clone, Copy)]
+enum Part {
+    /// All, but no more than so many bytes.
+    UpTo(u64),
+    Range {
+        start: u64,
+        bytes: u64,
+    },
+}
+
+impl Part {
+    fn start_and_bytes(self) -> (u64, u64) {
+        match self {
+            Part::UpTo(bytes) => (0, bytes),
+            Part::Range { start, bytes } => (start, bytes),
+        }
+    }
+}
+
+impl Store {
+    /// Asks the store nothing yet.
+    pub fn open(address: &Address, credentials: &Credentials, options: Options) -> Result<Store> {
+        if options.public_only && !address.is_public() {
+            return Err(not_public(address));
+        }
+        let backend = match address {
+            Address::Folder(path) => Backend::Folder(Arc::new(folder::Folder::new(path, options.silence))),
+            Address::Bucket { name, folder, endpoint, region } => {
+                let bucket = address::locate_bucket(name, endpoint.as_deref(), region)?;
+                Backend::Bucket(Arc::new(bucket::Bucket::new(bucket, folder, credentials, options)))
+            }
+            Address::WebDav(url) => {
+                Backend::WebDav(Arc::new(webdav::Share::new(address::parse_url(url)?, credentials, options)))
+            }
+        };
+        Ok(Store { address: Arc::new(address.clone()), backend })
+    }
+
+    /// What it was opened with.
+    pub fn address(&self) -> &Address {
+        &self.address
+    }
+
+    /// The URL or path of the top folder, for people.
+    pub fn location(&self) -> String {
+        self.server().map_or_else(|| self.address.to_string(), |server| server.location().to_owned())
+    }
+
+    /// How many HTTP requests it has sent.
+    pub fn requests(&self) -> u64 {
+        self.server().map_or(0, server::Server::requests)
+    }
+
+    fn server(&self) -> Option<&server::Server> {
+        match &self.backend {
+            Backend::Folder(_) => None,
+            Backend::Bucket(bucket) => Some(&bucket.server),
+            Backend::WebDav(share) => Some(&share.server),
+        }
+    }
+
+    /// Whether it is a folder in the file system of `path`, or may be one. It asks the disk, and so may block.
+    pub fn is_on_disk_of(&self, path: &Path) -> bool {
+        matches!(&self.backend, Backend::Folder(folder) if folder.is_on_disk_of(path))
+    }
+
+    /// Makes the top folder, but none above it. Nothing else does, because a missing one may be a stick that is not plugged in.
+    pub async fn create(&self) -> Result<()> {
+        match &self.backend {
+            Backend::Folder(folder) => folder.create().await,
+            Backend::Bucket(_) => Ok(()),
+            Backend::WebDav(share) => share.create().await,
+        }
+    }
+
+    /// Writes a file, in place of one with that name. Some servers keep half a file if this is cut off.
+    pub async fn put(&self, name: &str, bytes: Bytes) -> Result<()> {
+        check_name(name)?;
+        match &self.backend {
+            Backend::Folder(folder) => folder.put(name, bytes).await,
+            Backend::Bucket(bucket) => bucket.put(name, bytes).await,
+            Backend::WebDav(share) => share.put(name, bytes).await,
+        }
+    }
+
+    /// Reads a file, if it is there. One of more than `bytes_max` bytes gives [`Code::Damaged`].
+    pub async fn get(&self, name: &str, bytes_max: u64) -> Result<Option<Bytes>> {
+        let found = self.read(name, Part::UpTo(bytes_max.saturating_add(1))).await?;
+        if found.as_ref().is_some_and(|bytes| bytes.len() as u64 > bytes_max) {
+            let why = format!("{name} in {} is longer than what was stored there", self.location());
+            return Err(Failure::new(Code::Damaged, why, ""));
+        }
+        Ok(found)
+    }
+
+    /// Reads exactly these bytes. `None` if the file is not there, or too short. For an empty range the store is not asked.
+    pub async fn get_range(&self, name: &str, range: Range<u64>) -> Result<Option<Bytes>> {
+        if range.is_empty() {
+            return Ok(Some(Bytes::new()));
+        }
+        let bytes = range.end - range.start;
+        let found = self.read(name, Part::Range { start: range.start, bytes }).await?;
+        Ok(found.filter(|found| found.len() as u64 == bytes))
+    }
+
+    async fn read(&self, name: &str, part: Part) -> Result<Option<Bytes>> {
+        check_name(name)?;
+        match &self.backend {
+            Backend::Folder(folder) => folder.read(name, part).await,
+            Backend::Bucket(bucket) => bucket.read(name, part).await,
+            Backend::WebDav(share) => share.read(name, part).await,
+        }
+    }
+
+    /// All files in and below a folder but hidden ones, sorted by name. `""` is the top folder; another that is missing has none.
+    pub async fn list(&self, folder: &str) -> Result<Vec<Entry>> {
+        let prefix = match folder.trim_end_matches('/') {
+            "" => String::new(),
+            folder => check_name(folder).map(|()| format!("{folder}/"))?,
+        };
+        let mut cursors = vec![Cursor { prefix, token: None }];
+        let (mut files, mut pages) = (Vec::new(), 1);
+        while let Some(cursor) = cursors.pop() {
+            let page = match &self.backend {
+                Backend::Folder(folder) => folder.list(cursor.prefix).await?,
+                Backend::Bucket(bucket) => bucket.list(cursor).await?,
+                Backend::WebDav(share) => share.list(&cursor.prefix).await?,
+            };
+            pages += page.next.len();
+            files.extend(page.files);
+            cursors.extend(page.next);
+            if files.len() > FILES_MAX || pages > PAGES_MAX {
+                let why = format!("{} has too many files or folders to list", self.location());
+                return Err(Failure::new(Code::TooLarge, why, "use a folder that holds nothing else"));
+            }
+        }
+        files.sort_by(|a, b| (&a.name, b.bytes).cmp(&(&b.name, a.bytes)));
+        files.dedup_by(|a, b| a.name == b.name);
+        Ok(files)
+    }
+
+    /// Deletes a file. One that is not there is no failure.
+    pub async fn delete(&self, name: &str) -> Result<()> {
+        check_name(name)?;
+        match &self.backend {
+            Backend::Folder(folder) => folder.delete(name).await,
+            Backend::Bucket(bucket) => bucket.delete(name).await,
+            Backend::WebDav(share) => share.delete(name).await,
+        }
+    }
+}
+
+/// Where a listing goes on.
+struct Cursor {
+    /// A folder: empty, or ending with a slash.
+    prefix: String,
+    /// A bucket's mark for the next page.
+    token: Option<String>,
+}
+
+/// What one request for a listing gives.
+#[derive(Default)]
+struct Page {
+    files: Vec<Entry>,
+    next: Vec<Cursor>,
+}
+
+impl Page {
+    fn add_file(&mut self, file: Entry) {
+        if is_name(&file.name) {
+            self.files.push(file);
+        }
+    }
+
+    fn add_folder(&mut self, name: &str) {
+        if is_name(name) {
+            self.next.push(Cursor { prefix: format!("{name}/"), token: None });
+        }
+    }
+}
+
+/// Whether a name stays inside the store on every system, and is not hidden, as the unfinished files of other programs are.
+fn is_name(name: &str) -> bool {
+    name.len() <= NAME_BYTES_MAX
+        && !name.contains(|sign: char| sign.is_control() || sign == '\\' || sign == ':')
+        && name.split('/').all(|part| !part.is_empty() && !part.starts_with('.'))
+}
+
+fn check_name(name: &str) -> Result<()> {
+    match is_name(name) {
+        true => Ok(()),
+        false => Err(Failure::new(Code::Usage, format!("{name:?} is no name for a stored file"), "")),
+    }
+}
+
+fn not_public(place: impl std::fmt::Display) -> Failure {
+    let why = format!("{place} is not a public server with HTTPS");
+    Failure::new(Code::Denied, why, "such a place is used only after it was named on this machine")
+}
