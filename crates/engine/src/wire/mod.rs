@@ -4,6 +4,7 @@
 //! Messages and answers carry *ops*, the signed edits of an album. Ops are embedded as the raw text that was signed,
 //! and are decoded one by one later, so that one bad op does not spoil the others.
 
+pub mod album_list;
 mod answer;
 mod bits;
 mod gossip;

@@ -2,12 +2,10 @@
 //! their members' devices are.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 
-use crdt::id::{AlbumId, PublicKey};
-use crdt::keys::Certificate;
+use crdt::id::PublicKey;
+use engine::wire::album_list::{ALBUMS_MAX, AlbumList, DEVICES_MAX, ListedDevice, parse};
 use net::{Net, Policy as _, Responder};
-use serde::{Deserialize, Serialize};
 
 use crate::address_book::ADDRESSES_MAX;
 use crate::reach;
@@ -15,25 +13,6 @@ use crate::run::Node;
 
 /// The whole request.
 pub(crate) const REQUEST: &[u8] = br#"{"v":1,"do":"albums"}"#;
-/// Most albums in an answer. A search enters no more once a home has as many.
-pub(super) const ALBUMS_MAX: usize = 1_024;
-/// Most devices in an answer. With [`ALBUMS_MAX`] it fits into one frame.
-const DEVICES_MAX: usize = 256;
-
-#[derive(Default, Serialize, Deserialize)]
-pub(super) struct AlbumList {
-    pub(super) albums: Vec<AlbumId>,
-    /// The device that answers, then those that it knows of the albums' members.
-    pub(super) devices: Vec<ListedDevice>,
-}
-
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct ListedDevice {
-    pub(super) cert: Certificate,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) label: Option<String>,
-    pub(super) addresses: Vec<SocketAddr>,
-}
 
 /// Asks a linked device. `None` if no proper answer comes.
 pub(super) async fn ask(net: &Net, peer: PublicKey) -> Option<AlbumList> {
@@ -42,11 +21,6 @@ pub(super) async fn ask(net: &Net, peer: PublicKey) -> Option<AlbumList> {
     // Reads the end mark, so that the other side sees an orderly end.
     replies.next().await;
     parse(&frame)
-}
-
-fn parse(frame: &[u8]) -> Option<AlbumList> {
-    let list: AlbumList = serde_json::from_slice(frame).ok()?;
-    (list.albums.len() <= ALBUMS_MAX && list.devices.len() <= DEVICES_MAX).then_some(list)
 }
 
 /// Answers the request of a linked device.
@@ -86,7 +60,8 @@ fn list_for(node: &Node, peer: PublicKey) -> AlbumList {
 
 #[cfg(test)]
 mod tests {
-    use crdt::keys::KeyPair;
+    use crdt::id::AlbumId;
+    use crdt::keys::{Certificate, KeyPair};
 
     use super::*;
 

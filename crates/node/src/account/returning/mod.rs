@@ -17,11 +17,11 @@ use std::time::Duration;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use engine::Standing;
+use engine::wire::album_list::{ALBUMS_MAX, AlbumList, ListedDevice};
 use messages::Failure;
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-use self::album_list::{ALBUMS_MAX, AlbumList, ListedDevice};
 use crate::devices;
 use crate::run::{Handle, Node, clock_ms};
 
