@@ -20,7 +20,8 @@
 #[doc(hidden)]
 pub mod bencode;
 mod candidates;
-mod packet;
+#[doc(hidden)]
+pub mod packet;
 mod search;
 mod socket;
 mod state;

@@ -9,10 +9,12 @@
 #![allow(missing_docs, clippy::unwrap_used)]
 
 mod album;
+pub mod album_list;
 pub mod camera;
 pub mod central;
 pub mod checkpoint;
 pub mod chunk_list;
+pub mod dht;
 pub mod filters;
 pub mod gossip;
 pub mod hello;
@@ -70,6 +72,8 @@ targets! {
     gossip 1_500 16,
     stage 1_500 8,
     request 1_500 8,
+    album_list 4_000 8,
+    dht 4_000 16,
     rows 4_000 4,
     index 4_000 4,
     checkpoint 400 24,

@@ -199,8 +199,8 @@ macro_rules! replay_tests {
 }
 
 replay_tests!(
-    op, gossip, stage, request, rows, index, checkpoint, chunk_list, zmtp, hello, central, image, camera,
-    recipe, filters, words
+    op, gossip, stage, request, album_list, dht, rows, index, checkpoint, chunk_list, zmtp, hello, central,
+    image, camera, recipe, filters, words
 );
 
 #[test]
