@@ -14,7 +14,10 @@ where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
 {
-    Cli::from_arg_matches(&shell_parser().try_get_matches_from(words)?)
+    let words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
+    // Only help and errors need the whole parser, which takes longer to build than most commands to run.
+    let matches = with_spellings(Cli::command()).try_get_matches_from(&words);
+    Cli::from_arg_matches(&matches.or_else(|_| shell_parser().try_get_matches_from(&words))?)
 }
 
 /// Parses the words of a line, the command's name (without its slash) first.
@@ -64,13 +67,17 @@ fn built_prompt_parser() -> &'static clap::Command {
     PARSER.get_or_init(|| with_spellings_and_headings(PromptLine::command()))
 }
 
-/// Gives each command its second spelling (`addImage` beside `add-image`), and puts the flags that all commands take
-/// under a heading of their own.
-fn with_spellings_and_headings(command: clap::Command) -> clap::Command {
-    let mut command = command.mut_subcommands(|sub| {
+/// Gives each command its second spelling (`addImage` beside `add-image`).
+fn with_spellings(command: clap::Command) -> clap::Command {
+    command.mut_subcommands(|sub| {
         let prompt_name = names::to_camel_case(sub.get_name());
         if prompt_name == sub.get_name() { sub } else { sub.alias(prompt_name) }
-    });
+    })
+}
+
+/// Also puts the flags that all commands take under a heading of their own.
+fn with_spellings_and_headings(command: clap::Command) -> clap::Command {
+    let mut command = with_spellings(command);
     command.build();
     command.mut_subcommands(|sub| {
         sub.mut_args(|arg| if arg.is_global_set() { arg.help_heading("Flags of every command") } else { arg })
