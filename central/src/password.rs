@@ -62,6 +62,14 @@ impl CipherSuite for Suite {
     type Ksf = Argon2Stretching;
 }
 
+/// The memory for Argon2id in KiB. Tests make hundreds of accounts, so in a debug build, and in no other,
+/// `CALOTYPE_TEST_CHEAP_PASSWORDS` asks for the least. Such an account opens only with that variable.
+#[doc(hidden)]
+pub fn argon2_kib(usual: u32) -> u32 {
+    let is_cheap = cfg!(debug_assertions) && std::env::var_os("CALOTYPE_TEST_CHEAP_PASSWORDS").is_some();
+    if is_cheap { Params::MIN_M_COST } else { usual }
+}
+
 /// Makes each guess at a password costly, by Argon2id with our parameters. Those of `argon2::Argon2::default()` may
 /// change with that crate.
 #[derive(Default)]
@@ -72,7 +80,7 @@ impl opaque_ke::ksf::Ksf for Argon2Stretching {
         &self,
         input: GenericArray<u8, L>,
     ) -> Result<GenericArray<u8, L>, InternalError> {
-        let params = Params::new(ARGON2_KIB, ARGON2_PASSES, ARGON2_LANES, Some(L::USIZE))
+        let params = Params::new(argon2_kib(ARGON2_KIB), ARGON2_PASSES, ARGON2_LANES, Some(L::USIZE))
             .map_err(|_| InternalError::KsfError)?;
         let mut output = GenericArray::default();
         // The input is already keyed by the account's OPRF key, so RFC 9807 allows a constant salt.

@@ -25,7 +25,7 @@ fn write_words(world: &World, home: &Home<'_>, file: &str) {
 /// With the built-in central. Alice has a desk and a laptop, and has turned escrow on.
 #[test]
 fn a_new_password_replaces_the_old_one() {
-    let world = World::new();
+    let world = World::with_real_passwords();
     std::fs::write(world.path("new"), "\u{feff}cafe\u{301}\r\n").unwrap();
     std::fs::write(world.path("typed"), "caf\u{e9}").unwrap();
     let _up = world.trip(&["alice"]);
@@ -52,7 +52,7 @@ fn a_new_password_replaces_the_old_one() {
 
 #[test]
 fn the_words_replace_a_forgotten_password_and_nothing_changes_without_the_central() {
-    let world = World::new();
+    let world = World::with_real_passwords();
     std::fs::write(world.path("new"), "another\n").unwrap();
     let central = Central::start(&world, "server", "127.0.0.1:0");
     let address = central.address.clone();
@@ -81,7 +81,7 @@ fn the_words_replace_a_forgotten_password_and_nothing_changes_without_the_centra
 
 #[test]
 fn the_prompt_asks_for_the_old_password_and_twice_for_the_new_one() {
-    let world = World::new();
+    let world = World::with_real_passwords();
     std::fs::write(world.path("new"), "sesame\n").unwrap();
     let _up = world.trip(&["alice"]);
     let mut alice = Person::sit(&world, "alice");

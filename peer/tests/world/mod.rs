@@ -27,6 +27,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 /// The folder of one test.
 pub struct World {
     dir: tempfile::TempDir,
+    has_real_passwords: bool,
 }
 
 /// One person's home.
@@ -145,7 +146,12 @@ impl World {
         std::fs::write(dir.path().join("pw"), "a password of tests\n").unwrap();
         // Killed processes leave their sockets behind. Here they are deleted with the folder.
         std::fs::create_dir(dir.path().join("run")).unwrap();
-        World { dir }
+        World { dir, has_real_passwords: false }
+    }
+
+    /// A world in which Argon2 costs what it costs people: for tests of passwords, and of stored accounts.
+    pub fn with_real_passwords() -> Self {
+        World { has_real_passwords: true, ..Self::new() }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -220,6 +226,9 @@ impl Home<'_> {
             .env("CALOTYPE_TEST_SYSTEM", self.world.path("system"))
             .env("CALOTYPE_CENTRAL_DIR", self.world.path("central"))
             .env("CALOTYPE_DEVICE_NAME", Path::new(&self.name).file_name().unwrap());
+        if !self.world.has_real_passwords {
+            command.env("CALOTYPE_TEST_CHEAP_PASSWORDS", "1");
+        }
         if self.uses_test_model {
             let cache = self.world.path(&format!("{}.models", self.name));
             command.env("CALOTYPE_TEST_MODEL", "colours").env("CALOTYPE_MODEL_CACHE", cache);
