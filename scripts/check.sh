@@ -125,10 +125,19 @@ check_tests() {
   bash scripts/e2e/library.sh 50
 }
 
+# side_by_side COUNT 'SCRIPT WORDS'…: runs COUNT at a time, and prints the output of each in one piece.
+side_by_side() {
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  printf '%s\n' "${@:2}" | xargs -P "$1" -L 1 bash -c \
+    'log="$(mktemp -p "$0")"; bash "$@" >"$log" 2>&1; code=$?; printf "\n-- %s\n%s\n" "$*" "$(cat "$log")"; exit $((code != 0))' "$work"
+}
+
 check_browser() {
   step "the lab's page and the gallery in a browser"
-  bash scripts/e2e/lab_browser.sh
-  bash scripts/e2e/gallery.sh
+  side_by_side 2 \
+    "scripts/e2e/gallery.sh --project desktop --output target-browser/desktop" \
+    "scripts/e2e/gallery.sh --project phone --output target-browser/phone" \
+    scripts/e2e/lab_browser.sh
 }
 
 check_networks() {
@@ -137,11 +146,8 @@ check_networks() {
   bash scripts/net/one_lan.sh
   bash scripts/net/two_homes.sh
 
-  # Each has a network of its own. The output of each is printed in one piece.
   step "networks, side by side"
-  # shellcheck disable=SC2016 # expanded by the inner shell
-  printf '%s\n' stay_in_touch narrow_lines lost_machine friends odd_networks silent_dht relayed told_relay |
-    xargs -P 3 -n 1 bash -c 'bash "scripts/net/$1.sh" >"$0/$1.log" 2>&1; code=$?; printf "\n-- %s.sh\n%s\n" "$1" "$(cat "$0/$1.log")"; exit $((code != 0))' "$work"
+  side_by_side 3 scripts/net/{stay_in_touch,narrow_lines,lost_machine,friends,odd_networks,silent_dht,relayed,told_relay}.sh
 }
 
 wants() { [[ " $parts " == *" $1 "* ]]; }

@@ -29,7 +29,8 @@ elif "${namespaces[@]}" ip link add lan type veth peer name router 2>/dev/null; 
   exec "${namespaces[@]}" bash "$0" --inside "$@"
 fi
 
-for name in "${CHROMIUM:-chromium}" chromium-browser google-chrome; do
+# The headless shell is the same engine without the browser's own pages, and takes half the processor time.
+for name in "${CHROMIUM:-chromium-headless-shell}" chromium chromium-browser google-chrome; do
   CHROMIUM="$(command -v "$name")" && break
 done || skip "no chromium here"
 for tool in node ffmpeg exiftool; do
