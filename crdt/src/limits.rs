@@ -80,3 +80,5 @@ pub const HISTORY_NAMES_MAX: usize = 100;
 /// actor's first op stays within it by [`DEPS_INTRO_MAX`]. Tests check this for our own ops; larger ones of others are
 /// not refused.
 pub const ADD_OVERHEAD_BYTES_MAX: usize = 700;
+/// Bytes of a late preview. Members fetch it even if they keep no originals.
+pub const LATE_PREVIEW_BYTES_MAX: u64 = 1 << 20;

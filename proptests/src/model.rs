@@ -294,6 +294,7 @@ impl Model {
             Fact::Rating { .. } | Fact::Chat { .. } | Fact::Revoke { .. } => Role::Viewer,
             Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
             Fact::Image(_)
+            | Fact::Preview { .. }
             | Fact::Note(_)
             | Fact::Purge { .. }
             | Fact::Expiry { .. }

@@ -22,6 +22,7 @@ use crate::fact::Role;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
 use crate::header::OpRef;
 use crate::id::{ActorId, AlbumId, HeaderHash, PublicKey, UserId};
+use crate::late_previews::LatePreviews;
 use crate::live::Live;
 use crate::op::Op;
 use crate::purge::Purges;
@@ -52,6 +53,7 @@ pub struct Album {
     pub(crate) removed_entries: RemovedEntries,
     /// Which images are deleted for good.
     pub(crate) purges: Purges,
+    pub(crate) late_previews: LatePreviews,
     /// Lookup tables over the live facts.
     pub(crate) live: Live,
     /// The last ops of each author (see `is_head`), in the hash tree by which devices find out what the other lacks.
@@ -97,6 +99,7 @@ impl Album {
             removal_counts: BTreeMap::new(),
             removed_entries: RemovedEntries::default(),
             purges: Purges::default(),
+            late_previews: LatePreviews::default(),
             live: Live::default(),
             heads: Tree::default(),
             held_ops: 0,

@@ -66,6 +66,8 @@ impl Album {
         album.fill_lists(&live_facts)?;
         album.live.derive_new_names(&album.graph);
         album.derive_purges();
+        let graph = &album.graph;
+        album.late_previews.receive(graph, graph.numbers().flat_map(|op| graph.facts_of(op)));
         Ok(album)
     }
 }

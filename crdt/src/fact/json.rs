@@ -9,7 +9,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{AcceptRun, Fact, FactError, Image, MEMBER_KINDS, Preview, Role, Shape, Version};
 use crate::id::{ActorId, AlbumSeed, BlobHash, Digest, HeaderRef, InviteId, PublicKey, UserId};
-use crate::limits::{ACCEPT_ENTRIES_MAX, ACCEPT_RUN_MAX, CHAT_BYTES_MAX, NAME_BYTES_MAX, STARS_MAX};
+use crate::limits::{
+    ACCEPT_ENTRIES_MAX, ACCEPT_RUN_MAX, CHAT_BYTES_MAX, LATE_PREVIEW_BYTES_MAX, NAME_BYTES_MAX, STARS_MAX,
+};
 use crate::name;
 use crate::note::{Field, Note};
 use crate::text::{self, Object};
@@ -45,6 +47,7 @@ json_forms! {
     AcceptJson { ops: Vec<(ActorId, u64, HeaderRef, u64)>, at: u64 }
     RevokeJson { device: PublicKey, at: u64 }
     AlbumJson { name: String, at: u64 }
+    PreviewJson { image: BlobHash, hash: BlobHash, size: u64, at: u64 }
     RatingJson { image: BlobHash, stars: u64, at: u64 }
     ChatJson { text: String, at: u64 }
     PurgeJson { image: BlobHash, at: u64; expired: bool = "text::non_null" }
@@ -82,6 +85,7 @@ fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
         "revoke" => read_json(json).map(|RevokeJson { device, at, .. }| Fact::Revoke { device, at }),
         "album" => read_album(json),
         "image" => read_image(json),
+        "preview" => read_preview(json),
         "rating" => read_rating(json),
         "chat" => read_chat(json).or_else(|_| read_comment(json)),
         "note" => read_note(json),
@@ -135,6 +139,14 @@ fn read_accept(json: &str) -> Result<Fact, String> {
 fn read_album(json: &str) -> Result<Fact, String> {
     let AlbumJson { name, at, .. } = read_json(json)?;
     Ok(Fact::Album { name: require_normal_form(name::album_name(&name), &name)?, at })
+}
+
+fn read_preview(json: &str) -> Result<Fact, String> {
+    let PreviewJson { image, hash, size, at, .. } = read_json(json)?;
+    match size {
+        1..=LATE_PREVIEW_BYTES_MAX => Ok(Fact::Preview { image, preview: Preview { hash, size }, at }),
+        _ => Err(format!("a preview of {size} bytes")),
+    }
 }
 
 fn read_rating(json: &str) -> Result<Fact, String> {
@@ -211,6 +223,9 @@ pub(super) fn write_fact(fact: &Fact) -> String {
         }
         Fact::Revoke { device, at } => text::write(&RevokeJson { kind: "revoke", device, at }),
         Fact::Album { name, at } => text::write(&AlbumJson { kind: "album", name, at }),
+        Fact::Preview { image, preview: Preview { hash, size }, at } => {
+            text::write(&PreviewJson { kind: "preview", image, hash, size, at })
+        }
         Fact::Rating { image, stars, at } => {
             text::write(&RatingJson { kind: "rating", image, stars: u64::from(stars), at })
         }

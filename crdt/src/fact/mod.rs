@@ -74,6 +74,15 @@ pub enum Fact {
     },
     /// An image or a version of one.
     Image(Image),
+    /// A preview of a file whose entry has none.
+    Preview {
+        /// The file that it shows.
+        image: BlobHash,
+        /// The small JPEG.
+        preview: Preview,
+        /// Author's clock, ms since 1970.
+        at: u64,
+    },
     /// A user's stars for an image's bytes.
     Rating {
         /// The file rated.
@@ -261,6 +270,7 @@ impl Fact {
             Fact::Revoke { .. } => "revoke",
             Fact::Album { .. } => "album",
             Fact::Image(_) => "image",
+            Fact::Preview { .. } => "preview",
             Fact::Rating { .. } => "rating",
             Fact::Chat { .. } => "chat",
             Fact::Purge { .. } => "purge",

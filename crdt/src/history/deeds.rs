@@ -260,7 +260,7 @@ impl Tally {
             Fact::Purge { image, .. } => self.purged.push(image),
             Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
             Fact::Note(note) => self.count_note(note, false),
-            Fact::Chat { .. } => {}
+            Fact::Chat { .. } | Fact::Preview { .. } => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
         }
     }

@@ -23,6 +23,7 @@ use crate::album::Album;
 use crate::fact::Fact;
 use crate::graph::OpNumber;
 use crate::id::{ActorId, HeaderHash, PublicKey, UserId};
+use crate::late_previews;
 use crate::limits::HASH_DIGITS_MIN;
 use crate::packed::Class;
 pub use deeds::{Deed, Entry};
@@ -178,10 +179,12 @@ impl Album {
         })
     }
 
-    /// Whether an op adds or removes anything but lines of chat.
+    /// Whether an op adds or removes anything but lines of chat, and late previews, which devices write by themselves.
     fn changes_more_than_chat(&self, op: OpNumber) -> bool {
         let removed = self.graph.node(op).removed_facts().iter().copied();
-        self.graph.facts_of(op).chain(removed).any(|fact| self.graph.packed(fact).class() != Class::Chat)
+        self.graph.facts_of(op).chain(removed).any(|fact| {
+            self.graph.packed(fact).class() != Class::Chat && late_previews::read(&self.graph, fact).is_none()
+        })
     }
 
     /// The author's clock in the first fact (an image, a rating …) of these ops that has one.
@@ -210,6 +213,7 @@ pub(crate) fn author_clock(fact: &Fact) -> Option<u64> {
         | Fact::Accept { at, .. }
         | Fact::Revoke { at, .. }
         | Fact::Album { at, .. }
+        | Fact::Preview { at, .. }
         | Fact::Rating { at, .. }
         | Fact::Purge { at, .. }
         | Fact::Expiry { at, .. }

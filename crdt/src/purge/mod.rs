@@ -114,7 +114,8 @@ impl Album {
         let covered = self.covered_by(purges);
         for entry in self.all_facts().filter(|fact| !covered.contains(fact)) {
             let Some(keys) = self.graph.packed(entry).image_keys() else { continue };
-            for blob in keys.preview.into_iter().chain([keys.hash]) {
+            let late = self.late_previews_of(&keys.hash).map(|preview| preview.hash);
+            for blob in keys.preview.into_iter().chain([keys.hash]).chain(late) {
                 blobs.remove(&blob);
             }
         }

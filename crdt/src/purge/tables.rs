@@ -35,6 +35,11 @@ impl Purges {
         self.covered.iter().copied()
     }
 
+    /// The received purges of a file.
+    pub(crate) fn of_file(&self, file: &BlobHash) -> impl Iterator<Item = FactPosition> + use<'_> {
+        self.facts.get(file).into_iter().flatten().copied()
+    }
+
     fn receive(&mut self, graph: &Graph, facts: impl Iterator<Item = FactPosition>) {
         for fact in facts {
             if let Some(entries) = &mut self.entries {

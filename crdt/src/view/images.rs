@@ -6,6 +6,7 @@
 //! which all devices agree; it puts older ones first.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image};
@@ -22,7 +23,7 @@ pub struct ImageView {
     pub id: FactId,
     /// The name it is shown under: `NAME~6hex` where another entry has the same name.
     pub name: String,
-    /// The entry, with the name and the date that it has now. [`Album::fact`] has it as it was written.
+    /// The entry, with the name, the date and the preview that it has now. [`Album::fact`] has it as it was written.
     pub image: Image,
     /// Who wrote this entry, by adding the image or by bringing it back. Rights go by this.
     pub user: UserId,
@@ -225,14 +226,18 @@ impl Album {
     pub fn entries_from(&self, hash: &BlobHash) -> impl Iterator<Item = (FactId, Image, UserId)> + '_ {
         let entries = self.live.images.files_from(&self.graph, *hash);
         entries.filter_map(|entry| match self.graph.read_fact(entry) {
-            Fact::Image(image) => Some((self.fact_id(entry), image, self.user_of(entry))),
+            Fact::Image(image) => {
+                Some((self.fact_id(entry), self.with_late_preview(image), self.user_of(entry)))
+            }
             _ => None,
         })
     }
 
     /// Whether a live entry names this file, as image or as preview.
     pub fn names_blob(&self, blob: &BlobHash) -> bool {
-        self.live.images.has_file(&self.graph, blob) || self.live.images.has_preview(&self.graph, blob)
+        self.live.images.has_file(&self.graph, blob)
+            || self.live.images.has_preview(&self.graph, blob)
+            || self.is_late_preview(blob)
     }
 
     /// The files of live entries: each image once, then each preview once. A file that is both comes twice. The size of
@@ -246,7 +251,9 @@ impl Album {
             self.live.images.by_file.iter().filter_map(read_image).map(|image| (image.hash, image.size));
         let previews = self.live.images.by_preview.iter().filter_map(move |entry| read_image(entry)?.preview);
         let previews = previews.map(|preview| (preview.hash, preview.size));
-        images.filter(is_first_of_file()).chain(previews.filter(is_first_of_file()))
+        let late = self.late_previews().filter(|it| !self.live.images.has_preview(&self.graph, &it.hash));
+        let late: BTreeMap<BlobHash, u64> = late.map(|preview| (preview.hash, preview.size)).collect();
+        images.filter(is_first_of_file()).chain(previews.filter(is_first_of_file())).chain(late)
     }
 
     /// An entry under the name that it is shown under.
@@ -268,7 +275,7 @@ impl Album {
             self.name_now(entry).clone_into(&mut image.name);
             image.taken = self.noted(&image.hash, Field::Taken).map(str::to_owned).or(image.taken);
         }
-        Some(image)
+        Some(self.with_late_preview(image))
     }
 
     fn image_view(&self, entry: FactPosition, shown_name: String) -> Option<ImageView> {

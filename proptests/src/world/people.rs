@@ -88,6 +88,7 @@ pub fn dated(mut fact: Fact, at_ms: u64) -> Fact {
         | Fact::Revoke { at, .. }
         | Fact::Album { at, .. }
         | Fact::Rating { at, .. }
+        | Fact::Preview { at, .. }
         | Fact::Purge { at, .. }
         | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => *at = at_ms,
