@@ -64,28 +64,27 @@ fn update_wanted_blobs(
     change: &Change,
     edited_by: EditedBy,
 ) {
+    let (Change::Live { id } | Change::Dead { id }) = change else { return };
+    let Some(fact) = album.fact(id).map(|element| element.fact) else { return };
+    let late = transfer::late_blobs_of_fact(album, &fact).into_iter();
+    let (mut came, mut went): (Vec<_>, Vec<_>) = late.partition(|named| album.is_late_preview(&named.blob));
     match change {
-        Change::Live { id: fact } => {
-            for named in transfer::blobs_of_fact(album, fact) {
-                // A peer may have asked for it before this edit was here, and was told no.
-                if edited_by == EditedBy::Peer && transfer.is_here(&named.blob) {
-                    transfer.tell_of(album.id(), named.blob);
-                }
-                transfer.want_blobs(album.id(), [named]);
-                transfer.ask_for_receipts(album.id(), named.blob);
-            }
+        Change::Live { .. } => came.extend(transfer::blobs_of_fact(&fact)),
+        _ => went.extend(transfer::blobs_of_fact(&fact)),
+    }
+    for named in came {
+        // A peer may have asked for it before this edit was here, and was told no.
+        if edited_by == EditedBy::Peer && transfer.is_here(&named.blob) {
+            transfer.tell_of(album.id(), named.blob);
         }
-        Change::Dead { id: fact } => {
-            for named in transfer::blobs_of_fact(album, fact) {
-                if !album.names_blob(&named.blob) {
-                    transfer.drop_unnamed(now, album.id(), &named.blob);
-                    // A peer that had the removal first has not asked about it, and may still count a copy here.
-                    if !named.is_preview && !transfer.is_here(&named.blob) {
-                        transfer.tell_of(album.id(), named.blob);
-                    }
-                }
-            }
+        transfer.want_blobs(album.id(), [named]);
+        transfer.ask_for_receipts(album.id(), named.blob);
+    }
+    for named in went.into_iter().filter(|named| !album.names_blob(&named.blob)) {
+        transfer.drop_unnamed(now, album.id(), &named.blob);
+        // A peer that had the removal first has not asked about it, and may still count a copy here.
+        if !named.is_preview && !transfer.is_here(&named.blob) {
+            transfer.tell_of(album.id(), named.blob);
         }
-        _ => {}
     }
 }

@@ -361,3 +361,79 @@ fn on_bad_days_only_what_stays_purged_is_deleted_and_all_agree() {
     }
     assert!(outcomes.iter().all(|count| *count >= seeds / 6), "{outcomes:?}");
 }
+
+/// Members add a film, make previews of it, remove it and purge it, in random order. The model is a list of the previews since the
+/// last purge.
+#[test]
+fn late_previews_reach_all_and_go_with_a_purge() {
+    let Fact::Image(mut film) = people::image("a.mp4") else { unreachable!() };
+    (film.preview, film.shape.as_mut().unwrap().media) = (None, "video/mp4".to_owned());
+    for seed in 0..4 {
+        let (mut it, album) = start(seed);
+        let mut random = <rand::rngs::StdRng as rand::SeedableRng>::seed_from_u64(seed);
+        let (mut is_in_album, mut previews) = (false, Vec::<Preview>::new());
+        for step in 0..12 {
+            match random.gen_range(0..4) {
+                _ if !is_in_album => {
+                    it.world.add_bytes(2, &Fact::Image(film.clone()));
+                    it.world.write(2, album, Fact::Image(Image { at: AT + step, ..film.clone() }));
+                    is_in_album = true;
+                }
+                0 => {
+                    it.world.edit(0, album, vec![], vec![entry(&it.world, 0, album, "a.mp4")]).unwrap();
+                    is_in_album = false;
+                }
+                choice => {
+                    let (at, preview) =
+                        (random.gen_range(1..OLDER), Preview { hash: blob(&step.to_string()), size: 9_000 });
+                    it.world.add_bytes(at, &Fact::Image(Image { preview: Some(preview), ..film.clone() }));
+                    it.world.write(at, album, Fact::Preview { image: film.hash, preview, at: AT });
+                    previews.push(preview);
+                    // This purge has not seen the last preview.
+                    if choice == 1 {
+                        it.expiring.extend(previews.drain(..).map(|preview| preview.hash));
+                        it.purge(0, album, &["a.mp4"]);
+                        finish(&mut it, album);
+                        is_in_album = false;
+                    }
+                }
+            }
+            it.world.settle(album);
+            for at in 0..OLDER {
+                let (here, disk) = (it.world.album(at, album), &it.world.peers[at].disk.blobs);
+                let again = Album::from_checkpoint(album, here.to_checkpoint().unwrap()).unwrap();
+                let shown = [here, &again]
+                    .map(|it| it.images_of_blob(&film.hash).pop().map(|view| view.image.preview));
+                assert_eq!(
+                    shown,
+                    [is_in_album.then(|| previews.first().copied()); 2],
+                    "seed {seed}, step {step}"
+                );
+                assert!(
+                    previews.iter().all(|it| disk.contains(&it.hash)) && disk.is_disjoint(&it.expiring),
+                    "seed {seed}"
+                );
+                assert_eq!(it.world.engine(at).pending(), (0, 0), "seed {seed}, step {step}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_late_preview_hides_no_photo_and_deletes_none() {
+    let (mut it, album) = start(1);
+    let Fact::Image(small) = people::image("small.jpg") else { unreachable!() };
+    let (image, small) = (small.hash, Fact::Image(Image { preview: None, ..small }));
+    it.world.add_bytes(2, &small);
+    it.world.write(2, album, small);
+    let fact = |size| Fact::Preview { image, preview: Preview { hash: blob(PHOTO[0]), size }, at: AT };
+    let largest = crdt::limits::LATE_PREVIEW_BYTES_MAX;
+    assert_eq!(Fact::read(&fact(largest).to_text()), Ok(fact(largest)));
+    assert!(matches!(Fact::read(&fact(largest + 1).to_text()), Ok(Fact::Opaque { .. })));
+    it.world.write(3, album, fact(largest));
+    it.world.settle(album);
+    assert_eq!(it.world.album(0, album).images_of_blob(&image)[0].image.preview, None);
+    it.purge(2, album, &["small.jpg"]);
+    finish(&mut it, album);
+    assert_eq!(deleters(&it, &PHOTO), [0; 0]);
+}

@@ -75,6 +75,7 @@ impl Quitting {
                 for text in op.facts.iter() {
                     if let Fact::Image(image) = &text.fact {
                         plan.add(image, false);
+                        plan.sizes.extend(album.late_previews_of(&image.hash).map(|it| (it.hash, it.size)));
                     }
                 }
             }

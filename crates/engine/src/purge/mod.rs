@@ -262,7 +262,11 @@ impl Purger {
         }
         let blobs_of = |album: &Album, purges: &[Purge]| -> BTreeSet<BlobHash> {
             let images = album.purged_by(purges).into_iter().map(|entry| entry.image);
-            images.flat_map(|image| image.preview.map(|it| it.hash).into_iter().chain([image.hash])).collect()
+            let blobs = images.flat_map(|image| {
+                let previews = album.late_previews_of(&image.hash).chain(image.preview);
+                previews.map(|preview| preview.hash).chain([image.hash])
+            });
+            blobs.collect()
         };
         (self.planned_for, self.doomed, self.blobs_by_op) = (state, BTreeSet::new(), BTreeMap::new());
         let mut due_by_album = Vec::new();

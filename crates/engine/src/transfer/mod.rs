@@ -34,7 +34,7 @@ use crate::wire::Bits;
 use chunks::ChunkFetch;
 use holder::{Holder, State};
 use named::{Class, Rank};
-pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact, blobs_with_hash};
+pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact, blobs_with_hash, late_blobs_of_fact};
 use selection::Selection;
 use window::Share;
 

@@ -3,9 +3,9 @@
 
 use std::cmp::Reverse;
 
-use crdt::fact::{Fact, Image};
+use crdt::Album;
+use crdt::fact::{Fact, Image, Preview};
 use crdt::id::BlobHash;
-use crdt::{Album, FactId};
 
 use crate::limits::BROWSING_BYTES_MAX;
 
@@ -51,15 +51,31 @@ impl NamedBlob {
 
 /// The blobs of all images that are in the album now. One that several images have comes several times.
 pub(crate) fn blobs_of_album(album: &Album) -> Vec<NamedBlob> {
-    album.images().flat_map(|view| blobs_of(&view.image)).collect()
+    let late = album.late_previews().map(late_blob);
+    album.images().flat_map(|view| blobs_of(&view.image)).chain(late).collect()
 }
 
 /// The blobs of one fact, even of a removed one. None if it is no image.
-pub(crate) fn blobs_of_fact(album: &Album, id: &FactId) -> Vec<NamedBlob> {
-    match album.fact(id).map(|element| element.fact) {
-        Some(Fact::Image(image)) => blobs_of(&image).collect(),
+pub(crate) fn blobs_of_fact(fact: &Fact) -> Vec<NamedBlob> {
+    match fact {
+        Fact::Image(image) => blobs_of(image).collect(),
         _ => Vec::new(),
     }
+}
+
+/// The late previews that may have begun or ceased to count when this fact came or went.
+pub(crate) fn late_blobs_of_fact(album: &Album, fact: &Fact) -> Vec<NamedBlob> {
+    match fact {
+        Fact::Preview { preview, .. } => vec![late_blob(*preview)],
+        Fact::Image(Image { hash: file, .. }) | Fact::Purge { image: file, .. } => {
+            album.late_previews_of(file).map(late_blob).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn late_blob(Preview { hash, size }: Preview) -> NamedBlob {
+    NamedBlob { blob: hash, size, is_preview: true, is_for_browsing: true, day: 0 }
 }
 
 /// How the images of an album name one blob. An original is found quickly; a preview takes a look at all images.

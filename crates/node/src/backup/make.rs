@@ -146,6 +146,7 @@ fn named_files(node: &Node) -> Named {
                 name: view.name,
             });
         }
+        named.others.extend(album.late_previews().map(|preview| preview.hash.0));
         for gone in album.gone() {
             named.others.extend(
                 gone.image.preview.map(|preview| preview.hash.0).into_iter().chain([gone.image.hash.0]),

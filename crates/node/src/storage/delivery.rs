@@ -192,9 +192,12 @@ impl Delivery {
 }
 
 fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]> {
-    let views = node.engine.album(&album).into_iter().flat_map(|album| album.images());
+    let Some(album) = node.engine.album(&album) else { return Arc::from([]) };
+    let views = album.images();
     let image = |view: ImageView| {
         let preview = view.image.preview.filter(|preview| node.engine.is_here(&preview.hash));
+        // An older program never fetches a late preview, and does not say so.
+        let preview = preview.filter(|preview| !album.is_late_preview(&preview.hash));
         let blobs =
             [(view.image.hash, view.image.size)].into_iter().chain(preview.map(|it| (it.hash, it.size)));
         Image { blobs: blobs.collect(), is_new: is_new(node, &view) }
