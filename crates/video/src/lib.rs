@@ -5,6 +5,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
+mod abilities;
 mod matroska;
 mod playing_copy;
 mod reader;
@@ -21,6 +22,7 @@ use codec::UndecodedMedia;
 use messages::{Code, Failure};
 use platform::process::MemoryWatch;
 
+pub use abilities::{can_encode, h264_encoder, missing_decoder};
 pub use playing_copy::make_playing_copy;
 pub use reader::VideoReader;
 pub use track::Track;

@@ -8,7 +8,7 @@
 //! Segment         of unknown length: it lasts to the end of the stream
 //!   Info          times count in milliseconds
 //!   Tracks        one video track: uncompressed RGB, its width and height
-//!   Cluster       the time of a frame, and a block with its pixels
+//!   Cluster       the time of a frame, and a block with its pixels and its length
 //!   Cluster …
 //! ```
 
@@ -23,6 +23,7 @@ const TRACK_ENTRY: &[u8] = &[0xae];
 const TRACK_NUMBER: &[u8] = &[0xd7];
 const TRACK_UID: &[u8] = &[0x73, 0xc5];
 const TRACK_TYPE: &[u8] = &[0x83];
+const DEFAULT_DURATION: &[u8] = &[0x23, 0xe3, 0x83];
 const CODEC_ID: &[u8] = &[0x86];
 const VIDEO: &[u8] = &[0xe0];
 const PIXEL_WIDTH: &[u8] = &[0xb0];
@@ -30,7 +31,9 @@ const PIXEL_HEIGHT: &[u8] = &[0xba];
 const PIXEL_FORMAT: &[u8] = &[0x2e, 0xb5, 0x24];
 const CLUSTER: &[u8] = &[0x1f, 0x43, 0xb6, 0x75];
 const TIMESTAMP: &[u8] = &[0xe7];
-const SIMPLE_BLOCK: &[u8] = &[0xa3];
+const BLOCK_GROUP: &[u8] = &[0xa0];
+const BLOCK: &[u8] = &[0xa1];
+const BLOCK_DURATION: &[u8] = &[0x9b];
 
 /// In place of an element's length: it is not known.
 const UNKNOWN_LENGTH: &[u8] = &[1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
@@ -38,7 +41,7 @@ const TRACK_TYPE_VIDEO: u64 = 1;
 const NANOSECONDS_PER_MS: u64 = 1_000_000;
 
 /// The start of the stream, before the first frame. `width` and `height` are those of the frames, in pixels.
-pub fn stream_header(width: u32, height: u32) -> Vec<u8> {
+pub fn stream_header(width: u32, height: u32, usual_frame_ms: u32) -> Vec<u8> {
     let video = [
         number_element(PIXEL_WIDTH, width.into()),
         number_element(PIXEL_HEIGHT, height.into()),
@@ -49,6 +52,7 @@ pub fn stream_header(width: u32, height: u32) -> Vec<u8> {
         number_element(TRACK_NUMBER, 1),
         number_element(TRACK_UID, 1),
         number_element(TRACK_TYPE, TRACK_TYPE_VIDEO),
+        number_element(DEFAULT_DURATION, u64::from(usual_frame_ms) * NANOSECONDS_PER_MS),
         element(CODEC_ID, b"V_UNCOMPRESSED"),
         element(VIDEO, &video.concat()),
     ];
@@ -62,11 +66,11 @@ pub fn stream_header(width: u32, height: u32) -> Vec<u8> {
 }
 
 /// A frame that begins `time_ms` after the start of the video.
-pub fn frame_cluster(time_ms: u64, pixels: &[u8]) -> Vec<u8> {
-    // A block begins with the track's number (0x81 means 1), two bytes for its time after that of the cluster, and the flag of a
-    // key frame.
-    let block = [&[0x81, 0, 0, 0x80][..], pixels].concat();
-    element(CLUSTER, &[number_element(TIMESTAMP, time_ms), element(SIMPLE_BLOCK, &block)].concat())
+pub fn frame_cluster(time_ms: u64, frame_ms: u32, pixels: &[u8]) -> Vec<u8> {
+    // A block begins with the track's number (0x81 means 1), two bytes for its time after that of the cluster, and flags.
+    let block = [&[0x81, 0, 0, 0][..], pixels].concat();
+    let group = [element(BLOCK, &block), number_element(BLOCK_DURATION, frame_ms.into())].concat();
+    element(CLUSTER, &[number_element(TIMESTAMP, time_ms), element(BLOCK_GROUP, &group)].concat())
 }
 
 fn element(id: &[u8], content: &[u8]) -> Vec<u8> {

@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 
 use messages::{Code, Failure};
 
+use crate::abilities::{X264, frame_rate_option, h264_encoder, missing_decoder};
 use crate::reader::run_ffprobe;
-use crate::writer::{FOR_PLAYERS, frame_rate_option};
+use crate::writer::FOR_PLAYERS;
 use crate::{FfmpegProcess, Result, TOO_MUCH_MEMORY, Track, file_argument, reading_program};
 
 /// Longest side of pictures that are encoded anew, in pixels.
@@ -70,8 +71,14 @@ pub fn make_playing_copy(
         Some(result) if !result.as_ref().is_err_and(|failure| failure.code == Code::Damaged) => result,
         _ => {
             let filters = format!("{},{FOR_PLAYERS}", track.filters("null", Some(SIDE_MAX)));
-            let encoder = ["-c:v", "libx264", "-preset", "veryfast", "-crf", "22"];
-            run(&[&[frame_rate_option(), "vfr", "-vf", &filters][..], &encoder].concat())
+            let encoder = h264_encoder()?;
+            let speed: &[&str] = if encoder == X264 { &["-preset", "veryfast", "-crf", "22"] } else { &[] };
+            run(&[&[frame_rate_option(), "vfr", "-vf", &filters][..], encoder, speed].concat()).map_err(
+                |failure| match failure.code {
+                    Code::Damaged => missing_decoder(&track).unwrap_or(failure),
+                    _ => failure,
+                },
+            )
         }
     }
 }

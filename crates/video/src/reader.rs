@@ -62,11 +62,26 @@ impl VideoReader {
         let track = run_ffprobe(path, format)?;
         let (rate, info) = rate_and_length(&track, path)?;
         let filters = track.filters(&format!("fps={}/{}", rate.frames, rate.seconds), None);
+        Ok((VideoReader::start(path, format, &["-vf", &filters], rate)?, info))
+    }
+
+    /// Starts to read what these arguments of ffmpeg make of a video, which must be a frame for each `frame_ms`.
+    pub fn with_arguments(
+        path: &Path,
+        format: &str,
+        arguments: &[&str],
+        frame_ms: u64,
+    ) -> Result<VideoReader> {
+        VideoReader::start(path, format, arguments, FrameRate { frames: 1000, seconds: frame_ms })
+    }
+
+    fn start(path: &Path, format: &str, arguments: &[&str], rate: FrameRate) -> Result<VideoReader> {
         let mut ffmpeg = FfmpegProcess::start(
             reading_program("ffmpeg")
                 .args(["-nostdin", "-v", "error", "-f", format, "-i"])
                 .arg(file_argument(path))
-                .args(["-map", "0:v:0", "-vf", &filters])
+                .args(["-map", "0:v:0"])
+                .args(arguments)
                 .args(["-f", "image2pipe", "-c:v", "ppm", "-pix_fmt", "rgb24", "-"])
                 .stdin(Stdio::null())
                 .stdout(Stdio::piped()),
@@ -74,7 +89,7 @@ impl VideoReader {
         let output = ffmpeg.child.stdout.take();
         let output = output.ok_or_else(|| damaged_file(path, "ffmpeg has no pipe"))?;
         let output = BufReader::with_capacity(1 << 20, output);
-        Ok((VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate, damaged: None }, info))
+        Ok(VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate, damaged: None })
     }
 
     /// When a frame begins, in milliseconds after the start of the video.

@@ -4,7 +4,7 @@
 use codec::Hdr;
 
 /// The first track of pictures in a file. The default stands for one of which nothing is known.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Track(String);
 
 impl Track {

@@ -10,6 +10,7 @@ use codec::{ClipError, ClipWriter};
 use filters::{Raster, Samples};
 use platform::process::installed_program;
 
+use super::abilities::{frame_rate_option, h264_encoder};
 use super::{FfmpegProcess, Result, file_argument, matroska};
 
 /// The last filters before H.264. Many players need an even width and height, so the last row or column may be doubled. They guess
@@ -18,9 +19,8 @@ pub(crate) const FOR_PLAYERS: &str = "scale=ceil(iw/2)*2:ceil(ih/2)*2:flags=neig
     format=yuv420p,setsar=1,setparams=range=tv:color_primaries=bt709:color_trc=bt709:colorspace=bt709";
 /// How long a frame is shown if its file does not say, in milliseconds. Browsers do the same.
 const DEFAULT_FRAME_MS: u32 = 100;
-/// A video stores when a frame begins, but not when it ends. So the last frame is written a second time, this many milliseconds
-/// before its end: the length of one frame at 25 frames a second.
-const LAST_FRAME_REPEAT_MS: u32 = 40;
+/// By so many milliseconds the frames of a steady video differ, since their times are rounded.
+const ROUNDING_MS: u32 = 1;
 
 /// A video whose sound is taken over into another one.
 pub struct SoundSource {
@@ -35,11 +35,20 @@ pub struct VideoWriter {
     ffmpeg: FfmpegProcess,
     /// `None` once the pipe is closed.
     input: Option<ChildStdin>,
-    has_header: bool,
+    /// How long the stream's header says that frames last. `None` until that is sent.
+    usual_frame_ms: Option<u32>,
     /// When the next frame begins, in milliseconds.
     next_frame_time: u64,
-    /// The pixels of the last frame, and how long it is shown in milliseconds.
-    last_frame: Option<(Vec<u8>, u32)>,
+    /// A frame is sent when it is known whether another follows.
+    waiting: Option<Frame>,
+}
+
+struct Frame {
+    width: u32,
+    height: u32,
+    pixels: Vec<u8>,
+    /// How long it is shown.
+    ms: u32,
 }
 
 impl VideoWriter {
@@ -55,9 +64,13 @@ impl VideoWriter {
                 .args(["-map", "0:v", "-map", "1:a:0?"]);
             // An MP4 cannot hold all sound that a MOV can have, such as PCM. So the sound is always converted.
             command.args(["-c:a", "aac"]);
+        } else {
+            // The frames of an animation may differ in length. If such frames are stored out of order, the file states a wrong length.
+            command.args(["-bf", "0"]);
         }
+        command.args(h264_encoder()?);
         // With a variable frame rate (`vfr`) each frame keeps its own time.
-        command.args([frame_rate_option(), "vfr", "-vf", FOR_PLAYERS]);
+        command.args([frame_rate_option(), "vfr", "-enc_time_base:v", "1/1000", "-vf", FOR_PLAYERS]);
         command.args([
             "-colorspace", "bt709", "-color_primaries", "bt709", "-color_trc", "bt709", "-color_range", "tv",
         ]);
@@ -67,7 +80,22 @@ impl VideoWriter {
         // An encoder looks many frames ahead. For the largest frames that needs more memory than a decoder may have.
         let mut ffmpeg = FfmpegProcess::start_unwatched(&mut command)?;
         let input = ffmpeg.child.stdin.take();
-        Ok(VideoWriter { ffmpeg, input, has_header: false, next_frame_time: 0, last_frame: None })
+        Ok(VideoWriter { ffmpeg, input, usual_frame_ms: None, next_frame_time: 0, waiting: None })
+    }
+
+    /// Sends the header unless that is done, and returns the usual length of a frame that it states. It also states the size of
+    /// this frame. The caller must send all others in that size; nothing here checks it.
+    fn begin(&mut self, frame: &Frame, usual_ms: u32) -> std::result::Result<u32, ClipError> {
+        if self.usual_frame_ms.is_none() {
+            self.send(&matroska::stream_header(frame.width, frame.height, usual_ms))?;
+        }
+        Ok(*self.usual_frame_ms.get_or_insert(usual_ms))
+    }
+
+    fn send_frame(&mut self, frame: &Frame, ms: u32) -> std::result::Result<(), ClipError> {
+        self.send(&matroska::frame_cluster(self.next_frame_time, ms, &frame.pixels))?;
+        self.next_frame_time += u64::from(ms);
+        Ok(())
     }
 
     /// Writes to the pipe. Fails if ffmpeg does not read it any more.
@@ -92,37 +120,28 @@ impl VideoWriter {
     }
 }
 
-/// ffmpeg knows `-fps_mode` from 5.1 on, and is giving up the older name. Its builds spell their versions in many ways, so it is tried.
-pub(crate) fn frame_rate_option() -> &'static str {
-    let mut trial = installed_program("ffmpeg");
-    trial.args(["-fps_mode", "vfr", "-version"]).stdin(Stdio::null()).stdout(Stdio::null());
-    let is_known =
-        FfmpegProcess::start(&mut trial).is_ok_and(|mut ffmpeg| matches!(ffmpeg.wait(), Ok(Ok(()))));
-    if is_known { "-fps_mode" } else { "-vsync" }
-}
-
 impl ClipWriter for VideoWriter {
     fn add(&mut self, frame: &Raster, frame_ms: u32) -> std::result::Result<(), ClipError> {
-        // The header states the size of the first frame. The caller must send all others in that size; nothing here checks it.
-        if !self.has_header {
-            self.has_header = true;
-            self.send(&matroska::stream_header(frame.width, frame.height))?;
-        }
         let shown = codec::shown(frame).map_err(io::Error::other)?;
         // `shown` always makes red, green and blue of 8 bits each, so the `else` is never taken.
         let Samples::U8(pixels) = shown.samples else { return Ok(()) };
-        let frame_ms = if frame_ms == 0 { DEFAULT_FRAME_MS } else { frame_ms };
-        self.send(&matroska::frame_cluster(self.next_frame_time, &pixels))?;
-        self.next_frame_time += u64::from(frame_ms);
-        self.last_frame = Some((pixels, frame_ms));
-        Ok(())
+        let ms = if frame_ms == 0 { DEFAULT_FRAME_MS } else { frame_ms };
+        let frame = Frame { width: frame.width, height: frame.height, pixels, ms };
+        let Some(before) = self.waiting.replace(frame) else { return Ok(()) };
+        // Many animations rest on their first frame.
+        self.begin(&before, before.ms.min(ms))?;
+        self.send_frame(&before, before.ms)
     }
 
     fn finish(&mut self) -> std::result::Result<(), ClipError> {
-        let last_frame = self.last_frame.take().filter(|(_, frame_ms)| *frame_ms > LAST_FRAME_REPEAT_MS);
-        if let Some((pixels, _)) = last_frame {
-            let repeat_time = self.next_frame_time - u64::from(LAST_FRAME_REPEAT_MS);
-            self.send(&matroska::frame_cluster(repeat_time, &pixels))?;
+        if let Some(mut last) = self.waiting.take() {
+            let usual_ms = self.begin(&last, last.ms)?;
+            // ffmpeg 5.1 gives the last frame the usual length. So where an animation rests at its end, that frame comes twice.
+            if last.ms > usual_ms + ROUNDING_MS {
+                self.send_frame(&last, last.ms - usual_ms)?;
+                last.ms = usual_ms;
+            }
+            self.send_frame(&last, last.ms)?;
         }
         self.close()
     }

@@ -53,6 +53,8 @@ async fn a_film_and_a_clip_are_what_apply_makes_for_any_number_of_workers() {
             std::fs::write(folder.join(format!("out.{ending}")), result).unwrap();
         }
     }
+    let packets = String::from_utf8(ffmpeg(folder, "-i out.mp4 -an -c copy -f framecrc -")).unwrap();
+    assert_eq!(packets.lines().filter(|line| !line.starts_with('#')).count(), 30);
     let sound = ffmpeg(folder, "-i out.mp4 -t 2 -ar 8000 -f s16le -");
     let signs: Vec<bool> =
         sound.as_chunks::<2>().0.iter().map(|sample| i16::from_le_bytes(*sample) < 0).collect();
