@@ -11,8 +11,12 @@ released="$(realpath "$released")"
 source scripts/lib/peers.sh
 today="$CALOTYPE"
 
+# The released program finds no ffmpeg, so its films have no preview.
+printf '#!/usr/bin/env bash\nPATH=/nowhere exec %q "$@"\n' "$released" >"$WORLD/released"
+chmod +x "$WORLD/released"
+
 # old COMMAND…, new COMMAND…: a function of lib/peers.sh with that program.
-old() { CALOTYPE="$released" "$@"; }
+old() { CALOTYPE="$WORLD/released" "$@"; }
 new() { CALOTYPE="$today" "$@"; }
 
 # Both have the same, says each one's `sync`.
@@ -42,6 +46,18 @@ notes() {
   old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
   new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
   held "with captions, tags, comments, dates, turns and names the digests are equal"
+}
+
+# late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+late_preview() {
+  old does "$2" add-image crates/codec/tests/media/h264-rotated.mp4
+  meet new "$1" old "$2"
+  new does "$1" add-image crates/codec/tests/media/h264-rotated.mp4
+  meet new "$1" old "$2"
+  new as "$1" show h264-rotated.mp4 | grep -q '"preview":true' || fail "the film has no preview"
+  old does "$2" remove-image h264-rotated.mp4
+  meet new "$1" old "$2"
+  held "with a preview that was made later the digests are equal, and no sync waits for it"
 }
 
 # share OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST
@@ -81,6 +97,7 @@ share() {
     grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "a new filter is doubted: $(cat "$WORLD/answer.json")"
     held "the old program keeps a version with another background, and does not call it false"
   fi
+  if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   down "$owner"
   down "$guest"

@@ -131,6 +131,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
     let file_check = tokio::spawn(crate::file_check::run(handle.clone()));
     let find = tokio::spawn(crate::find::run(handle.clone()));
+    let previews = tokio::spawn(crate::poster::late::run(handle.clone()));
     let central = tokio::spawn(central::run(handle.clone()));
     let lan = tokio::spawn(lan::run(handle.clone()));
     let more_centrals = tokio::spawn(more_centrals::run(handle.clone()));
@@ -149,7 +150,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         needed_tasks: [central, beating],
         input_tasks: [
             serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
-            albums, find,
+            albums, find, previews,
         ],
         loop_beat,
         _watchdog: watchdog,
@@ -192,7 +193,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 12],
+    input_tasks: [JoinHandle<()>; 13],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,

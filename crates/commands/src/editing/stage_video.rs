@@ -1,6 +1,6 @@
 //! Videos on the stage, where members vote on a style for one image (`/stage open`). The machine of the member who opens a
 //! video makes a clip of it, a short animated WebP, and adds that to the album. So all members see and filter the same
-//! frames, and no other machine has to run `ffmpeg` on a video that somebody sent.
+//! frames, and no other machine needs `ffmpeg`.
 
 use codec::UndecodedMedia;
 use crdt::fact::Image;

@@ -109,7 +109,7 @@ async fn make_copy(
     };
     let borrow = Borrow { hash: film.hash.clone(), name: film.name.clone(), done: None };
     gallery.node.ask_with_progress(borrow.into(), &stop, report_download).await?;
-    let _turn = copies.turn.lock().await;
+    let _turns = (copies.turn.lock().await, node::poster::Turn::wait().await);
     let (here, reporter) = (find_in_album(&gallery.node, album, &film.hash).await?, gallery.clone());
     run_blocking(move || convert(&reporter.film_copies, &here, kind)).await??;
     // A purge in the meantime has found no copy to delete.

@@ -265,7 +265,7 @@ fn require_picture(image: &StoredFile) -> Result<bool> {
     match film_kind(image) {
         Some(_) if !image.has_preview => {
             let why = format!("{} has no preview", image.name);
-            Err(Failure::new(Code::NotFound, why, "a film gets one if ffmpeg is installed where it is added"))
+            Err(Failure::new(Code::NotFound, why, "it gets one when a member who has ffmpeg is online"))
         }
         kind => Ok(kind.is_some()),
     }

@@ -63,6 +63,8 @@ struct Offer {
     sampled: bool,
     /// Where it lies there.
     folder: Option<PathBuf>,
+    /// Of a film that is to be added: a frame, as a JPEG in base64.
+    frame: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -78,8 +80,11 @@ struct Offers {
 
 impl Offers {
     fn take_folders(&mut self, inbox: &Inbox, album: &str) -> SentFolders {
+        let frames =
+            self.files.iter_mut().filter_map(|it| Some((it.path(inbox, album).ok()?, it.frame.take()?)));
+        let frames = frames.collect();
         let origins = self.files.iter().filter_map(|it| Some((it.path(inbox, album).ok()?, it.origin())));
-        SentFolders { origins: origins.collect(), sidecars: std::mem::take(&mut self.sidecars) }
+        SentFolders { origins: origins.collect(), frames, sidecars: std::mem::take(&mut self.sidecars) }
     }
 }
 

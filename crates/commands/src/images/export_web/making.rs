@@ -106,6 +106,7 @@ impl Maker {
         };
         let (folder, progress_sender) = (self.folder.clone(), self.progress_sender.clone());
         let activity = format!("exporting {}", film.name);
+        let _turn = node::poster::Turn::wait().await;
         let written = blocking(move || {
             let temp = folder.new_file()?;
             let report = &mut |done_ms: u64, total_ms: u64| {

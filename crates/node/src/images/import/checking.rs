@@ -82,8 +82,18 @@ impl Import {
             version: None,
         };
         let micros = taken.map_or(0, |taken| taken.micros);
+        let no_preview = decoded.no_preview;
         let bytes = whole.into_iter().chain(decoded.preview).collect();
-        Ok(ImportedFile::New(Box::new(CheckedFile { path, image, bytes, film, micros, stripped, unread })))
+        Ok(ImportedFile::New(Box::new(CheckedFile {
+            path,
+            image,
+            bytes,
+            film,
+            micros,
+            stripped,
+            unread,
+            no_preview,
+        })))
     }
 
     /// `bytes` may be the outline of a film, which has `file_bytes`.
@@ -93,7 +103,10 @@ impl Import {
         if let Some(media) = UndecodedMedia::sniff(bytes) {
             let UndecodedHeader { file, is_utc, stated_bytes } = decoder.probe_undecoded(bytes).await?;
             let UndecodedFile { kind, width, height, taken, damaged } = file;
-            let poster = poster::make_poster(decoder, path, media).await;
+            let mut poster = Box::pin(poster::make_poster(decoder, path, media)).await;
+            if let (None, Some(frame)) = (&poster.preview, self.frames.get(path)) {
+                poster.preview = poster::preview_of_frame(decoder, frame).await.ok().flatten();
+            }
             // The header of a stream may lack the size, and does not tell the shape of its pixels.
             let (width, height) = poster.size.filter(|_| kind.is_stream()).unwrap_or((width, height));
             return Ok(DecodedFile {
@@ -101,6 +114,10 @@ impl Import {
                 taken: if is_utc { taken.map(dating::local_time) } else { taken },
                 changed: None,
                 damaged: damaged.is_some() || stated_bytes.is_some_and(|stated| stated > file_bytes),
+                no_preview: poster
+                    .failure
+                    .filter(|_| poster.preview.is_none())
+                    .map(|failure| failure.message),
                 preview: poster.preview,
             });
         }
@@ -109,7 +126,14 @@ impl Import {
                 let codec::BareRaw { media, size: (width, height), taken } =
                     codec::probe_bare_raw(bytes).ok_or(error)?;
                 let shape = Shape { media: media.mime().into(), width, height };
-                return Ok(DecodedFile { shape, taken, changed: None, damaged: false, preview: None });
+                return Ok(DecodedFile {
+                    shape,
+                    taken,
+                    changed: None,
+                    damaged: false,
+                    preview: None,
+                    no_preview: None,
+                });
             }
             checked => checked?,
         };
@@ -122,6 +146,7 @@ impl Import {
             changed,
             damaged: checked.damaged.is_some(),
             preview: checked.preview,
+            no_preview: None,
         })
     }
 }
@@ -135,6 +160,7 @@ struct DecodedFile {
     damaged: bool,
     /// `None` for a small picture, which needs no preview, and for a video or RAW of which no picture could be made.
     preview: Option<Vec<u8>>,
+    no_preview: Option<String>,
 }
 
 /// A file that was checked, with the entry that it will become.
@@ -151,6 +177,8 @@ pub struct CheckedFile {
     pub stripped: bool,
     /// If the location was to be removed: the parts that were left in the file and may still tell it.
     pub unread: Vec<String>,
+    /// Why a file that needs ffmpeg for its preview has none.
+    pub no_preview: Option<String>,
 }
 
 impl CheckedFile {

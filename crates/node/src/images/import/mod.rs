@@ -19,7 +19,7 @@ mod name_text;
 mod reading;
 mod side_files;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -53,6 +53,7 @@ pub struct Import {
     decoders: Series,
     unwanted: UnwantedFiles,
     films: film::FilmCopier,
+    frames: BTreeMap<PathBuf, Vec<u8>>,
     words: Arc<WordsReader>,
 }
 
@@ -70,7 +71,18 @@ impl Import {
         let unwanted = UnwantedFiles::default();
         let (handle, films) = (handle.clone(), film::FilmCopier::default());
         let words = Arc::default();
-        Import { handle, album, name, strip_gps, added_ms: clock_ms(), decoders, unwanted, films, words }
+        Import {
+            handle,
+            album,
+            name,
+            strip_gps,
+            added_ms: clock_ms(),
+            decoders,
+            unwanted,
+            films,
+            frames: BTreeMap::new(),
+            words,
+        }
     }
 
     /// The same import, which leaves the words of its files with this reader.
@@ -82,6 +94,11 @@ impl Import {
     pub fn reporting_to(mut self, progress_sender: &crate::ProgressSender) -> Import {
         self.films.progress_sender = Some(progress_sender.clone());
         self
+    }
+
+    /// The same import, with a picture of some films, by their paths. It becomes the preview if ffmpeg makes none.
+    pub fn with_frames(self, frames: BTreeMap<PathBuf, Vec<u8>>) -> Import {
+        Import { frames, ..self }
     }
 
     /// The same import, without these files.

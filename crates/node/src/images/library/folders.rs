@@ -18,6 +18,9 @@ use super::{Archives, lock};
 pub struct SentFolders {
     /// For each received file, the sender's path.
     pub origins: BTreeMap<PathBuf, PathBuf>,
+    /// For received films, a frame as a JPEG in base64.
+    #[serde(default)]
+    pub frames: BTreeMap<PathBuf, String>,
     /// The texts of sidecars, by the sender's paths.
     pub sidecars: BTreeMap<PathBuf, String>,
 }
