@@ -91,6 +91,9 @@ pub struct GuestLinkEntry {
     pub reach: String,
     /// Whether the gallery listens for it now.
     pub served: bool,
+    /// Whether this machine cannot convert films for its guests.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_ffmpeg: bool,
     pub made: String,
     pub until: String,
 }
@@ -113,6 +116,7 @@ impl GuestLinkEntry {
             may_download: guest.may_download,
             reach: reach.to_owned(),
             served,
+            lacks_ffmpeg: !video::is_installed(),
             made: rfc3339(guest.made),
             until: rfc3339(guest.until),
         }
@@ -197,6 +201,14 @@ impl Show for GuestLinkEntry {
             "machine" => "it works on this machine only, as this home is in no network or keeps out of it\n",
             _ => "",
         };
+        if self.lacks_ffmpeg {
+            notes += match self.may_download {
+                true => {
+                    "ffmpeg is not installed here, so guests can play only films that their browser knows\n"
+                }
+                false => "ffmpeg is not installed here, so guests can play only MP4 and MOV films in H.264\n",
+            };
+        }
         if !self.served {
             notes += &unserved_note("the link");
         }

@@ -1,9 +1,11 @@
 //! What cards, phones and old disks hold: films and RAW of many makers, HDR, dates in odd places, and files that are not meant.
 
+mod builds;
 mod dates;
 mod films;
 mod folders;
 mod hdr;
+mod previews;
 mod stills;
 
 use std::process::Command;
@@ -39,6 +41,23 @@ fn ffmpeg(world: &World, words: &str) -> Vec<u8> {
             .args(words.split_whitespace())
             .current_dir(world.path(".")),
     )
+}
+
+/// Puts an `ffmpeg` and an `ffprobe` into the folder `bin`, which run these lines of shell and then the real program. Returns the folder.
+fn install_ffmpeg(world: &World, lines: &str) -> String {
+    use std::os::unix::fs::PermissionsExt as _;
+    let path = std::env::var("PATH").unwrap();
+    for name in ["ffmpeg", "ffprobe"] {
+        put(
+            world,
+            "new",
+            format!("#!/bin/sh\nPATH='{path}'\nreal={name}\n{lines}\nexec $real \"$@\"\n").as_bytes(),
+        );
+        std::fs::set_permissions(world.path("new"), std::fs::Permissions::from_mode(0o755)).unwrap();
+        std::fs::create_dir_all(world.path("bin")).unwrap();
+        std::fs::rename(world.path("new"), world.path("bin").join(name)).unwrap();
+    }
+    world.path("bin").display().to_string()
 }
 
 /// Runs a command with one more environment variable, and returns its JSON.

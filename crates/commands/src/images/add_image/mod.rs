@@ -6,6 +6,7 @@
 //! `add_image/sources.rs` takes the files from folders and archives, and `add_image/words.rs` makes facts of their captions and the like.
 
 mod classic;
+mod previews;
 mod removed;
 mod report;
 mod sources;
@@ -132,6 +133,7 @@ impl AddImage {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let id = require_right_to_add(node, self.album).await?;
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
+        let frames = previews::sent_frames(sent.as_ref());
         let home = node.with(|node| node.home.path().to_owned()).await?;
         let (mut sources, mut report) = blocking(move || Sources::find(self.paths, sent, &home)).await?;
         if name.is_some() && sources.file_count() != 1 {
@@ -140,7 +142,7 @@ impl AddImage {
             return Err(Failure::new(Code::Usage, message, hint));
         }
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
-        let import = Import::new(node, id, name, self.strip_gps).without(unwanted);
+        let import = Import::new(node, id, name, self.strip_gps).without(unwanted).with_frames(frames);
         let (outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
         let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
@@ -173,6 +175,7 @@ impl AddImage {
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
         report.words_left_out = found.unreadable.into_iter().map(lost).collect();
         let (mut report, command) = report.add(node, id, images, told_files, if_known).await?;
+        Box::pin(report.make_lacking_previews(node, id, progress_sender)).await;
         report.paths_mut().for_each(|path| sources.show_origin(path));
         Ok((report, command))
     }
@@ -242,6 +245,9 @@ impl AddedImages {
     /// Notes whether the GPS position was removed from a checked file, and returns its image.
     fn note_file(&mut self, file: CheckedFile) -> NewImage {
         let path = file.path.display().to_string();
+        if let Some(why) = file.no_preview {
+            self.no_preview.entry(why).or_default().push(file.image.name.clone());
+        }
         if file.stripped {
             self.stripped.push(path.clone());
         }

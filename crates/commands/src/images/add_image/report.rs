@@ -31,6 +31,9 @@ pub struct AddedImages {
     /// Files that may still tell where they were taken, in a part that could not be checked.
     #[serde(default)]
     pub location_unsure: Vec<UnsureFile>,
+    /// The names of the films that are in the album without a preview, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub no_preview: BTreeMap<String, Vec<String>>,
     /// Photos and videos in folders, of kinds that are not supported.
     #[serde(default)]
     pub left_out: Vec<UnsupportedFiles>,
@@ -249,7 +252,7 @@ impl Show for AddedImages {
                 human::list_names(&stripped, 3)
             ));
         }
-        let mut notes = self.unsupported_files_text() + &self.unsure_files_text();
+        let mut notes = self.unsupported_files_text() + &self.unsure_files_text() + &self.no_preview_text();
         notes.push_str(&removed::notes(&self.removed));
         notes.push_str(&self.lost_words_text());
         // If a single file failed, the command's own failure says why.

@@ -13,7 +13,7 @@ mod missing;
 mod own_node;
 
 use node::code::locate;
-use node::diagnose::{AccountState, CentralCheck, Diagnosis, Facts, InternetCheck, diagnose};
+use node::diagnose::{AccountState, CentralCheck, Diagnosis, Facts, FilmCheck, InternetCheck, diagnose};
 use node::internet::dht_silence::SilenceCause;
 use tokio::time::{Instant, timeout_at};
 
@@ -93,8 +93,19 @@ impl Command for Doctor {
         if let Some(listening) = listening {
             facts.local_centrals = listening.await.ok().flatten();
         }
+        facts.films = check_films(node).await?;
         Ok(Reply::Diagnosis(diagnose(&facts)))
     }
+}
+
+async fn check_films(node: &Handle) -> Result<FilmCheck> {
+    let names = |node: &mut Node| {
+        let albums = node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id()));
+        albums.flat_map(Album::lacking_previews).map(|image| image.name).collect()
+    };
+    let lacks_ffmpeg = !video::is_installed();
+    let missing_encoder = if lacks_ffmpeg { None } else { blocking(video::h264_encoder).await.err() };
+    Ok(FilmCheck { lacks_ffmpeg, missing_encoder, without_preview: node.with(names).await? })
 }
 
 /// Asks the central and the internet, and tries this node's own addresses, all at the same time. Returns what the central

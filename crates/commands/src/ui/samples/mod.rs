@@ -151,6 +151,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 n.min(1)
             ],
             failed: vec![failure; failed],
+            no_preview: Default::default(),
             stripped: vec![format!("/home/{HOSTILE_TEXT}/b.jpg"); n.min(1)],
             location_unsure: vec![
                 UnsureFile {

@@ -23,6 +23,7 @@ pub struct Facts {
     pub is_home_open: bool,
     /// How many files this process may have open.
     pub open_files_max: Option<u64>,
+    pub films: super::FilmCheck,
     /// The address on which this node accepts connections.
     pub listen_address: Option<SocketAddr>,
     /// The addresses that others are given for this node, each with the result of dialling it from this machine.

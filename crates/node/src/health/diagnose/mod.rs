@@ -7,6 +7,7 @@
 mod central_server;
 mod facts;
 mod failed_dials;
+mod films;
 mod internet;
 mod members;
 mod this_machine;
@@ -22,6 +23,7 @@ pub use facts::{
     AccountState, CentralCheck, Contact, DiskSpace, Facts, GuestCheck, LocalCentrals, Member, MissingAlbum,
     NameOwner, RelayCheck,
 };
+pub use films::FilmCheck;
 pub use internet::InternetCheck;
 pub use this_machine::{DISK_FREE_MIN, FILES_MIN, is_in_local_network};
 
@@ -37,7 +39,7 @@ pub struct Diagnosis {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PassedCheck {
-    /// `account`, `disk`, `home`, `files`, `listen`, `port`, `central`, `relay`, `clock`, `member` or `internet`.
+    /// `account`, `disk`, `home`, `files`, `films`, `listen`, `port`, `central`, `relay`, `clock`, `member` or `internet`.
     pub check: String,
     pub what: String,
 }
@@ -62,6 +64,7 @@ pub fn diagnose(facts: &Facts) -> Diagnosis {
     let mut diagnosis = Diagnosis::default();
     check_account(facts, &mut diagnosis);
     check_machine(facts, &mut diagnosis);
+    films::check_films(&facts.films, &mut diagnosis);
     check_own_addresses(facts, &mut diagnosis);
     check_lan_permission(facts, &mut diagnosis);
     check_central(facts, &mut diagnosis);

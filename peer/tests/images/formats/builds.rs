@@ -1,0 +1,83 @@
+//! What is written with ffmpeg, also with builds that lack a library. A script in front of the real program stands for those.
+
+use serde_json::json;
+
+use super::{album, ffmpeg, install_ffmpeg, json_with, put, read};
+use crate::images::clips;
+use crate::readers::{are_installed, output_of};
+use crate::world::World;
+
+/// The codec, the number of frames that are decoded, and the milliseconds of a film's pictures.
+fn probe(world: &World, name: &str) -> (String, u64, u64) {
+    let words = "-v error -count_frames -select_streams v -show_streams -of json";
+    let answer =
+        output_of(std::process::Command::new("ffprobe").args(words.split(' ')).arg(world.path(name)));
+    let answer: serde_json::Value = serde_json::from_slice(&answer).unwrap();
+    let value = |key: &str| answer["streams"][0][key].as_str().unwrap().to_owned();
+    let ms = (value("duration").parse::<f64>().unwrap() * 1000.0).round() as u64;
+    (value("codec_name"), value("nb_read_frames").parse().unwrap(), ms)
+}
+
+#[test]
+fn a_filtered_film_has_the_frames_of_its_source() {
+    if !are_installed(&["ffmpeg", "ffprobe"]) {
+        return;
+    }
+    let world = World::new();
+    ffmpeg(
+        &world,
+        "-f lavfi -i testsrc2=s=320x240:d=2:r=12 -f lavfi -i sine=d=2 a.mp4 -s 32x24 -r 1 -frames:v 2 b.mp4",
+    );
+    put(&world, "c.gif", &clips::gif((32, 24), 5, 400));
+    for (name, frames) in [("a.mp4", 24), ("b.mp4", 2), ("c.gif", 5)] {
+        let out = format!("{name}.mp4");
+        let reply = world.home("alice").ok(&["apply", name, &out, "invert"]);
+        let (_, written, ms) = probe(&world, &out);
+        assert!(reply.contains(&format!("{frames} frames")), "{reply}");
+        assert!(written == frames && ms.abs_diff(2000) <= 1, "{name}: {written} frames, {ms} ms");
+    }
+}
+
+#[test]
+fn without_libx264_another_encoder_is_taken_or_the_lack_is_named() {
+    if !are_installed(&["ffmpeg", "ffprobe"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    ffmpeg(&world, "-f lavfi -i testsrc=s=96x64:d=0.2 -c:v mpeg4 a.mp4");
+    home.ok(&["add-image", "a.mp4"]);
+    let bin = install_ffmpeg(&world, r#"case "$*" in *libx264* | *libopenh264* | *h264_*) exit 1 ;; esac"#);
+    let commands = [&["apply", "a.mp4", "out.mp4", "invert"][..], &["export", "--web", "site"], &["doctor"]];
+    let names_the_lack = |words: &[&str]| {
+        let output = home.command(words).env("PATH", &bin).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap().contains("no encoder for H.264")
+    };
+    assert_eq!(commands.map(names_the_lack), [true; 3]);
+    assert!(!world.path("out.mp4").exists());
+
+    let only_openh264 = r#"for word; do shift; case $word in libx264 | -crf) exit 1 ;; libopenh264) word=libx264 ;; esac; set -- "$@" "$word"; done"#;
+    install_ffmpeg(&world, only_openh264);
+    for words in &commands[..2] {
+        json_with(&home, words, ("PATH", &bin));
+    }
+    assert_eq!(probe(&world, "out.mp4"), ("h264".to_owned(), 5, 200));
+}
+
+#[test]
+fn without_libwebp_a_film_goes_on_the_stage_and_a_missing_libjxl_is_named() {
+    if !are_installed(&["ffmpeg", "ffprobe"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    ffmpeg(&world, "-f lavfi -i testsrc=s=96x64:d=0.4 a.mp4 -frames:v 1 b.jxl");
+    let lines = r#"case "$real $*" in *libwebp* | ffmpeg*jpegxl*) exit 1 ;; *-codecs*) $real "$@" | sed '/jpegxl/s/DE/../'; exit ;; esac"#;
+    let _up = home.up_with(&[], &[("PATH", &install_ffmpeg(&world, lines))]);
+    let reply = home.json(&["add-image", "a.mp4", "b.jxl"]);
+    assert_eq!(reply["no_preview"], json!({"this ffmpeg has no decoder for jpegxl": ["b.jxl"]}));
+    home.ok(&["stage", "open", "a.mp4"]);
+    home.ok(&["save", "a.mp4.webp", "clip.webp"]);
+    let (info, frames) = clips::read(&read(&world, "clip.webp"));
+    assert_eq!((info.length_ms, frames.len(), frames[0].len()), (400, 5, 96 * 64 * 4));
+}
