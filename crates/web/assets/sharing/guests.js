@@ -34,6 +34,7 @@ function showLink(link) {
       h("div", { class: "qr-box" }, qrCode(link.url), h("p", { class: "secret-text" }, link.url), copyButton("Copy the link", link.url)),
       h("p", null, `${termsOf(link)}. Whoever has the link is let in.`),
       link.served ? h("p", { class: "muted" }, REACH[link.reach]) : h("p", { class: "problem" }, "The gallery is not at this address now. If that stays so, make a new link."),
+      ...(link.lacks_ffmpeg ? [h("p", { class: "problem" }, "Some films may not play for guests: the program ffmpeg, which converts them, is not installed on the album's machine.")] : []),
     ],
     buttons: [{ label: "Done", kind: "primary" }],
   });

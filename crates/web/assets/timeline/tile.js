@@ -80,8 +80,9 @@ export class TileElement {
   #showMissing() {
     if (!this.tile) return;
     this.element.classList.remove("loaded");
-    const { local, lost, name, author } = this.tile;
-    this.element.dataset.missing = clean(local || lost ? `No preview\n${name}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
+    const { local, lost, name, author, kind } = this.tile;
+    const why = kind === "film" && !lost ? "\nThe program ffmpeg makes one" : "";
+    this.element.dataset.missing = clean(local || lost ? `No preview\n${name}${why}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
     clearTimeout(this.#retryTimer);
     this.#retryTimer = setTimeout(() => (this.#picture.src = this.#address), this.#retryDelay);
     this.#retryDelay = Math.min(RETRY_MAX, this.#retryDelay * 2);

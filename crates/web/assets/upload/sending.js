@@ -4,6 +4,7 @@
 import { ApiError } from "../core/api.js";
 import { byShot, isFilm } from "./files.js";
 import { SAMPLED_BYTES_MIN, fingerprint } from "./fingerprint.js";
+import { framesOf } from "./frames.js";
 import { sendPiece } from "./piece.js";
 
 /** A group takes no further shot once it has so many files or bytes. The server takes twice as many files. */
@@ -44,6 +45,8 @@ export class Sending extends EventTarget {
   #queue = [];
   /** @type {Item[][]} Those of the present group. */
   #group = [];
+  /** @type {Promise<Map<File, string>> | undefined} Of its films; taken while they are sent. */
+  #frames;
   #done = { files: 0, bytes: 0 };
   #pieceBytes = PIECE_BYTES.most;
   #stop = new AbortController();
@@ -115,6 +118,7 @@ export class Sending extends EventTarget {
       [shots, files, bytes] = [shots + 1, files + shot.length, shot.reduce((sum, item) => sum + item.file.size, bytes)];
     }
     this.#group = this.#queue.splice(0, shots);
+    this.#frames = undefined;
   }
 
   /** @type {(item: Item, failure?: Failure) => void} */
@@ -136,6 +140,7 @@ export class Sending extends EventTarget {
       const before = this.progress.bytes;
       try {
         await this.#check();
+        this.#frames ??= framesOf(this.#open().map((item) => item.file), signal);
         await this.#sendAll();
         await this.#add(this.#open());
       } catch (thrown) {
@@ -157,7 +162,8 @@ export class Sending extends EventTarget {
    * @param {Deed} deed @param {Item[]} items @param {AbortSignal} [signal]
    */
   async #post(deed, items, signal) {
-    const files = items.map(({ offer, folder }) => ({ ...offer, folder }));
+    const frames = deed === "add" ? await this.#frames : undefined;
+    const files = items.map(({ offer, folder, file }) => ({ ...offer, folder, frame: frames?.get(file) }));
     const sidecars = await items[0].sidecars?.about(items).catch(() => Promise.reject(new ApiError(UNREADABLE)));
     return items[0].api.post(`api/uploads/${deed}`, { files, sidecars, from_folder: Boolean(items[0].folder) }, { signal });
   }

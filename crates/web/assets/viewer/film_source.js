@@ -24,6 +24,8 @@ export async function loadFilm(video, api, hash, { onCopying, signal }) {
   const firstByte = { headers: { range: "bytes=0-0" }, signal };
   // The element reports a missing file as it reports an unknown codec. HEAD would not tell: the node knows the length without the file.
   const probe = await fetch(url, firstByte);
+  // A guest gets the copy at this address too, or the reason why there is none.
+  if (probe.status === 422) throw await refusal(probe);
   await probe.arrayBuffer();
   if (!probe.ok) throw new NotHere();
   onCopying(null);
