@@ -7,8 +7,9 @@ COPY . .
 RUN cargo build --locked --release -p calotype
 
 FROM debian:bookworm-slim
+# ffmpeg makes the previews of films, and their copies for guests.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates \
+    && apt-get install -y --no-install-recommends ca-certificates ffmpeg \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --create-home --home-dir /var/lib/calotype calotype
 COPY --from=build /source/target/release/calotype /usr/local/bin/

@@ -185,7 +185,8 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $size
 Depends: $depends
-Suggests: ffmpeg, xdg-utils
+Recommends: ffmpeg
+Suggests: xdg-utils
 Section: graphics
 Priority: optional
 Description: shared image albums between peers, without a cloud

@@ -50,6 +50,8 @@ done >"$root/var/lib/dpkg/status"
 dpkg_in_root() {
   PATH="$PATH:/usr/sbin:/sbin" dpkg --root="$root" --force-not-root --path-include='*' "$@" >"$WORLD/dpkg.log" 2>&1
 }
+[ "$(dpkg-deb -f "${deb[0]}" Recommends)" = ffmpeg ] || fail "the .deb does not recommend ffmpeg"
+grep -q 'apt-get install .* ffmpeg' Dockerfile || fail "the image lacks ffmpeg"
 dpkg_in_root --install "${deb[0]}" || fail "dpkg: $(cat "$WORLD/dpkg.log")"
 dpkg_in_root --verify calotype && [ ! -s "$WORLD/dpkg.log" ] || fail "other files than packed: $(cat "$WORLD/dpkg.log")"
 main_job "$root/usr/bin" deb
