@@ -17,9 +17,7 @@ use hyper::body::{Bytes, Incoming};
 use hyper::header::AUTHORIZATION;
 use hyper::upgrade::Upgraded;
 use hyper::{Request, Response, StatusCode, Uri};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::{self, connect::HttpConnector};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use messages::{Code, Failure, Secret};
 use tokio::time::timeout;
 
@@ -27,42 +25,15 @@ pub use algorithm::AlgorithmCall;
 pub use answer::{Answer, Event};
 pub use api::{File, FileStatus, Image, Login, Version, Workload, WorkloadStatus};
 pub use login::sign_in;
+pub use remote::http::{Http, client as http, first_cause};
 
 pub type Result<T> = std::result::Result<T, Failure>;
 
-/// How long a server may take to accept a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long an unused connection is kept. The service closes one after 30 s.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The slowest upload that is waited for, in bytes a second.
 const UPLOAD_SPEED_MIN: u64 = 16 << 10;
 /// For requests that need no headers but those that [`Client::send`] adds to each.
 const NO_HEADERS: &[(&str, &str)] = &[];
 const NO_BODY: &[u8] = b"";
-
-/// Sends requests by HTTP and HTTPS, and keeps their connections for the next ones.
-pub type Http = legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
-
-/// Makes an [`Http`] that accepts servers whose certificates come from the `trusted` ones.
-pub fn http(trusted: trust::Certificates) -> Http {
-    let mut connector = HttpConnector::new();
-    connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-    connector.set_nodelay(true);
-    connector.enforce_http(false);
-    let tls = trust::client(trust::Check::IssuerAndName, trusted).with_no_client_auth();
-    let connector = HttpsConnectorBuilder::new()
-        .with_tls_config(tls)
-        .https_or_http()
-        .enable_http1()
-        .wrap_connector(connector);
-    let mut builder = legacy::Client::builder(TokioExecutor::new());
-    builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT).build(connector)
-}
-
-/// What went wrong. hyper itself says only such things as "client error (Connect)".
-pub fn first_cause(error: &dyn std::error::Error) -> String {
-    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
-}
 
 /// The address of a service, and the login to use there.
 #[derive(Clone, Debug)]
