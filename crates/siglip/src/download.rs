@@ -1,14 +1,17 @@
 //! Fetches a file from Hugging Face, or from a mirror of it.
 
 use std::error::Error;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Body as _, Incoming};
-use hyper::header::{CONTENT_RANGE, HeaderName, LOCATION, RANGE, USER_AGENT};
+use hyper::header::{RANGE, USER_AGENT};
 use hyper::{Request, Response, StatusCode, Uri};
 use messages::{Code, Failure};
-use tokio::time::timeout;
+use remote::http::{Connector, Http, Proxy, asked_pause, first_cause, header, is_web_page};
+use serde::{Deserialize, Serialize};
+use tokio::time::{sleep, timeout};
 
 use crate::edition::PATH_AT_HUB;
 use crate::install::PartialFile;
@@ -17,21 +20,61 @@ use crate::install::PartialFile;
 const REDIRECTS_MAX: usize = 10;
 /// A connection counts as cut when nothing has come for so long.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// How often a request is repeated.
+const RETRIES_MAX: u32 = 5;
+/// The longest wait that a server may ask for. Hugging Face counts requests over five minutes.
+const PAUSE_MAX: Duration = Duration::from_secs(600);
 const OTHER_WAY: &str = "`calotype index --models FOLDER` takes the files from a folder instead";
 
-/// A server that has the model.
-pub(crate) struct Hub {
-    endpoint: String,
-    http: lab_client::Http,
+/// What a command's environment says of the download. The node that runs it has another, which counts for what is `None`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Route {
+    /// `HF_ENDPOINT`.
+    pub endpoint: Option<String>,
+    /// `HTTPS_PROXY` and `NO_PROXY`.
+    pub proxy: Option<Proxy>,
 }
 
-impl Hub {
-    pub(crate) fn new(endpoint: &str) -> Result<Hub, Failure> {
+impl Route {
+    /// That of this process.
+    pub fn own() -> Route {
+        Route {
+            endpoint: std::env::var("HF_ENDPOINT").ok().filter(|endpoint| !endpoint.is_empty()),
+            proxy: Some(Proxy::own()).filter(|proxy| !proxy.url.is_empty()),
+        }
+    }
+}
+
+/// A server that has the model.
+pub(crate) struct Hub<'a> {
+    endpoint: String,
+    http: Http,
+    first_pause: Duration,
+    /// Is told of each pause.
+    waiting: &'a (dyn Fn(Duration) + Sync),
+    /// Until then a failed connection is reported at once: the machine may be offline, or the address wrong.
+    has_answered: AtomicBool,
+}
+
+impl<'a> Hub<'a> {
+    pub(crate) fn new(
+        endpoint: &str,
+        proxy: &Proxy,
+        first_pause: Duration,
+        waiting: &'a (dyn Fn(Duration) + Sync),
+    ) -> Result<Hub<'a>, Failure> {
         if !endpoint.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
             let message = format!("HF_ENDPOINT is {endpoint:?}, which is no address of a server");
             return Err(Failure::new(Code::Usage, message, "write it as https://HOST, or unset it"));
         }
-        Ok(Hub { endpoint: endpoint.to_owned(), http: lab_client::http(trust::system_certificates()) })
+        let http = Connector::new(proxy).client(trust::system_certificates());
+        Ok(Hub {
+            endpoint: endpoint.to_owned(),
+            http,
+            first_pause,
+            waiting,
+            has_answered: AtomicBool::new(false),
+        })
     }
 
     pub(crate) fn endpoint(&self) -> &str {
@@ -42,14 +85,10 @@ impl Hub {
     pub(crate) async fn fetch(&self, partial: &mut PartialFile<'_>) -> Result<(), Failure> {
         let mut furthest = 0;
         while !partial.is_whole() {
-            let asked_from = partial.bytes();
-            let answer = self.get(partial.wanted().name, asked_from).await?;
+            let answer = self.get_patiently(partial.wanted().name, partial.bytes()).await?;
             let start = self.check_answer(&answer, partial)?;
-            if start != asked_from {
-                partial.restart().await?;
-            }
             furthest = furthest.max(start);
-            let Some(cause) = receive(answer.into_body(), partial).await? else { break };
+            let Some(cause) = self.receive(answer, start, partial).await? else { break };
             if partial.bytes() <= furthest {
                 let [here, all] = [partial.bytes(), partial.wanted().bytes].map(terminal::bytes);
                 let message =
@@ -59,6 +98,27 @@ impl Hub {
             furthest = partial.bytes();
         }
         Ok(())
+    }
+
+    /// As [`Hub::get`], but waits and asks again if the server is overloaded or has gone away.
+    async fn get_patiently(&self, name: &str, start: u64) -> Result<Response<Incoming>, Failure> {
+        for retry in 0..RETRIES_MAX {
+            let asked = match self.get(name, start).await {
+                Ok(answer) if matches!(answer.status().as_u16(), 408 | 429 | 500 | 502..=504) => {
+                    asked_pause(answer.headers())
+                }
+                Err(failure) if failure.retry_after_ms.is_some() => None,
+                result => return result,
+            };
+            let pause = asked.unwrap_or_default().max(self.first_pause * (1 << retry));
+            if pause > PAUSE_MAX {
+                let why = format!("it asks to wait {} minutes", pause.as_secs().div_ceil(60));
+                return Err(self.refusal(Code::Busy, name, &why));
+            }
+            (self.waiting)(pause);
+            sleep(pause).await;
+        }
+        self.get(name, start).await
     }
 
     /// Asks for a file from the byte `start` on, and follows redirects.
@@ -74,7 +134,8 @@ impl Hub {
             let answer = timeout(SILENCE_MAX, self.http.request(request)).await;
             let answer =
                 answer.map_err(|error| self.no_answer(&error))?.map_err(|error| self.no_answer(&error))?;
-            match header(&answer, LOCATION).filter(|_| answer.status().is_redirection()) {
+            self.has_answered.store(true, Ordering::Relaxed);
+            match header(answer.headers(), "location").filter(|_| answer.status().is_redirection()) {
                 Some(location) => address = resolve(&uri, location),
                 None => return Ok(answer),
             }
@@ -90,7 +151,7 @@ impl Hub {
             // A server whose file is shorter than our part has another one, which the hash will show.
             StatusCode::OK | StatusCode::RANGE_NOT_SATISFIABLE => return Ok(0),
             StatusCode::PARTIAL_CONTENT
-                if header(answer, CONTENT_RANGE).is_some_and(|it| it.starts_with(&rest)) =>
+                if header(answer.headers(), "content-range").is_some_and(|it| it.starts_with(&rest)) =>
             {
                 return Ok(partial.bytes());
             }
@@ -108,30 +169,46 @@ impl Hub {
     }
 
     fn no_answer(&self, error: &(dyn Error + 'static)) -> Failure {
-        let why = trust::tls_error(error).map_or_else(|| lab_client::first_cause(error), trust::explain);
+        let tls_error = trust::tls_error(error);
+        let why = tls_error.map_or_else(|| first_cause(error), trust::explain);
         let message = format!("cannot fetch the model from {}: {why}", self.endpoint);
-        Failure::new(Code::Unreachable, message, format!("check the connection; {OTHER_WAY}"))
+        let hint = format!("check the connection, and behind a proxy HTTPS_PROXY; {OTHER_WAY}");
+        let may_pass = tls_error.is_none() && self.has_answered.load(Ordering::Relaxed);
+        let retry_after_ms = may_pass.then_some(self.first_pause.as_millis() as u64);
+        Failure { retry_after_ms, ..Failure::new(Code::Unreachable, message, hint) }
     }
-}
 
-/// Appends a body to the file, until the file is whole or the body ends. Returns the cause if the connection was cut.
-async fn receive(mut body: Incoming, partial: &mut PartialFile<'_>) -> Result<Option<String>, Failure> {
-    // An answer without a length may seem to end in order when it is cut.
-    let has_length = body.size_hint().exact().is_some();
-    while !partial.is_whole() {
-        match timeout(SILENCE_MAX, body.frame()).await {
-            Ok(Some(Ok(frame))) => partial.append(&frame.into_data().unwrap_or_default()).await?,
-            Ok(Some(Err(error))) => return Ok(Some(lab_client::first_cause(&error))),
-            Ok(None) if has_length => break,
-            Ok(None) => return Ok(Some("the server has closed the connection".into())),
-            Err(_) => return Ok(Some("the server has fallen silent".into())),
+    /// Writes a body into the file from `start` on, until the file is whole or the body ends. Returns the cause if the connection
+    /// was cut.
+    async fn receive(
+        &self,
+        answer: Response<Incoming>,
+        start: u64,
+        partial: &mut PartialFile<'_>,
+    ) -> Result<Option<String>, Failure> {
+        let (status, mut body) = (answer.status(), answer.into_body());
+        // An answer without a length may seem to end in order when it is cut.
+        let has_length = body.size_hint().exact().is_some();
+        let mut starts_over = start == 0;
+        while !partial.is_whole() {
+            let piece = match timeout(SILENCE_MAX, body.frame()).await {
+                Ok(Some(Ok(frame))) => frame.into_data().unwrap_or_default(),
+                Ok(Some(Err(error))) => return Ok(Some(first_cause(&error))),
+                Ok(None) if has_length => break,
+                Ok(None) => return Ok(Some("the server has closed the connection".into())),
+                Err(_) => return Ok(Some("the server has fallen silent".into())),
+            };
+            if std::mem::take(&mut starts_over) {
+                if status == StatusCode::OK && is_web_page(&piece) {
+                    let why = "a web page comes instead, perhaps this network's login page";
+                    return Err(self.refusal(Code::Unreachable, partial.wanted().name, why));
+                }
+                partial.restart().await?;
+            }
+            partial.append(&piece).await?;
         }
+        Ok(None)
     }
-    Ok(None)
-}
-
-fn header(answer: &Response<Incoming>, name: HeaderName) -> Option<&str> {
-    answer.headers().get(name)?.to_str().ok()
 }
 
 /// The address that a `Location` in the answer to `base` means (RFC 3986, 5.2). Dots in it are left to the server.

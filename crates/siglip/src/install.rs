@@ -20,7 +20,7 @@ const SPARE_BYTES: u64 = 64 << 20;
 /// Where the files come from.
 #[derive(Clone, Copy)]
 pub(crate) enum Source<'a> {
-    Hub(&'a Hub),
+    Hub(&'a Hub<'a>),
     Folder(&'a Path),
 }
 

@@ -34,6 +34,7 @@ use filters::Raster;
 use messages::{Code, Failure};
 use platform::dirs::UserFolders;
 
+pub use download::Route;
 use edition::{Edition, ModelFile};
 use install::Source;
 use process::Worker;
@@ -55,6 +56,8 @@ pub struct Setup {
     pub cache: PathBuf,
     /// Hugging Face, or a mirror of it.
     pub endpoint: String,
+    /// The pause before a request of the download is repeated. It doubles each time.
+    pub retry_pause: Duration,
     /// Chooses the [`tiny`] model, and is its id.
     pub test_id: Option<String>,
     /// A process ends when it has not been asked for so long.
@@ -76,7 +79,8 @@ impl Setup {
         Setup {
             program: platform::process::own_program().unwrap_or_else(|_| "calotype".into()),
             cache: std::path::absolute(&cache).unwrap_or(cache),
-            endpoint: text("HF_ENDPOINT").unwrap_or_else(|| "https://huggingface.co".into()),
+            endpoint: Route::own().endpoint.unwrap_or_else(|| "https://huggingface.co".into()),
+            retry_pause: Duration::from_secs(2),
             test_id: text("CALOTYPE_TEST_MODEL"),
             idle_time: Duration::from_millis(idle_ms.unwrap_or(60_000)),
             // On a busy machine, a process of the lowest priority gets about a seventieth of a processor.
@@ -128,6 +132,11 @@ impl Model {
         self.0.setup.endpoint.trim_end_matches('/')
     }
 
+    /// The address of the server that [`Model::download_by`] asks.
+    pub fn source_by<'a>(&'a self, route: &'a Route) -> &'a str {
+        route.endpoint.as_ref().map_or(self.source(), |endpoint| endpoint.trim_end_matches('/'))
+    }
+
     /// Where the files are kept.
     pub fn folder(&self) -> &Path {
         &self.0.folder
@@ -146,7 +155,18 @@ impl Model {
     /// Fetches the files that are not here. `progress` is told the bytes that are here, and those of all files. Dropping the future
     /// stops the download; the next one goes on from there.
     pub async fn download(&self, progress: impl FnMut(u64, u64) + Send) -> Result<(), Failure> {
-        let hub = download::Hub::new(self.source())?;
+        self.download_by(&Route::default(), progress, |_| {}).await
+    }
+
+    /// The same, by a command's route. `waiting` is told of each pause before a request is repeated.
+    pub async fn download_by(
+        &self,
+        route: &Route,
+        progress: impl FnMut(u64, u64) + Send,
+        waiting: impl Fn(Duration) + Send + Sync,
+    ) -> Result<(), Failure> {
+        let proxy = route.proxy.clone().unwrap_or_else(remote::http::Proxy::own);
+        let hub = download::Hub::new(self.source_by(route), &proxy, self.0.setup.retry_pause, &waiting)?;
         install::install(self.folder(), &self.0.files, Source::Hub(&hub), progress).await
     }
 

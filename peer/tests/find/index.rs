@@ -62,7 +62,13 @@ fn all_of_trip(count: u64) -> Value {
 #[test]
 fn the_model_is_fetched_with_consent_and_despite_a_bad_server() {
     let (world, hub) = (World::new(), Hub::start());
-    let (alice, _up, _) = album(&world, &[("HF_ENDPOINT", hub.url())]);
+    let (alice, _up, _) = album(&world, &[]);
+    // Mirror and proxy are those of the command, and the running node has neither. The hub is no proxy, and refuses.
+    let route = [("HF_ENDPOINT", "https://hub.test"), ("HTTPS_PROXY", hub.url())];
+    let said =
+        String::from_utf8(alice.command(&["index", "--yes"]).envs(route).output().unwrap().stderr).unwrap();
+    assert!(said.contains("hub.test") && said.contains(hub.url()), "{said}");
+    world.hub.set(hub.url().into()).unwrap();
     let unasked = failure(&alice, &["index"]);
     let size = terminal::human::bytes(siglip::tiny::files().iter().map(|file| file.1.len() as u64).sum());
     assert!(unasked["code"] == "usage" && unasked["message"].as_str().unwrap().contains(&size), "{unasked}");
@@ -94,6 +100,8 @@ fn the_model_is_fetched_with_consent_and_despite_a_bad_server() {
 fn at_the_prompt_it_asks_and_goes_on_after_ctrl_c() {
     let (world, hub) = (World::new(), Hub::start());
     let (_alice, _up, _) = album(&world, &[("HF_ENDPOINT", hub.url())]);
+    // A command that names no mirror gets that of the node.
+    world.hub.set(String::new()).unwrap();
     let mut person = Person::sit(&world, "alice");
     person.line("");
     let answer = |person: &mut Person, answer: &str| {

@@ -28,6 +28,8 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 pub struct World {
     dir: tempfile::TempDir,
     has_real_passwords: bool,
+    /// `HF_ENDPOINT` of the commands that are started after it was set.
+    pub hub: std::sync::OnceLock<String>,
 }
 
 /// One person's home.
@@ -146,7 +148,7 @@ impl World {
         std::fs::write(dir.path().join("pw"), "a password of tests\n").unwrap();
         // Killed processes leave their sockets behind. Here they are deleted with the folder.
         std::fs::create_dir(dir.path().join("run")).unwrap();
-        World { dir, has_real_passwords: false }
+        World { dir, has_real_passwords: false, hub: Default::default() }
     }
 
     /// A world in which Argon2 costs what it costs people: for tests of passwords, and of stored accounts.
@@ -234,7 +236,7 @@ impl Home<'_> {
             command.env("CALOTYPE_TEST_MODEL", "colours").env("CALOTYPE_MODEL_CACHE", cache);
         }
         // Tests must not send anything into a real network. Nobody can listen at port 0.
-        command.env("HF_ENDPOINT", "http://127.0.0.1:0");
+        command.env("HF_ENDPOINT", self.world.hub.get().map_or("http://127.0.0.1:0", String::as_str));
         match self.in_lan {
             true => command.env("CALOTYPE_TEST_LAN", "127.0.0.2"),
             false => command.arg("--no-lan"),

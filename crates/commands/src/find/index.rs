@@ -7,6 +7,7 @@ use std::path::Path;
 
 use node::find::content;
 use node::find::index::{self, Coverage, Kind};
+use siglip::Route;
 
 use crate::prelude::*;
 use crate::progress::report_progress;
@@ -38,6 +39,7 @@ impl Arguments {
             can_ask: context.can_ask(),
             models: self.models.map(|folder| paths::resolve_path(&folder, context)).transpose()?,
             remove_model: self.remove_model,
+            route: Route::own(),
         };
         Ok(DoorTask::Ask(index.into()))
     }
@@ -55,6 +57,7 @@ pub struct Index {
     /// A folder with the model's files.
     pub models: Option<PathBuf>,
     pub remove_model: bool,
+    pub route: Route,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -111,7 +114,8 @@ impl Command for Index {
         index::retry_failed(node).await?;
         let missing_bytes = model.missing_bytes();
         if !model.is_installed() && !self.download && self.models.is_none() {
-            let (source, folder) = (model.source().to_owned(), model.folder().display().to_string());
+            let (source, folder) =
+                (model.source_by(&self.route).to_owned(), model.folder().display().to_string());
             return self.ask(IndexQuestion { bytes: missing_bytes, source, folder });
         }
         index::until_stopped(progress_sender, self.install(node, progress_sender)).await.transpose()?;
@@ -154,9 +158,13 @@ impl Index {
     async fn install(&self, node: &Handle, progress_sender: &ProgressSender) -> Result<()> {
         let doing = if self.models.is_some() { "copying the model" } else { "downloading the model" };
         let progress = |done, total| _ = report_progress(progress_sender, doing, done, total, "bytes");
+        let waiting = |pause: std::time::Duration| {
+            let doing = format!("the model's server is busy or away; asking again in {} s", pause.as_secs());
+            _ = report_progress(progress_sender, &doing, 0, 0, "bytes");
+        };
         match &self.models {
             Some(folder) => content::model(node).copy_from(folder, progress).await,
-            None => content::model(node).download(progress).await,
+            None => content::model(node).download_by(&self.route, progress, waiting).await,
         }
     }
 }

@@ -29,6 +29,8 @@ pub enum Behaviour {
     Redirect(usize),
     /// Answers with this status.
     Refuse(u16),
+    /// Answers so many times with this status and these headers, and then honestly. For the status 0 it hangs up.
+    Overloaded(usize, u16, &'static str),
 }
 
 #[derive(Default)]
@@ -93,7 +95,11 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) -> std::io::Result<()> {
     state.lock().unwrap().requests.push((name.to_owned(), range.unwrap_or(0) as u64));
     let (mut start, mut end) = (range.unwrap_or(0), usize::MAX);
     match behaviour {
-        Behaviour::Honest | Behaviour::Redirect(_) => {}
+        Behaviour::Honest | Behaviour::Redirect(_) | Behaviour::Overloaded(0, ..) => {}
+        Behaviour::Overloaded(times, status, headers) => {
+            state.lock().unwrap().behaviour = Behaviour::Overloaded(times - 1, status, headers);
+            return if status == 0 { Ok(()) } else { send_head(status, headers.into()) };
+        }
         Behaviour::CutAt(byte) | Behaviour::StallAt(byte) => end = byte.max(start),
         Behaviour::CutEvery(bytes) => end = start + bytes,
         Behaviour::IgnoreRange(bytes) => (start, end) = (0, bytes),

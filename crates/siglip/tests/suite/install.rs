@@ -1,9 +1,11 @@
 //! Downloads from a local server that is honest or not, and copies from a folder.
 
 use std::path::Path;
+use std::sync::Mutex;
+use std::time::Duration;
 
 use messages::Code;
-use siglip::{Model, Setup, tiny};
+use siglip::{Model, Route, Setup, tiny};
 use tempfile::TempDir;
 
 use crate::hub::{Behaviour, Hub};
@@ -17,8 +19,8 @@ struct Bench {
 }
 
 fn model_at(endpoint: &str, cache: &Path) -> Model {
-    let test_id = Some("colours".into());
-    Model::new(Setup { endpoint: endpoint.into(), cache: cache.into(), test_id, ..Setup::own() })
+    let (test_id, retry_pause) = (Some("colours".into()), Duration::from_millis(1));
+    Model::new(Setup { endpoint: endpoint.into(), cache: cache.into(), test_id, retry_pause, ..Setup::own() })
 }
 
 fn weights_bytes() -> u64 {
@@ -100,7 +102,7 @@ async fn one_download_runs_at_a_time_and_a_dropped_one_is_resumed() {
     let bench = Bench::new(Behaviour::StallAt(1000));
     let second = async {
         while bench.model.missing_bytes() != weights_bytes() - 1000 {
-            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+            tokio::time::sleep(Duration::from_millis(5)).await;
         }
         model_at(bench.hub.url(), bench.cache.path()).download(|_, _| {}).await
     };
@@ -116,7 +118,7 @@ async fn one_download_runs_at_a_time_and_a_dropped_one_is_resumed() {
 
 #[tokio::test]
 async fn wrong_bytes_are_not_kept() {
-    for behaviour in [Behaviour::Wrong, Behaviour::Page, Behaviour::Endless] {
+    for behaviour in [Behaviour::Wrong, Behaviour::Endless] {
         let bench = Bench::new(behaviour);
         let (code, message) = bench.download().await.unwrap_err();
         assert!(code == Code::Damaged && message.contains("SHA-256"), "{behaviour:?}: {message}");
@@ -135,6 +137,36 @@ async fn a_refusal_is_told_with_its_status() {
         let (code, message) = Bench::new(Behaviour::Refuse(status)).download().await.unwrap_err();
         assert!(code == expected && message.contains(&format!("answers {status}")), "{message}");
     }
+}
+
+#[tokio::test]
+async fn an_overloaded_server_is_waited_for() {
+    for (times, status, headers, pauses_ms, code) in [
+        (5, 503, "", &[1, 2, 4, 8, 16][..], None),
+        (6, 503, "", &[1, 2, 4, 8, 16], Some(Code::Unreachable)),
+        (2, 0, "", &[1, 2], None),
+        (1, 429, "RateLimit: \"resolvers\";r=0;t=1\r\n", &[1000], None),
+        (1, 429, "Retry-After: 601\r\n", &[], Some(Code::Busy)),
+    ] {
+        let (bench, pauses) =
+            (Bench::new(Behaviour::Overloaded(times, status, headers)), Mutex::new(Vec::new()));
+        let waiting = |pause: Duration| pauses.lock().unwrap().push(pause.as_millis());
+        let result = bench.model.download_by(&Route::default(), |_, _| {}, waiting).await;
+        assert_eq!(
+            (result.err().map(|failure| failure.code), bench.model.is_installed()),
+            (code, code.is_none())
+        );
+        assert_eq!(pauses.into_inner().unwrap(), pauses_ms);
+    }
+}
+
+#[tokio::test]
+async fn a_login_page_costs_nothing_that_was_fetched() {
+    let bench = Bench::new(Behaviour::CutAt(1000));
+    bench.download().await.unwrap_err();
+    bench.hub.behave(Behaviour::Page);
+    assert!(bench.download().await.unwrap_err().1.contains("login page"));
+    assert_eq!(bench.model.missing_bytes(), weights_bytes() - 1000);
 }
 
 #[tokio::test]
