@@ -91,6 +91,9 @@ fn a_node_that_cannot_start_and_a_moved_program_are_told() {
     let path = format!("{}:{}", world.path("system/bin").display(), std::env::var("PATH").unwrap());
     assert!(alice.command(&["service", "install"]).env("PATH", path).output().unwrap().status.success());
     assert_eq!(alice.json(&["service"])["problem"], Value::Null);
+    assert!(
+        std::fs::read_to_string(world.path("alice/service/launch.json")).unwrap().contains("HF_ENDPOINT")
+    );
     std::fs::remove_file(link).unwrap();
     assert!(alice.ok(&["service"]).contains("its program was moved"));
 }

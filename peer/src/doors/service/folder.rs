@@ -12,6 +12,12 @@ use serde::{Deserialize, Serialize};
 /// At this size the log becomes `log.old`, and a new one begins.
 const LOG_BYTES_MAX: u64 = 1 << 20;
 
+/// The variables that say how servers are reached, and where the model is kept.
+const DOWNLOAD_VARIABLES: &[&str] = &[
+    "CALOTYPE_MODEL_CACHE", "HF_ENDPOINT", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy",
+    "SSL_CERT_FILE",
+];
+
 /// How the node is started, so that it has the settings of the command that installed the service.
 #[derive(Serialize, Deserialize)]
 pub struct Launch {
@@ -29,6 +35,7 @@ impl Launch {
         let mut flags: Vec<String> = album.iter().map(|album| format!("--album={album}")).collect();
         let read = |name: &&str| ((*name).to_owned(), std::env::var(name).ok());
         let mut variables: BTreeMap<_, _> = platform::service::VARIABLES.iter().map(read).collect();
+        variables.extend(DOWNLOAD_VARIABLES.iter().map(read).filter(|(_, value)| value.is_some()));
         let values = settings.list();
         for (key, origin) in [
             ("central", &settings.central.origin),
