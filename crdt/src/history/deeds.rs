@@ -150,6 +150,8 @@ impl Album {
                 tally.note_added(self, fact);
             }
         }
+        // They only tell more of the command's dates and places.
+        tally.notes.retain(|(_, field), _| *field != Field::Source);
         tally.into_deeds(command)
     }
 

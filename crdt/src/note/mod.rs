@@ -10,6 +10,8 @@
 //! | comment | all |
 //! | any other | the last of its slot in the total order |
 
+mod place;
+mod source;
 pub(crate) mod table;
 mod view;
 
@@ -20,6 +22,8 @@ use crate::fact::{Fact, is_camera_time};
 use crate::id::BlobHash;
 use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crate::name::{self, NameError};
+pub use place::place;
+pub use source::Source;
 pub use view::{NoteStanding, NoteView};
 
 /// What a note is about. The numbers stand in checkpoints.
@@ -44,11 +48,15 @@ pub enum Field {
     Cover = 7,
     /// The album is deleted.
     Deleted = 8,
+    /// Where a photo was taken, as [`place`] writes it.
+    Place = 9,
+    /// Where an import found a date or a place ([`Source`]).
+    Source = 10,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 9] = [
+    pub const ALL: [Field; 11] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
@@ -58,11 +66,13 @@ impl Field {
         Field::Description,
         Field::Cover,
         Field::Deleted,
+        Field::Place,
+        Field::Source,
     ];
 
     /// Whether it is about the album. Only the owner's such notes count.
     pub fn is_of_album(self) -> bool {
-        self >= Field::Description
+        matches!(self, Field::Description | Field::Cover | Field::Deleted)
     }
 }
 
@@ -76,7 +86,7 @@ pub struct Note {
     pub image: Option<BlobHash>,
     /// What it is about.
     pub field: Field,
-    /// For a tag the tag, for a name the name as added; else empty.
+    /// For a tag the tag, for a name the name as added, for a source its field; else empty.
     pub key: String,
     /// `None` clears the field, or takes the tag off. Texts must be cleaned before they are shown.
     pub value: Option<String>,
@@ -105,16 +115,17 @@ impl Note {
     pub(crate) fn is_well_formed(&self) -> bool {
         let fits_key = match self.field {
             Field::Tag => (1..=TAG_BYTES_MAX).contains(&self.key.len()),
-            Field::Name => !self.key.is_empty(),
+            Field::Name | Field::Source => !self.key.is_empty(),
             _ => self.key.is_empty(),
         };
         let fits_value = |value: &str| match self.field {
-            Field::Caption | Field::Comment | Field::Description => {
+            Field::Caption | Field::Comment | Field::Description | Field::Source => {
                 (1..=WORDS_BYTES_MAX).contains(&value.len())
             }
             Field::Tag | Field::Deleted => value == YES,
             Field::Name => name::image_name(value).is_ok_and(|name| name == value),
             Field::Taken => is_camera_time(value),
+            Field::Place => place::degrees(value).is_some(),
             Field::Turn => matches!(value, "90" | "180" | "270"),
             Field::Cover => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
         };

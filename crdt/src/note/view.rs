@@ -13,7 +13,7 @@ use crate::packed::NoteKeys;
 
 /// How many notes of a slot are weighed against each other, the newest first. Honest members need one for each who wrote
 /// apart from the others; the limit keeps a cheat from making lists slow.
-const RIVALS_MAX: usize = 64;
+pub(super) const RIVALS_MAX: usize = 64;
 
 /// A live note with its author.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Album {
     }
 
     /// What counts of these notes, which are in the order of their table.
-    fn words_of<'a>(
+    pub(super) fn words_of<'a>(
         &'a self,
         notes: impl Iterator<Item = (FactPosition, NoteKeys<'a>)>,
     ) -> impl Iterator<Item = (BlobHash, Field, &'a str)> {

@@ -15,7 +15,7 @@ use crate::graph::{FactPosition, OpNumber};
 use crate::history::{HeldReason, author_clock};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live;
-use crate::note::{Note, NoteStanding};
+use crate::note::{Field, Note, NoteStanding};
 use crate::packed::Class;
 pub(crate) use origin::RemovedEntries;
 pub use trash::{GoneView, Undos, gone_named};
@@ -157,7 +157,11 @@ impl Album {
             }
             Class::Note if self.file_of(fact) == Some(*file) => {
                 let Fact::Note(note) = packed.fact() else { return None };
-                Some(SceneAct::Noted { id, note, standing: self.note_standing(fact) })
+                (note.field != Field::Source).then(|| SceneAct::Noted {
+                    id,
+                    note,
+                    standing: self.note_standing(fact),
+                })
             }
             Class::Other if self.file_of(fact) == Some(*file) => Some(SceneAct::Purged { id, live }),
             _ => None,

@@ -122,13 +122,13 @@ impl Album {
         self.entries_as_stored().into_iter().filter_map(read)
     }
 
-    /// A number that changes with the live entries, their names and their dates, and with nothing else. It tells whether what
+    /// A number that changes with the live entries, their names, dates and places, and with nothing else. It tells whether what
     /// was derived from them still holds, and means nothing to another device.
     pub fn entries_mark(&self) -> u64 {
         // 2^64 divided by the golden ratio, the usual factor of multiplicative hashing.
         let mix = |mark: u64, word: u64| (mark ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29);
-        let names_and_dates = self.live.notes.of_fields(&[Field::Name, Field::Taken]);
-        let slots = self.live.images.by_file.slots().chain(names_and_dates);
+        let notes = self.live.notes.of_fields(&[Field::Name, Field::Taken, Field::Place]);
+        let slots = self.live.images.by_file.slots().chain(notes);
         slots.fold(0, |mark, (prefix, fact)| {
             mix(mix(mark, prefix), u64::from(fact.op) << 16 | u64::from(fact.index))
         })

@@ -112,7 +112,7 @@ fn what_is_no_checkpoint_is_refused() {
     assert_eq!(read([&bytes[..], b"x"].concat()), Err(CheckpointError::Checksum));
     let other = Album::from_checkpoint(crdt::id::AlbumId([1; 32]), bytes.clone());
     assert_eq!(other.map(|_| ()), Err(CheckpointError::Album));
-    let newer = [&b"calotype checkpoint 003\n"[..], &bytes[24..]].concat();
+    let newer = [&b"calotype checkpoint 999\n"[..], &bytes[24..]].concat();
     assert_eq!(read(newer), Err(CheckpointError::Version));
     assert_eq!(read(bytes), Ok(()));
 }

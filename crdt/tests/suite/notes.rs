@@ -61,7 +61,7 @@ fn standings(album: &Album) -> Vec<(Option<String>, NoteStanding)> {
 /// All that people see of the notes.
 fn seen(album: &Album) -> String {
     let of_file = |file| {
-        let values = [Field::Caption, Field::Taken].map(|field| album.noted(&file, field));
+        let values = [Field::Caption, Field::Taken, Field::Place].map(|field| album.noted(&file, field));
         (values, album.turn(&file), album.tags(&file).collect::<Vec<_>>(), album.comments(&file))
     };
     let of_album = (album.description(), album.cover(), album.is_deleted());
@@ -80,12 +80,15 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Tag | Field::Deleted => YES.to_owned(),
             Field::Name => FILES[choice % 2].to_owned(),
             Field::Taken => format!("197{choice}-08-17T00:00:00"),
+            Field::Place => format!("41.{choice},-12"),
+            Field::Source => format!("google 41.{choice},-12"),
             Field::Turn => (90 * (choice + 1)).to_string(),
             Field::Cover => blob(FILES[choice % 2]).hex(),
         };
         let key = match field {
             Field::Tag => ["beach", "rome"][file],
             Field::Name => FILES[file],
+            Field::Source => "place",
             _ => "",
         };
         let image = (!field.is_of_album()).then(|| blob(FILES[if field == Field::Tag { 0 } else { file }]));
@@ -159,9 +162,11 @@ fn check_by_the_rules(album: &Album) {
     let last = |image, field| of(image, field).next_back().and_then(|(_, note)| note.value.as_deref());
     for name in FILES {
         let file = Some(blob(name));
-        for field in [Field::Caption, Field::Taken, Field::Turn] {
+        for field in [Field::Caption, Field::Taken, Field::Place, Field::Turn] {
             assert_eq!(album.noted(&blob(name), field), last(file, field));
         }
+        let places = album.places().filter(|it| Some(it.0) == file).map(|(_, degrees)| degrees);
+        assert_eq!(Vec::from_iter(places), Vec::from_iter(album.place(&blob(name))));
         for view in album.images_of_blob(&blob(name)) {
             assert_eq!(view.image.name, last(file, Field::Name).unwrap_or(name));
             assert_eq!(view.image.taken.as_deref(), last(file, Field::Taken));
@@ -410,4 +415,18 @@ fn words_and_tags_at_their_limits_and_one_past() {
     assert!(most_quotes.len() > 1_900);
     let longest_tag = Note::tag(blob("a.jpg"), &note::tag(&"x".repeat(TAG_BYTES_MAX)).unwrap(), true, AT);
     all[0].write(&[caption(&most_quotes), caption(&"x".repeat(WORDS_BYTES_MAX)), longest_tag.into()], &[]);
+}
+
+#[test]
+fn a_place_is_two_plain_numbers_on_the_earth() {
+    let (mut owner, file) = (family().remove(0), blob("a.jpg"));
+    let longest = (-89.123_456_7, -179.123_456_7);
+    for degrees in [(90.0, -180.0), (0.0, 100.0), longest] {
+        owner.say(Note::of_file(file, Field::Place, Some(note::place(degrees)), AT).into());
+        assert_eq!(owner.album.place(&file), Some(degrees));
+    }
+    for value in ["90.1,0", "0,180.1", "NaN,1", "1e1,1", "1", "1,2,3", "-89.1234567,-179.12345678"] {
+        let text = Fact::from(Note::of_file(file, Field::Place, Some(value.into()), AT)).to_text();
+        assert!(matches!(Fact::read(&text), Ok(Fact::Opaque { .. })), "{value}");
+    }
 }

@@ -80,6 +80,8 @@ fn nouns(field: Field) -> (&'static str, &'static str) {
         Field::Comment => ("comment", "comments"),
         Field::Name => ("name", "names"),
         Field::Taken => ("date", "dates"),
+        Field::Place => ("place", "places"),
+        Field::Source => ("source", "sources"),
         Field::Turn => ("turn", "turns"),
         Field::Description => ("description", "descriptions"),
         Field::Cover => ("cover", "covers"),
@@ -103,6 +105,11 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         (Field::Name, None) => format!("gave {key} its first name again"),
         (Field::Taken, Some(time)) => format!("set the date of {image} to {}", time.replace('T', " ")),
         (Field::Taken, None) => format!("gave {image} the date of the file again"),
+        (Field::Place, Some(degrees)) => {
+            format!("set the place of {image} to {}", degrees.replace(',', ", "))
+        }
+        (Field::Place, None) => format!("gave {image} the place of the file again"),
+        (Field::Source, _) => format!("noted where the date or place of {image} came from"),
         (Field::Turn, Some(degrees)) => format!("turned {image}, now by {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Description, Some(text)) => format!("described the album: \"{text}\""),

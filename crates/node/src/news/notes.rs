@@ -15,7 +15,7 @@ pub(super) fn news_of_notes(node: &Node, album: &Album, changes: &[Change], remo
     let mut groups: BTreeMap<_, (Note, u64)> = BTreeMap::new();
     for change in changes {
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
-        let Some(note) = album.note(id) else { continue };
+        let Some(note) = album.note(id).filter(|note| note.field != Field::Source) else { continue };
         let author = album.user_of_actor(&id.actor).filter(|_| matches!(change, Change::Live { .. }));
         groups.entry((author, note.field)).or_insert((note, 0)).1 += 1;
     }

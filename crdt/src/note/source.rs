@@ -1,0 +1,77 @@
+//! Where a photo's date or place came from. An import notes that if it was not the file. The note repeats the value that it speaks
+//! of, as in `google 1985-06-01T12:00:00`. So it stops counting when a member sets another, also with a program that does not know it.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Field, Note};
+use crate::album::Album;
+use crate::id::{BlobHash, UserId};
+
+/// What told a date or a place.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Source {
+    /// The file's own metadata.
+    #[default]
+    File,
+    /// A member's command.
+    Member,
+    /// An XMP sidecar.
+    Sidecar,
+    /// The JSON of Google's export.
+    Google,
+    /// A list of iCloud's export.
+    Icloud,
+    /// The file's name.
+    Name,
+    /// The time of the last change, which the file states.
+    Change,
+}
+
+/// The other two need no note.
+const NOTED: [(Source, &str); 5] = [
+    (Source::Sidecar, "sidecar"),
+    (Source::Google, "google"),
+    (Source::Icloud, "icloud"),
+    (Source::Name, "name"),
+    (Source::Change, "change"),
+];
+
+fn key_of(field: Field) -> Option<&'static str> {
+    match field {
+        Field::Taken => Some("taken"),
+        Field::Place => Some("place"),
+        _ => None,
+    }
+}
+
+impl Source {
+    /// The note which says that this value of a file's date or place is from here, if one is needed.
+    pub fn note(self, file: BlobHash, field: Field, value: &str, at: u64) -> Option<Note> {
+        let (_, word) = NOTED.iter().find(|(source, _)| *source == self)?;
+        let note = Note::of_file(file, Field::Source, Some(format!("{word} {value}")), at);
+        Some(Note { key: key_of(field)?.to_owned(), ..note })
+    }
+}
+
+impl Album {
+    /// Where this value of a file's date or place came from.
+    pub fn source(&self, file: &BlobHash, field: Field, value: &str) -> Source {
+        let notes = self.live.notes.starting_at(&self.graph, *file, Field::Source, "");
+        let told = notes.take(super::view::RIVALS_MAX).find_map(|(_, keys)| {
+            let (word, of_value) = keys.value?.split_once(' ')?;
+            NOTED.iter().find(|it| (it.1, value, key_of(field)) == (word, of_value, Some(keys.key)))
+        });
+        match told {
+            Some((source, _)) => *source,
+            None if self.noted(file, field) == Some(value) => Source::Member,
+            None => Source::File,
+        }
+    }
+
+    /// Who wrote the note that [`Album::noted`] reads.
+    pub fn noted_by(&self, file: &BlobHash, field: Field) -> Option<UserId> {
+        let (note, keys) = self.live.notes.starting_at(&self.graph, *file, field, "").next()?;
+        keys.value.map(|_| self.user_of(note))
+    }
+}
