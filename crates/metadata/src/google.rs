@@ -4,18 +4,33 @@
 use serde_json::Value;
 
 use crate::limits::JSON_BYTES_MAX;
+use crate::position::{Axis, LATITUDE, LONGITUDE, is_known};
 use crate::words::written_by_a_person;
 use crate::{Unreadable, Words, decode_text};
+
+/// The JSON of a photo has at least one of these keys.
+const KEYS: [&str; 9] = [
+    "photoTakenTime", "creationTime", "description", "geoData", "geoDataExif", "people", "favorited",
+    "trashed", "inLockedFolder",
+];
 
 /// The description becomes the caption, people become tags, and a favourite gets five stars.
 pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
     let json = parse(bytes)?;
+    if KEYS.iter().all(|key| json.get(key).is_none()) {
+        return Err(Unreadable::Foreign);
+    }
+    // The first is what Google shows, which the owner may have set; the second what the file had at its upload.
+    let places = [&json["geoData"], &json["geoDataExif"]];
     let people = json["people"].as_array().into_iter().flatten();
     Ok(Words {
         caption: json["description"].as_str().and_then(written_by_a_person),
         tags: people.filter_map(|person| person["name"].as_str()).map(str::to_owned).collect(),
         rating: (json["favorited"] == true).then_some(5.0),
         taken_utc: seconds(&json["photoTakenTime"]),
+        position: places.into_iter().filter_map(position).find(is_known),
+        has_bad_position: places.iter().any(|it| !it["latitude"].is_null() && position(it).is_none()),
+        about: json["title"].as_str().map(str::to_owned),
         is_withheld: json["trashed"] == true || json["inLockedFolder"] == true,
         ..Words::default()
     })
@@ -41,6 +56,11 @@ fn parse(bytes: &[u8]) -> Result<Value, Unreadable> {
         return Err(Unreadable::TooLarge("JSON"));
     }
     serde_json::from_str(&decode_text(bytes)).map_err(|_| Unreadable::Damaged("JSON"))
+}
+
+fn position(place: &Value) -> Option<(f64, f64)> {
+    let read = |axis: Axis, key: &str| axis.read(place[key].to_string().trim_matches('"'), "");
+    read(LATITUDE, "latitude").zip(read(LONGITUDE, "longitude"))
 }
 
 fn seconds(time: &Value) -> Option<i64> {

@@ -17,8 +17,10 @@ mod iptc;
 pub mod limits;
 mod orientation;
 mod packets;
+mod position;
 #[cfg(test)]
 mod tests;
+mod text;
 mod words;
 mod xmp;
 
@@ -27,6 +29,9 @@ use std::io::{Read, Seek};
 pub use apple::{AppleRow, is_apple_list, read_apple};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
 pub use orientation::Orientation;
+pub use position::read_position;
+use text::decode_text;
+pub use text::is_encoding_guessed;
 pub use words::{Comment, Exported, Version, Words};
 pub use xmp::{read_xmp, write_xmp};
 
@@ -39,6 +44,9 @@ pub enum Unreadable {
     /// It is past one of the [`limits`].
     #[error("its {0} is larger than calotype reads")]
     TooLarge(&'static str),
+    /// It is JSON of another program than Google's export.
+    #[error("it is not the JSON that Google writes for a photo")]
+    Foreign,
 }
 
 /// What a photo or film says of itself.
@@ -67,10 +75,4 @@ pub fn read_embedded(file: impl Read + Seek) -> Embedded {
     };
     iptc.tags.retain(|tag| !is_cut_copy(tag));
     Embedded { words: xmp.or(iptc), orientation: found.orientation, unreadable }
-}
-
-/// Text in UTF-8, or in UTF-16 with a byte order mark; anything else is taken for Windows-1252.
-fn decode_text(bytes: &[u8]) -> std::borrow::Cow<'_, str> {
-    let is_utf8 = std::str::from_utf8(bytes).is_ok();
-    if is_utf8 { encoding_rs::UTF_8 } else { encoding_rs::WINDOWS_1252 }.decode(bytes).0
 }

@@ -134,7 +134,7 @@ fn limits_hold_at_their_value_and_refuse_one_more() {
     check(&|depth| "<a>".repeat(depth) + &"</a>".repeat(depth), XML_DEPTH_MAX);
     check(&|count| packet("", &bag("d:subject", &vec!["a"; count - 2])), VALUES_MAX);
     check(&|len| "<a/>".to_owned() + &" ".repeat(len - 4), XMP_BYTES_MAX);
-    let json = |len: usize| read_google(("{}".to_owned() + &" ".repeat(len - 2)).as_bytes());
+    let json = |len: usize| read_google((r#"{"people":[]}"#.to_owned() + &" ".repeat(len - 13)).as_bytes());
     assert!(json(JSON_BYTES_MAX).is_ok() && json(JSON_BYTES_MAX + 1).is_err());
     assert_eq!(read_xmp(&packet("", "").as_bytes()[..200]), Err(Unreadable::Damaged("XMP")));
     let endless = [&b"\xff\xd8"[..], &b"\xff\xe0\0\x02".repeat(limits::READS_MAX)].concat();

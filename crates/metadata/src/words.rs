@@ -28,6 +28,12 @@ pub struct Words {
     pub taken: Option<String>,
     /// When it was taken, in seconds since 1970.
     pub taken_utc: Option<i64>,
+    /// Where it was taken: latitude and longitude in degrees.
+    pub position: Option<(f64, f64)>,
+    /// Whether a place is stated that cannot be read.
+    pub has_bad_position: bool,
+    /// The name of the file that a sidecar says it is for, or only its ending: `a.NEF`, `NEF`.
+    pub about: Option<String>,
     /// How it is to be shown.
     pub orientation: Option<Orientation>,
     /// Whether its owner has put it into Google's trash or Locked Folder.
@@ -98,6 +104,9 @@ impl Words {
             rating: self.rating.or(others.rating),
             taken: self.taken.or(others.taken),
             taken_utc: self.taken_utc.or(others.taken_utc),
+            position: self.position.or(others.position),
+            has_bad_position: self.has_bad_position || others.has_bad_position,
+            about: self.about.or(others.about),
             orientation: self.orientation.or(others.orientation),
             is_withheld: self.is_withheld || others.is_withheld,
             exported: others.exported,
@@ -112,7 +121,9 @@ impl Words {
         }
         cut_list(&mut self.tags, items);
         let mut texts: Vec<&mut String> = self.tags.iter_mut().collect();
-        texts.extend([&mut self.caption, &mut self.title, &mut self.taken].into_iter().flatten());
+        texts.extend(
+            [&mut self.caption, &mut self.title, &mut self.taken, &mut self.about].into_iter().flatten(),
+        );
         if let Some(Exported { file, name, by, ratings, comments, version, turn: _ }) =
             self.exported.as_deref_mut()
         {

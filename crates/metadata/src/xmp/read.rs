@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::tree::{self, Property, Value};
 use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, TIFF, XMP};
 use crate::limits::{VALUES_MAX, XMP_BYTES_MAX};
+use crate::position::{self, Axis};
 use crate::words::written_by_a_person;
 use crate::{Comment, Exported, Orientation, Unreadable, Version, Words, decode_text};
 
@@ -32,6 +33,13 @@ properties! {
     ORIGINAL_TIME = EXIF, "DateTimeOriginal";
     CREATED = PHOTOSHOP, "DateCreated";
     ORIENTATION = TIFF, "Orientation";
+    LATITUDE = EXIF, "GPSLatitude";
+    NORTH_OR_SOUTH = EXIF, "GPSLatitudeRef";
+    LONGITUDE = EXIF, "GPSLongitude";
+    EAST_OR_WEST = EXIF, "GPSLongitudeRef";
+    FOR_ENDING = PHOTOSHOP, "SidecarForExtension";
+    RAW_NAME = "http://ns.adobe.com/camera-raw-settings/1.0/", "RawFileName";
+    DERIVED_FROM = "http://ns.adobe.com/xap/1.0/mm/", "DerivedFrom";
     FILE = CALOTYPE, "File";
     NAME = CALOTYPE, "Name";
     EXPORTED_BY = CALOTYPE, "ExportedBy";
@@ -53,6 +61,13 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
     // Windows writes 1, 25, 50, 75 and 99.
     let of_percent = |percent: f64| if percent > 0.0 { percent / 25.0 + 1.0 } else { 0.0 };
     let by_a_person = |property| packet.main_text(property).and_then(written_by_a_person);
+    let degrees =
+        |axis: Axis, value, hemisphere| axis.read(packet.text(value)?, packet.text(hemisphere).unwrap_or(""));
+    let position = degrees(position::LATITUDE, LATITUDE, NORTH_OR_SOUTH).zip(degrees(
+        position::LONGITUDE,
+        LONGITUDE,
+        EAST_OR_WEST,
+    ));
     let mut words = Words {
         caption: by_a_person(DESCRIPTION),
         title: by_a_person(TITLE).or_else(|| by_a_person(HEADLINE)),
@@ -60,6 +75,13 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
         rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
         taken: packet.text(ORIGINAL_TIME).or_else(|| packet.text(CREATED)).map(str::to_owned),
         taken_utc: None,
+        position: position.filter(position::is_known),
+        has_bad_position: position.is_none() && packet.text(LATITUDE).or(packet.text(LONGITUDE)).is_some(),
+        // The last is a plain name only where darktable writes it.
+        about: [FOR_ENDING, RAW_NAME, DERIVED_FROM]
+            .into_iter()
+            .find_map(|it| packet.text(it))
+            .map(str::to_owned),
         is_withheld: false,
         orientation: packet.text(ORIENTATION).and_then(|text| Orientation::new(text.parse().ok()?)),
         exported,

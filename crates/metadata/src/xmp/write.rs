@@ -4,6 +4,7 @@
 use quick_xml::escape::partial_escape;
 
 use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, RDF, TIFF, XMP};
+use crate::position::{LATITUDE, LONGITUDE};
 use crate::{Exported, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
@@ -18,6 +19,13 @@ pub fn write_xmp(words: &Words) -> String {
     for name in ["exif:DateTimeOriginal", "photoshop:DateCreated"] {
         properties.extend(words.taken.as_deref().map(|taken| element(name, taken)));
     }
+    if let Some((latitude, longitude)) = words.position {
+        properties.push(element("exif:GPSVersionID", "2.2.0.0"));
+        properties.push(element("exif:GPSLatitude", &LATITUDE.write(latitude)));
+        properties.push(element("exif:GPSLongitude", &LONGITUDE.write(longitude)));
+    }
+    let ending = words.about.as_deref().and_then(|name| name.rsplit('.').next());
+    properties.extend(ending.map(|ending| element("photoshop:SidecarForExtension", ending)));
     properties.extend(words.orientation.map(|it| element("tiff:Orientation", &it.number().to_string())));
     properties.extend(words.exported.as_deref().into_iter().flat_map(own_properties));
     let lines: String =
