@@ -17,8 +17,8 @@ use crdt::{Album, ImageView};
 use serde::{Deserialize, Serialize};
 
 use self::pairs::PairFinder;
-pub(crate) use self::pairs::is_raw;
-pub use self::pairs::stem;
+pub(crate) use self::pairs::may_be_one_shot;
+pub use self::pairs::{is_raw, stem};
 use crate::run::Node;
 
 /// What a file is in its stack.

@@ -119,15 +119,25 @@ fn seconds_apart(one: &Candidate, other: &Candidate) -> Option<impl Iterator<Ite
 
 /// A file may have lost its date, and a film often states only UTC.
 fn may_be_one_moment(photo: &Candidate, other: &Candidate) -> bool {
-    let is_zone = |seconds: u64| {
-        other.part == Part::Film
-            && seconds <= ZONE_SECONDS_MAX + APART_SECONDS_MAX
-            && (seconds + APART_SECONDS_MAX) % ZONE_STEP_SECONDS <= 2 * APART_SECONDS_MAX
-    };
-    seconds_apart(photo, other).is_none_or(|mut apart| apart.any(is_zone))
+    seconds_apart(photo, other).is_none_or(|mut apart| other.part == Part::Film && apart.any(is_zone))
 }
 
-pub(crate) fn is_raw(image: &Image) -> bool {
+fn is_zone(seconds: u64) -> bool {
+    seconds <= ZONE_SECONDS_MAX + APART_SECONDS_MAX
+        && (seconds + APART_SECONDS_MAX) % ZONE_STEP_SECONDS <= 2 * APART_SECONDS_MAX
+}
+
+/// Whether the dates of two files allow that they are of one shot.
+pub(crate) fn may_be_one_shot(one: &Image, other: &Image) -> bool {
+    let has_film = [one, other].iter().flat_map(|it| &it.shape).any(|it| it.media.starts_with("video/"));
+    one.taken.as_deref().zip(other.taken.as_deref()).is_none_or(|(one, other)| {
+        let apart = seconds_since_1970(one).abs_diff(seconds_since_1970(other));
+        apart <= APART_SECONDS_MAX || has_film && is_zone(apart)
+    })
+}
+
+/// Whether it is a camera's RAW file.
+pub fn is_raw(image: &Image) -> bool {
     // Without an ending, a TIFF is taken for what it says.
     part_of(image, image.name.rsplit_once('.').map_or("tif", |(_, ending)| ending)) == Some(Part::Raw)
 }

@@ -25,7 +25,7 @@ pub use self::removed::RemovedFile;
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
-use self::words::{Telling, ToldFile, restore_entry};
+use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{
     IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_with_words,
 };
@@ -37,12 +37,12 @@ use crate::prelude::*;
 /// the album has already is not added twice, and one that was removed only if you name its file.
 ///
 /// Captions, keywords and stars come along, from the photo and from files beside it (x.jpg.xmp, x.xmp, or the JSON of
-/// Google's export), and so do dates. They never replace what a member wrote. A ZIP file is read like a folder; name all
-/// parts of Google's or iCloud's export in one command. What was hidden or deleted there is named, and not added.
+/// Google's export), and so do dates and places. They never replace what a member wrote. A ZIP file is read like a folder;
+/// name all parts of Google's or iCloud's export in one command. What was hidden or deleted there is named, and not added.
 ///
 /// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
 /// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
-/// place, the file is named. The setting strip_gps = true does it always.
+/// place, the file is named. Places in sidecars are left out too. The setting strip_gps = true does it always.
 ///
 /// Exactly three words, NAME HASH SIZE, add an entry without a file: a name, the file's BLAKE3 hash in 64 hex digits
 /// and its size in bytes. Another member may bring the file later.
@@ -145,6 +145,7 @@ impl AddImage {
         let import = Import::new(node, id, name, self.strip_gps).without(unwanted).with_frames(frames);
         let (outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+        settle_sidecars(node, id, &outcomes, &mut found).await?;
         let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
         let mut words_of = |path: &PathBuf, hash| {
             let mut told = found.files.remove(path).unwrap_or_default();
@@ -238,6 +239,10 @@ impl AddedImages {
                 self.passed_over.entry(reason.to_owned()).or_default().push(path.display().to_string());
             }
             FoundPath::OtherFile => self.skipped += 1,
+            FoundPath::SideFile(path) => {
+                self.skipped += 1;
+                self.side_files_unread.push(path.display().to_string());
+            }
         }
         None
     }

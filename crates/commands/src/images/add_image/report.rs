@@ -49,6 +49,9 @@ pub struct AddedImages {
     pub words: WordCounts,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub words_left_out: Vec<LostWords>,
+    /// Those of the skipped files that may say something about photos, but belong to none or are of a kind that is not read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub side_files_unread: Vec<String>,
 }
 
 /// Files in folders, all of one kind that is not supported.
@@ -119,6 +122,7 @@ impl AddedImages {
             .chain(self.removed.iter_mut().map(|file| &mut file.path))
             .chain(self.failed.iter_mut().map(|file| &mut file.path))
             .chain(&mut self.stripped)
+            .chain(&mut self.side_files_unread)
             .chain(self.location_unsure.iter_mut().map(|file| &mut file.path))
             .chain(self.left_out.iter_mut().flat_map(|files| &mut files.paths))
             .chain(self.passed_over.values_mut().flatten())
@@ -174,6 +178,24 @@ impl AddedImages {
             format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean(reason))
         };
         names_by_reason.iter().map(line).collect()
+    }
+
+    /// A line for each ending.
+    fn side_files_text(&self) -> String {
+        let mut names_by_ending = BTreeMap::<String, Vec<String>>::new();
+        for name in self.side_files_unread.iter().map(|path| file_name(path)) {
+            let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
+            names_by_ending.entry(ending).or_default().push(name.to_owned());
+        }
+        let line = |(ending, names): (&String, &Vec<String>)| {
+            let why = if matches!(&ending[..], "xmp" | "json") {
+                "that belong to no added photo"
+            } else {
+                "not understood"
+            };
+            format!("  side files {why}: {}\n", human::list_names(names, NAMED_MAX))
+        };
+        names_by_ending.iter().map(line).collect()
     }
 
     /// `added 3 images to trip, 1 already here, 2 failed`
@@ -255,6 +277,7 @@ impl Show for AddedImages {
         let mut notes = self.unsupported_files_text() + &self.unsure_files_text() + &self.no_preview_text();
         notes.push_str(&removed::notes(&self.removed));
         notes.push_str(&self.lost_words_text());
+        notes.push_str(&self.side_files_text());
         // If a single file failed, the command's own failure says why.
         if !(all_failed && self.failed.len() == 1) {
             notes.push_str(&self.failures_text());

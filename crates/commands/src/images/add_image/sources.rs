@@ -142,6 +142,9 @@ impl Sources {
             outcome.as_ref().is_err_and(|failed| sidecars.contains(Path::new(&failed.path)))
         };
         outcomes.retain(|outcome| !is_sidecar(outcome));
+        let read: BTreeSet<PathBuf> = sidecars.iter().map(|path| path.display().to_string().into()).collect();
+        // After a stop, the others may belong to photos that were not looked at.
+        report.side_files_unread.retain(|path| report.left == 0 && !read.contains(Path::new(path)));
         let was_counted = |path: &&PathBuf| {
             path.ancestors()
                 .skip(1)

@@ -7,10 +7,12 @@ use std::path::Path;
 use crdt::fact::{Image, Version};
 use crdt::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crdt::name::NameError;
-use crdt::note::{self, Field, Note};
+use crdt::note::{self, Field, Note, Source};
 use metadata::Exported;
-use node::library::FileWords;
+use node::import::ImportedFile;
+use node::library::{FileWords, FoundWords};
 
+use crate::images::importing::Outcomes;
 use crate::prelude::*;
 
 /// Most tags that one file brings along.
@@ -26,6 +28,9 @@ pub struct WordCounts {
     pub comments: u64,
     /// Dates that a sidecar mended.
     pub dates: u64,
+    /// Places that are not those in the files.
+    #[serde(default)]
+    pub places: u64,
     pub turns: u64,
 }
 
@@ -40,6 +45,7 @@ impl WordCounts {
             ratings: facts.iter().filter(|fact| matches!(fact, Fact::Rating { .. })).count() as u64,
             comments: count(Field::Comment),
             dates: count(Field::Taken),
+            places: count(Field::Place),
             turns: count(Field::Turn),
         }
     }
@@ -50,13 +56,14 @@ impl WordCounts {
 
     /// `2 captions, 1 tag`
     pub(super) fn text(&self) -> String {
-        let WordCounts { captions, tags, ratings, comments, dates, turns } = *self;
+        let WordCounts { captions, tags, ratings, comments, dates, places, turns } = *self;
         let counts = [
             (captions, "caption"),
             (tags, "tag"),
             (ratings, "rating"),
             (comments, "comment"),
             (dates, "mended date"),
+            (places, "place"),
             (turns, "turn"),
         ];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
@@ -80,6 +87,36 @@ pub(super) struct ToldFile {
     pub(super) path: PathBuf,
     pub(super) hash: BlobHash,
     pub(super) told: FileWords,
+}
+
+/// Decides which files of one name their sidecar is about.
+pub(super) async fn settle_sidecars(
+    node: &Handle,
+    album: AlbumId,
+    outcomes: &Outcomes,
+    found: &mut FoundWords,
+) -> Result<()> {
+    let (mut entries, mut known) = (BTreeMap::new(), Vec::new());
+    for file in outcomes.iter().flatten() {
+        match file {
+            ImportedFile::New(file) if found.is_unsettled(&file.path) => {
+                entries.insert(file.path.clone(), file.image.clone());
+            }
+            ImportedFile::Known(file) if found.is_unsettled(&file.path) => {
+                known.push((file.path.clone(), file.hash))
+            }
+            _ => {}
+        }
+    }
+    let as_added = move |node: &mut Node| {
+        let album = album_here(node, album)?;
+        entries.extend(known.into_iter().filter_map(|(path, hash)| {
+            Some((path, album.entries_from(&hash).next().filter(|it| it.1.hash == hash)?.1))
+        }));
+        Ok::<_, Failure>(entries)
+    };
+    found.settle(&node.with(as_added).await??);
+    Ok(())
 }
 
 /// Gives the entry of a file from an export the name that it had, and makes a version a version again.
@@ -124,6 +161,9 @@ impl Slot {
             Fact::Note(note) if note.field == Field::Comment => {
                 Slot::Comment(note.image?, note.at, note.value.clone()?)
             }
+            Fact::Note(note) if note.field == Field::Source => {
+                Slot::Note(note.image?, note.field, format!("{} {}", note.key, note.value.as_ref()?))
+            }
             Fact::Note(note) => Slot::Note(note.image?, note.field, note.key.to_lowercase()),
             _ => return None,
         })
@@ -133,6 +173,12 @@ impl Slot {
     fn without_text(self) -> Slot {
         match self {
             Slot::Comment(file, at, _) => Slot::Comment(file, at, String::new()),
+            // It goes with what it tells of.
+            Slot::Note(file, Field::Source, key) => Slot::Note(
+                file,
+                if key.starts_with("place") { Field::Place } else { Field::Taken },
+                String::new(),
+            ),
             other => other,
         }
     }
@@ -144,6 +190,8 @@ pub(super) struct Telling<'a> {
     album: &'a Album,
     /// The dates of the files that the import adds.
     new_files: BTreeMap<BlobHash, Option<&'a str>>,
+    /// Those of them whose first copy has been seen.
+    dated: BTreeSet<BlobHash>,
     my_name: String,
     now: u64,
     lost: Vec<LostWords>,
@@ -154,7 +202,7 @@ impl<'a> Telling<'a> {
         // Of two copies of a file, the first is added.
         let new_files = images.iter().rev().map(|(_, image)| (image.hash, image.taken.as_deref())).collect();
         let my_name = node.user().map(|me| node.name_of(&me)).unwrap_or_default();
-        Telling { node, album, new_files, my_name, now: clock_ms(), lost: Vec::new() }
+        Telling { node, album, new_files, dated: BTreeSet::new(), my_name, now: clock_ms(), lost: Vec::new() }
     }
 
     pub(super) fn into_facts(mut self, files: &[ToldFile]) -> (Vec<Fact>, Vec<LostWords>) {
@@ -224,16 +272,23 @@ impl<'a> Telling<'a> {
         let taken = known
             .as_ref()
             .map_or(self.new_files.get(hash).copied().flatten(), |it| it.image.taken.as_deref());
+        let place = told.place.map(|(degrees, source)| (note::place(degrees), source));
+        let turn = matches!(told.turn, 90 | 180 | 270).then(|| told.turn.to_string());
         let values = [
-            (Field::Caption, caption),
-            (Field::Taken, told.mended_date(taken)),
-            (Field::Turn, matches!(told.turn, 90 | 180 | 270).then(|| told.turn.to_string())),
+            (Field::Caption, caption.map(|text| (text, Source::File))),
+            (Field::Taken, told.mending(taken)),
+            (Field::Place, place),
+            (Field::Turn, turn.map(|degrees| (degrees, Source::Sidecar))),
         ];
-        let gaps = values
-            .into_iter()
-            .filter(|(field, value)| value.is_some() && album.noted(hash, *field).is_none());
-        let mut facts: Vec<Fact> =
-            gaps.map(|(field, value)| Note::of_file(*hash, field, value, now).into()).collect();
+        let mut facts: Vec<Fact> = Vec::new();
+        if let Some(taken) = taken.filter(|_| known.is_none() && self.dated.insert(*hash)) {
+            facts.extend(told.dated_by.note(*hash, Field::Taken, taken, now).map(Fact::from));
+        }
+        for (field, told) in values {
+            let Some((value, source)) = told.filter(|_| album.noted(hash, field).is_none()) else { continue };
+            facts.extend(source.note(*hash, field, &value, now).map(Fact::from));
+            facts.push(Note::of_file(*hash, field, Some(value), now).into());
+        }
         if words.tags.len() > TAGS_MAX {
             self.lose(path, format!("it has more than {TAGS_MAX} keywords; the first came"));
         }

@@ -171,6 +171,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             skipped: 2,
             left: 0,
             words: WordCounts { captions: n as u64 / 2, tags: n as u64, ..WordCounts::default() },
+            side_files_unread: vec![format!("/home/{HOSTILE_TEXT}.aae"); n.min(1)],
             words_left_out: vec![
                 LostWords {
                     path: format!("/home/{HOSTILE_TEXT}/a.xmp"),

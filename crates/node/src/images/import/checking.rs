@@ -64,11 +64,7 @@ impl Import {
                 }
             }
         };
-        let taken = match decoded.taken {
-            Some(taken) => Some(taken),
-            None => self.words.time_taken(&path),
-        };
-        let taken = taken.or_else(|| dating::by_name_or_change(&path, decoded.changed));
+        let taken = decoded.taken.or_else(|| self.words.date_entry(&path, decoded.changed));
         let preview = |bytes: &Vec<u8>| Preview { hash: hash_of(bytes), size: bytes.len() as u64 };
         let image = Image {
             name,

@@ -22,24 +22,15 @@ const JOINERS: [&str; 9] = ["at ", "um ", "à ", "a las ", "a la(s) ", "às ", "
 const SEPARATORS: [char; 5] = [' ', '_', '-', '.', '\u{202f}'];
 
 /// What the clock of this machine showed at a time in UTC.
-pub(super) fn local_time(utc: Moment) -> Moment {
+pub(crate) fn local_time(utc: Moment) -> Moment {
     let time = format!("{}Z", utc.second);
     let local = format!("{}T{}", terminal::time::date(&time), terminal::time::time_of_day(&time));
     Moment::read(local.as_bytes()).map_or(utc.clone(), |local| Moment { micros: utc.micros, ..local })
 }
 
-/// The date in the name of a file, or else that of its last change.
-pub(super) fn by_name_or_change(path: &Path, changed: Option<Moment>) -> Option<Moment> {
-    let named = path.file_name().and_then(|name| date_in_name(&super::name_as_text(name)));
-    match (named, changed) {
-        // The name has only the day.
-        (Some(named), Some(changed))
-            if named.second.strip_suffix("00:00:00").is_some_and(|day| changed.second.starts_with(day)) =>
-        {
-            Some(changed)
-        }
-        (named, changed) => named.or(changed),
-    }
+/// The date in the name of a file.
+pub(crate) fn by_name(path: &Path) -> Option<Moment> {
+    date_in_name(&super::name_as_text(path.file_name()?))
 }
 
 fn date_in_name(name: &str) -> Option<Moment> {

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 
 use messages::Code;
 
-use super::side_files::{CAMERA_COPY_ENDINGS, UNFINISHED, has_ending, is_unfinished, reason_to_pass_over};
+use super::side_files::{
+    CAMERA_COPY_ENDINGS, UNFINISHED, has_ending, is_side_file, is_unfinished, reason_to_pass_over,
+};
 use super::{FailedFile, failed_file};
 
 /// File name endings of the supported photos and videos, without those that other files have too.
@@ -46,6 +48,8 @@ pub enum FoundPath {
     PassedOver(PathBuf, &'static str),
     /// A file in a folder that is neither a photo nor a video.
     OtherFile,
+    /// Such a file that may say something about photos.
+    SideFile(PathBuf),
     Failed(FailedFile),
 }
 
@@ -173,6 +177,7 @@ fn classify_file(path: PathBuf) -> FoundPath {
         None if has_ending(&path, &["tgz"]) => {
             FoundPath::PassedOver(path, "an archive that has to be unpacked first")
         }
+        None if is_side_file(&path) => FoundPath::SideFile(path),
         None => FoundPath::OtherFile,
     }
 }

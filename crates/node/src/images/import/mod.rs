@@ -11,7 +11,7 @@
 //! has the last one, and what the steps share. A long video is never in memory: see `film`.
 
 mod checking;
-mod dating;
+pub(crate) mod dating;
 mod file_state;
 mod film;
 mod finding;

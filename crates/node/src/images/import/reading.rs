@@ -86,6 +86,14 @@ impl Import {
         });
         let mut files = Vec::new();
         for (path, (state, result)) in paths[first..].iter().zip(results.await) {
+            if self.strip_gps {
+                self.words.forget_place(path);
+            } else if result.is_ok()
+                && self.words.tells_place(path)
+                && let Ok(Ok(codec::Shot { degrees: Some(own), .. })) = self.decoders.shot(path).await
+            {
+                self.words.compare_place(path, own);
+            }
             files.push(match result {
                 Ok(file) => Ok(file),
                 Err(error) => {

@@ -17,12 +17,26 @@ const UNFINISHED_ENDINGS: [&str; 12] = [
     "tmp", "temp", "part", "partial", "filepart", "download", "crdownload", "crswap", "opdownload", "!sync",
     "!qb", "!ut",
 ];
+/// Files in which cameras and programs keep what they know of photos: sidecars, the edits of Apple, RawTherapee, ART, DxO, ON1,
+/// Capture One and Nikon, notes of Sony's films and of PhotoPrism, subtitles and tracks.
+const SIDE_ENDINGS: [&str; 14] =
+    ["xmp", "json", "csv", "aae", "pp3", "arp", "dop", "on1", "cos", "nksc", "xml", "yml", "srt", "gpx"];
 pub(super) const UNFINISHED: &str = "a temporary file, until it is renamed";
 const CAMERA_COPY: &str = "the camera's small copy";
 const PROGRAM_COPY: &str = "a photo program's own copies";
 
 pub(super) fn has_ending(path: &Path, endings: &[&str]) -> bool {
     path.extension().is_some_and(|found| endings.iter().any(|ending| found.eq_ignore_ascii_case(ending)))
+}
+
+pub(super) fn is_side_file(file: &Path) -> bool {
+    has_ending(file, &SIDE_ENDINGS) || is_picasas(file)
+}
+
+/// Picasa keeps the stars and faces of a folder in it.
+fn is_picasas(file: &Path) -> bool {
+    file.file_name()
+        .is_some_and(|name| [".picasa.ini", "picasa.ini"].iter().any(|it| name.eq_ignore_ascii_case(it)))
 }
 
 pub(super) fn is_unfinished(file: &Path) -> bool {
@@ -36,7 +50,7 @@ pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'stat
     let is_derived =
         has_ending(Path::new(&parent), &LIBRARY_ENDINGS) && !matches!(&name[..], "originals" | "masters");
     match &name[..] {
-        _ if name.starts_with('.') => Some("hidden"),
+        _ if name.starts_with('.') && !is_picasas(path) => Some("hidden"),
         _ if !is_folder => has_ending(path, &CAMERA_COPY_ENDINGS).then_some(CAMERA_COPY),
         // Sony's and Panasonic's.
         "thmbnl" | "avchdtn" => Some(CAMERA_COPY),

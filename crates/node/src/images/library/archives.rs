@@ -128,7 +128,7 @@ impl Archives {
             } else if let Some(found) = judge_by_name(archive, &entry.path) {
                 self.not_unpacked.push(found);
             } else if is_sidecar(path.as_os_str()) {
-                self.not_unpacked.push(FoundPath::OtherFile);
+                self.not_unpacked.push(FoundPath::SideFile(path.clone()));
                 self.sidecars.insert(path, entry);
             } else {
                 self.entries.push(entry);

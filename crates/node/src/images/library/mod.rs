@@ -1,15 +1,16 @@
-//! Brings along what other programs know of the files of an import: captions, keywords, stars, dates and turns.
+//! Brings along what other programs know of the files of an import: captions, keywords, stars, dates, places and turns.
 //!
 //! [`WordsReader`] reads them from each file and its sidecars while the import reads that file; the crate `metadata` knows the
-//! formats. [`Archives`] lets the import take its files out of ZIP files. The command turns the words into facts.
+//! formats. [`Archives`] lets the import take its files out of ZIP files. `rules` decides where they disagree. The command turns the words into facts.
 //!
 //! The reader also decides, for every way of adding, which photos their owner has hidden or deleted ([`Withheld`]).
 
 mod apple_lists;
 mod archives;
-mod dates;
 mod exports;
 mod folders;
+mod namesakes;
+mod rules;
 mod sidecar_files;
 mod zip_names;
 
@@ -25,12 +26,14 @@ use metadata::{Unreadable, Words};
 use apple_lists::AppleLists;
 pub use apple_lists::lacks_apple_list;
 pub use archives::{Archives, Batch, archives_at};
-use dates::{local_time, stated_date};
 pub use exports::{Withheld, is_in_export};
 use exports::{is_google_photos, letters, name_of};
 use folders::{ByFolder, Folders};
 pub use folders::{SentFolders, Surroundings};
-use sidecar_files::{caseless, google_sidecar};
+use namesakes::{Claim, names_ending};
+pub use rules::FileWords;
+use rules::{OfExport, OfSidecars, stated_date};
+use sidecar_files::{caseless, google_sidecar, is_of_another};
 
 /// Why a photo of Google's export is not added.
 pub const WITHHELD: &str = "in Google's trash or Locked Folder";
@@ -38,29 +41,24 @@ pub const WITHHELD: &str = "in Google's trash or Locked Folder";
 const KEPT_BYTES_MAX: usize = 4 * crdt::limits::WORDS_BYTES_MAX + 8;
 const KEPT_ITEMS_MAX: usize = 1_000;
 
-/// What a file and its sidecars say.
-#[derive(Default)]
-pub struct FileWords {
-    /// An XMP sidecar counts first, then Google's JSON or Apple's list, then the file.
-    pub words: Words,
-    /// By how many degrees clockwise a sidecar has it shown turned.
-    pub turn: u16,
-    /// What the sidecars say of when it was taken. It counts if the file does not say.
-    taken: Option<Moment>,
-    /// Whether the time in UTC may be one that its owner has set, and so counts against the file's.
-    utc_mends: bool,
-    is_film: bool,
-}
-
 /// What was read during an import.
 #[derive(Default)]
 pub struct FoundWords {
-    /// Only of the files that say something.
+    /// A file of which nothing is said may be missing.
     pub files: BTreeMap<PathBuf, FileWords>,
     /// The sidecars that belong to one of the files.
     pub sidecars: BTreeSet<PathBuf>,
     /// The files and sidecars whose words cannot be read, and why.
     pub unreadable: BTreeMap<PathBuf, String>,
+    /// By the files' paths.
+    claims: BTreeMap<PathBuf, Claim>,
+}
+
+impl FoundWords {
+    /// A file's words, however its claim is settled.
+    fn either_way(&mut self, path: &Path) -> impl Iterator<Item = &mut FileWords> {
+        self.files.get_mut(path).into_iter().chain(self.claims.get_mut(path).map(|it| &mut it.otherwise))
+    }
 }
 
 /// Reads the words of the files of one import.
@@ -94,9 +92,23 @@ impl WordsReader {
         found
     }
 
-    /// When a file was taken, according to its sidecars.
-    pub(crate) fn time_taken(&self, path: &Path) -> Option<Moment> {
-        lock(&self.found).files.get(path)?.taken.clone()
+    /// See [`FileWords::date_entry`].
+    pub(crate) fn date_entry(&self, path: &Path, changed: Option<Moment>) -> Option<Moment> {
+        lock(&self.found).files.entry(path.to_owned()).or_default().date_entry(path, changed)
+    }
+
+    /// Whether a sidecar gives the file a place.
+    pub(crate) fn tells_place(&self, path: &Path) -> bool {
+        lock(&self.found).either_way(path).any(|told| told.place.is_some())
+    }
+
+    /// See [`FileWords::compare_place`].
+    pub(crate) fn compare_place(&self, path: &Path, own: (f64, f64)) {
+        lock(&self.found).either_way(path).for_each(|told| told.compare_place(own));
+    }
+
+    pub(crate) fn forget_place(&self, path: &Path) {
+        lock(&self.found).either_way(path).for_each(|told| told.place = None);
     }
 
     /// Why a file is not for others to see. The file itself need not be there. It blocks.
@@ -105,29 +117,29 @@ impl WordsReader {
     }
 
     /// What Google's or Apple's export says of a file.
-    fn read_export(&self, origin: &Path) -> Result<FileWords, Withheld> {
-        let mut told = FileWords::default();
+    fn read_export(&self, origin: &Path) -> Result<OfExport, Withheld> {
+        let mut told = OfExport::default();
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(told) };
         if let Some(sidecar) = google_sidecar(&self.folders.in_all_parts(folder), name) {
-            told.words = self.read_sidecar(sidecar, |bytes| {
-                told.utc_mends = !metadata::is_dated_by_upload(bytes);
+            told.google = self.read_sidecar(&sidecar, |bytes| {
+                told.is_dated_by_upload = metadata::is_dated_by_upload(bytes);
                 metadata::read_google(bytes)
             });
+            if told.google.is_withheld {
+                return Err(Withheld::AtGoogle);
+            }
+            if told.google.about.take().is_some_and(|title| is_of_another(&sidecar, &title)) {
+                self.note_unreadable(&sidecar, "its title is that of another photo");
+                told.google = Words::default();
+            }
         }
-        if let Some(withheld) =
-            told.words.is_withheld.then_some(Withheld::AtGoogle).or_else(|| Withheld::by_folder(folder))
-        {
+        if let Some(withheld) = Withheld::by_folder(folder) {
             return Err(withheld);
         }
         if let Some(row) = self.apple_lists.row(&self.folders, folder, name)? {
-            let note =
-                |why: Unreadable| lock(&self.found).unreadable.insert(origin.to_owned(), why.to_string());
-            let taken_utc = row.taken_utc.map_err(note).unwrap_or_default();
-            told.words = told.words.or(Words {
-                rating: row.is_favourite.then_some(5.0),
-                taken_utc,
-                ..Words::default()
-            });
+            told.icloud.rating = row.is_favourite.then_some(5.0);
+            told.icloud.taken_utc =
+                row.taken_utc.map_err(|why| self.note_unreadable(origin, why)).unwrap_or_default();
         }
         Ok(told)
     }
@@ -160,7 +172,7 @@ impl WordsReader {
     }
 
     /// Reads the words of a file, and keeps them. It blocks.
-    pub(crate) fn read(&self, path: &Path) -> Result<(), Withheld> {
+    pub fn read(&self, path: &Path) -> Result<(), Withheld> {
         let origin = self.folders.origin(path);
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(()) };
         let of_export = self.read_export(&origin)?;
@@ -168,51 +180,78 @@ impl WordsReader {
         // Opening a pipe would wait for its writer.
         let Some(file) = path.is_file().then(|| File::open(path).ok()).flatten() else { return Ok(()) };
         let embedded = metadata::read_embedded(file);
-        if let Some(why) = embedded.unreadable {
-            lock(&self.found).unreadable.insert(path.to_owned(), why.to_string());
+        if let Some(why) = &embedded.unreadable {
+            self.note_unreadable(path, why);
         }
         let parts = self.folders.in_all_parts(folder);
         let mut in_parts = parts.iter().map(|part| (part.folder(), part.xmp_sidecars(name)));
         let (folder, sidecars) =
             in_parts.find(|(_, found)| !found.is_empty()).unwrap_or((folder, Vec::new()));
-        let (mut words, mut other_date) = (Words::default(), None);
-        for sidecar in sidecars {
-            let mut said = self.read_sidecar(folder.join(sidecar.name), |bytes| {
-                other_date = other_date.take().or_else(|| codec::capture_time_in_xmp(bytes));
-                metadata::read_xmp(bytes)
-            });
-            // A JPEG that was made of a RAW is upright, whatever the RAW needs.
-            said.orientation.take_if(|_| sidecar.is_shared);
-            words = words.or(said);
-        }
-        let mut words = words.or(of_export.words).or(embedded.words);
-        words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
-        // Programs that must have a title take the file's name.
-        words.title.take_if(|title| name == title.as_str() || path.file_stem() == Some(title.as_ref()));
-        let turn = match embedded.orientation.zip(words.orientation) {
-            Some((stored, wanted)) => stored.turn_to(wanted),
-            None => words.exported.as_ref().map(|exported| exported.turn),
+        let weigh = |said: OfSidecars| {
+            let media = || UndecodedMedia::sniff(&decoder::explain::read_head(path).unwrap_or_default());
+            let is_film = said.words.taken.is_some() && media().is_some_and(UndecodedMedia::is_film);
+            FileWords::weigh(&origin, said, &of_export, &embedded, is_film)
         };
-        let stated = words.taken.as_deref().and_then(stated_date).map(|(date, _)| date);
-        let taken = stated.or(other_date).or_else(|| local_time(words.taken_utc?));
-        let media = || UndecodedMedia::sniff(&decoder::explain::read_head(path).unwrap_or_default());
-        let is_film = words.taken.is_some() && media().is_some_and(UndecodedMedia::is_film);
-        if words != Words::default() || taken.is_some() {
-            let told = FileWords { words, turn: turn.unwrap_or(0), taken, is_film, ..of_export };
+        let mut said = OfSidecars::default();
+        for found in sidecars {
+            let sidecar = folder.join(found.name);
+            let mut more = self.read_xmp(&sidecar);
+            let is_named = more.words.about.as_deref().and_then(|about| names_ending(about, &origin));
+            // A JPEG that was made of a RAW is upright, whatever the RAW needs.
+            let may_be_of_another = found.is_short && !is_named.unwrap_or(!found.is_shared);
+            more.words.orientation.take_if(|_| may_be_of_another);
+            let is_in_doubt = (found.is_shared || may_be_of_another) && said.words.exported.is_none();
+            let mut otherwise = said.clone();
+            said = said.or(more);
+            if is_in_doubt {
+                if is_named == Some(false) {
+                    std::mem::swap(&mut said, &mut otherwise);
+                }
+                let claim = Claim { sidecar, is_named, otherwise: weigh(otherwise) };
+                lock(&self.found).claims.insert(path.to_owned(), claim);
+            }
+        }
+        let told = weigh(said);
+        if told != FileWords::default() {
             lock(&self.found).files.insert(path.to_owned(), told);
         }
         Ok(())
     }
 
+    fn read_xmp(&self, path: &Path) -> OfSidecars {
+        let mut other_date = None;
+        let mut words = self.read_sidecar(path, |bytes| {
+            metadata::read_xmp(bytes).inspect(|_| other_date = codec::capture_time_in_xmp(bytes))
+        });
+        let bad_date = words.taken.take_if(|text| stated_date(text).is_none());
+        // Programs write zeros for a date that they do not know.
+        if bad_date.is_some_and(|text| !text.starts_with("0000")) {
+            self.note_unreadable(path, "its date cannot be read");
+        }
+        OfSidecars { words, other_date }
+    }
+
     /// One that cannot be read is noted, and has no words.
-    fn read_sidecar(&self, path: PathBuf, parse: impl FnOnce(&[u8]) -> Result<Words, Unreadable>) -> Words {
-        let words = match self.folders.read(&path, XMP_BYTES_MAX + 1) {
-            Ok(bytes) if bytes.is_empty() => Ok(Words::default()),
-            Ok(bytes) => parse(&bytes).map_err(|why| why.to_string()),
+    fn read_sidecar(&self, path: &Path, parse: impl FnOnce(&[u8]) -> Result<Words, Unreadable>) -> Words {
+        lock(&self.found).sidecars.insert(path.to_owned());
+        let words = match self.folders.read(path, XMP_BYTES_MAX + 1) {
+            Ok(bytes) if bytes.trim_ascii().iter().all(|byte| *byte == 0) => Err("it is empty".to_owned()),
+            Ok(bytes) => parse(&bytes).map_err(|why| why.to_string()).inspect(|words| {
+                if words.has_bad_position {
+                    self.note_unreadable(path, "its place cannot be read");
+                } else if metadata::is_encoding_guessed(&bytes) {
+                    self.note_unreadable(
+                        path,
+                        "it is not UTF-8, so letters beyond Windows-1252 came garbled",
+                    );
+                }
+            }),
             Err(error) => Err(format!("it cannot be read: {error}")),
         };
-        let mut found = lock(&self.found);
-        found.sidecars.insert(path.clone());
-        words.map_err(|why| found.unreadable.insert(path, why)).unwrap_or_default()
+        words.map_err(|why| self.note_unreadable(path, why)).unwrap_or_default()
+    }
+
+    fn note_unreadable(&self, path: &Path, why: impl ToString) {
+        lock(&self.found).unreadable.insert(path.to_owned(), why.to_string());
     }
 }

@@ -54,6 +54,8 @@ pub(super) struct XmpSidecar<'a> {
     pub(super) name: &'a OsStr,
     /// Whether it belongs to other files too, as `a.xmp` does to `a.nef` and `a.jpg`.
     pub(super) is_shared: bool,
+    /// Whether its name lacks the photo's ending.
+    pub(super) is_short: bool,
 }
 
 impl Listing {
@@ -106,7 +108,11 @@ impl Listing {
         let stem = split_ending(&name).0;
         let is_stem_shared = self.stem_counts.get(stem).is_some_and(|count| *count > 1);
         let sidecar = |base: &str, is_shared| {
-            Some(XmpSidecar { name: self.find(&format!("{base}.xmp"), photo)?, is_shared })
+            Some(XmpSidecar {
+                name: self.find(&format!("{base}.xmp"), photo)?,
+                is_shared,
+                is_short: base != name,
+            })
         };
         sidecar(&name, false)
             .into_iter()
@@ -125,6 +131,19 @@ pub(super) fn google_sidecar(parts: &[Arc<Listing>], photo: &OsStr) -> Option<Pa
         json_stems(original).iter().find_map(|stem| find_named(format!("{stem}{number}.json")))
     };
     google_originals(&caseless(photo)).iter().find_map(find)
+}
+
+/// Whether the title in one of Google's JSON files names another photo than that file is named after. The export cuts names, numbers
+/// them and replaces signs in them; and a title need not be a file's name.
+pub(super) fn is_of_another(json: &Path, title: &str) -> bool {
+    let (name, title) = (caseless(json.file_name().unwrap_or_default()), caseless(title.as_ref()));
+    let key = |name: &str| -> String {
+        name.chars().take_while(|c| !".(".contains(*c)).filter(char::is_ascii_alphanumeric).collect()
+    };
+    let is_cut = name.find(['.', '(']) >= Some(GOOGLE_NAME_CHARS_MAX - char::MAX.len_utf8());
+    crate::import::IMAGE_ENDINGS.contains(&split_ending(&title).1)
+        && key(&title) != key(&name)
+        && !(is_cut && key(&title).starts_with(&key(&name)))
 }
 
 /// The names after which the JSON of a file may be named, the likeliest first, each with its number. Of two photos with one name the

@@ -1,0 +1,183 @@
+//! The one place that decides between a file and what lies beside it. Of each row, the first that has a value counts:
+//!
+//! | what | order |
+//! |---|---|
+//! | caption, stars | XMP sidecar, Google's JSON, iCloud's list, the file |
+//! | tags | those of all |
+//! | date | XMP sidecar, Google's JSON, the file, iCloud's list, the file's name, its last change |
+//! | place | XMP sidecar, Google's JSON, the file |
+//! | turn | XMP sidecar |
+//!
+//! What only repeats the file changes nothing: the same moment in another zone, as an album keeps the camera's clock, and a place
+//! within [`SAME_PLACE_DEGREES`]. Google's date yields to the file's if it is that of the upload. The sidecar of an export has no
+//! gaps to fill. `namesakes` decides which files a sidecar is about.
+
+use std::ops::RangeInclusive;
+use std::path::Path;
+
+use codec::Moment;
+use crdt::note::Source;
+use jiff::Timestamp;
+use metadata::{Embedded, Words};
+
+use super::{KEPT_BYTES_MAX, KEPT_ITEMS_MAX};
+use crate::import::dating;
+
+/// Programs round a position when they copy it. This is about 30 m, or a second of arc.
+const SAME_PLACE_DEGREES: f64 = 0.0003;
+/// By how many seconds a clock is ahead of UTC: from Baker Island to Kiritimati, with a minute for times that were rounded.
+const ZONES: RangeInclusive<i64> = -12 * 3600 - 60..=14 * 3600 + 60;
+/// All zones are whole quarters of an hour.
+const ZONE_STEP: i64 = 15 * 60;
+
+/// What the XMP sidecars of a file say.
+#[derive(Clone, Default)]
+pub(super) struct OfSidecars {
+    pub(super) words: Words,
+    /// A date that may be of a scan or an edit, and so mends none.
+    pub(super) other_date: Option<Moment>,
+}
+
+impl OfSidecars {
+    pub(super) fn or(self, less_specific: OfSidecars) -> OfSidecars {
+        OfSidecars {
+            words: self.words.or(less_specific.words),
+            other_date: self.other_date.or(less_specific.other_date),
+        }
+    }
+}
+
+/// What Google's or Apple's export says of a file.
+#[derive(Default)]
+pub(super) struct OfExport {
+    pub(super) google: Words,
+    pub(super) is_dated_by_upload: bool,
+    pub(super) icloud: Words,
+}
+
+/// What counts of all that a file and its sidecars say.
+#[derive(Default, PartialEq)]
+pub struct FileWords {
+    pub words: Words,
+    /// By how many degrees clockwise a sidecar has it shown turned.
+    pub turn: u16,
+    /// Latitude and longitude, unless they are the file's own.
+    pub place: Option<((f64, f64), Source)>,
+    /// Where the date of its new entry is from.
+    pub dated_by: Source,
+    /// What the sidecars say of when it was taken.
+    taken: Option<(Moment, Source)>,
+    /// Whether the time in UTC may be one that its owner has set, and so counts against the file's.
+    utc_mends: bool,
+    is_film: bool,
+}
+
+impl FileWords {
+    /// `path` is the file's, as its owner knows it.
+    pub(super) fn weigh(
+        path: &Path,
+        sidecars: OfSidecars,
+        export: &OfExport,
+        file: &Embedded,
+        is_film: bool,
+    ) -> FileWords {
+        let (xmp, google) = (sidecars.words, export.google.clone());
+        let stated = xmp.taken.as_deref().and_then(stated_date).map(|(date, _)| date);
+        let dates = [
+            (stated.or(sidecars.other_date), Source::Sidecar),
+            (google.taken_utc.and_then(local_time), Source::Google),
+            (export.icloud.taken_utc.and_then(local_time), Source::Icloud),
+        ];
+        let place = first([(xmp.position, Source::Sidecar), (google.position, Source::Google)]);
+        let utc_mends = google.taken_utc.is_some() && !export.is_dated_by_upload;
+        let mut words = xmp.or(google).or(export.icloud.clone()).or(file.words.clone());
+        words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
+        // Programs that must have a title take the file's name.
+        words.title.take_if(|title| [path.file_name(), path.file_stem()].contains(&Some(title.as_ref())));
+        let turn = match file.orientation.zip(words.orientation) {
+            Some((stored, wanted)) => stored.turn_to(wanted),
+            None => words.exported.as_ref().map(|exported| exported.turn),
+        };
+        FileWords {
+            words,
+            turn: turn.unwrap_or(0),
+            place,
+            dated_by: Source::File,
+            taken: first(dates),
+            utc_mends,
+            is_film,
+        }
+    }
+
+    /// Dates the new entry of a file that does not say when it was taken. `changed` is what it says of its last change.
+    pub(super) fn date_entry(&mut self, path: &Path, changed: Option<Moment>) -> Option<Moment> {
+        let named = dating::by_name(path).filter(|named| {
+            let only_day = named.second.strip_suffix("00:00:00");
+            !only_day.zip(changed.as_ref()).is_some_and(|(day, changed)| changed.second.starts_with(day))
+        });
+        let (date, source) =
+            self.taken.clone().or(first([(named, Source::Name), (changed, Source::Change)]))?;
+        self.dated_by = source;
+        Some(date)
+    }
+
+    /// Forgets a place that only repeats that in the file.
+    pub(super) fn compare_place(&mut self, own: (f64, f64)) {
+        self.place
+            .take_if(|(told, _)| (told.0 - own.0).abs().max((told.1 - own.1).abs()) < SAME_PLACE_DEGREES);
+    }
+
+    /// The date that it should have, if that is not `taken`.
+    pub fn mended_date(&self, taken: Option<&str>) -> Option<String> {
+        self.mending(taken).map(|(date, _)| date)
+    }
+
+    /// As [`FileWords::mended_date`], with what tells it. A sidecar that has only the year, the month or the day agrees with every
+    /// time in that.
+    pub fn mending(&self, taken: Option<&str>) -> Option<(String, Source)> {
+        let Some(taken) = taken else {
+            return self.taken.clone().map(|(date, source)| (date.second, source));
+        };
+        let text = self.words.taken.as_deref().unwrap_or_default();
+        let Some((date, known_len)) = stated_date(text) else {
+            let utc = self.words.taken_utc.filter(|_| self.utc_mends)?;
+            let is_same = ZONES.contains(&seconds(taken)?.saturating_sub(utc));
+            return local_time(utc).filter(|_| !is_same).map(|date| (date.second, Source::Google));
+        };
+        let may_be_utc = match text
+            .get(16..)
+            .map(|rest| rest.trim_start_matches(|c| matches!(c, '0'..='9' | ':' | '.')))
+        {
+            // Films keep UTC, and programs copy it as it is.
+            Some("") => self.is_film && self.words.exported.is_none(),
+            zone => matches!(zone, Some("Z" | "z" | "+00:00" | "-00:00" | "+0000")),
+        };
+        // A film's two dates may be some seconds apart.
+        let is_zone = |ahead: i64| ZONES.contains(&ahead) && (ahead + 60).rem_euclid(ZONE_STEP) < 120;
+        let is_same = taken.get(..known_len) == date.second.get(..known_len)
+            || may_be_utc
+                && seconds(taken).zip(seconds(&date.second)).is_some_and(|(clock, utc)| is_zone(clock - utc));
+        (!is_same).then_some((date.second, Source::Sidecar))
+    }
+}
+
+fn first<T>(told: impl IntoIterator<Item = (Option<T>, Source)>) -> Option<(T, Source)> {
+    told.into_iter().find_map(|(value, source)| Some((value?, source)))
+}
+
+fn seconds(time: &str) -> Option<i64> {
+    format!("{time}Z").parse::<Timestamp>().ok().map(|time| time.as_second())
+}
+
+/// Reads a date of XMP. Also tells how many bytes of `YYYY-MM-DDTHH:MM:SS` it states.
+pub(super) fn stated_date(text: &str) -> Option<(Moment, usize)> {
+    let rest = "0000-01-01".get(text.len()..).unwrap_or_default();
+    let date = Moment::read(format!("{text}{rest}").as_bytes())?;
+    let has_seconds = text.as_bytes().get(16) == Some(&b':');
+    Some((date, text.len().min(if has_seconds { 19 } else { 16 })))
+}
+
+/// What the clock of this machine showed so many seconds after 1970 began.
+fn local_time(seconds: i64) -> Option<Moment> {
+    Moment::from_unix(seconds).map(dating::local_time)
+}
