@@ -20,7 +20,9 @@ pub(super) struct Words<'a> {
 
 impl Words<'_> {
     pub(super) fn add_to(&self, draft: &mut Draft) {
-        draft.facts.extend(self.values().chain(self.tags()).chain(self.comments()).map(Fact::from));
+        draft.facts.extend(
+            self.values().chain(self.sources()).chain(self.tags()).chain(self.comments()).map(Fact::from),
+        );
         let [stars, present] = [self.from, self.to].map(|album| self.node.rating(album, &self.file).mine);
         if let Some(me) = self.node.user().filter(|_| self.replaces(stars, present)) {
             draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.file, stars, at: self.now }));
@@ -34,12 +36,22 @@ impl Words<'_> {
 
     /// The fields that have one value.
     fn values(&self) -> impl Iterator<Item = Note> {
-        [Field::Caption, Field::Taken, Field::Turn].into_iter().filter_map(|field| {
+        [Field::Caption, Field::Taken, Field::Place, Field::Turn].into_iter().filter_map(|field| {
             let value = self.from.noted(&self.file, field);
             let value =
                 if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
             let is_written = self.replaces(value.as_deref(), self.to.noted(&self.file, field));
             is_written.then(|| Note::of_file(self.file, field, value, self.now))
+        })
+    }
+
+    /// Where its date and its place came from.
+    fn sources(&self) -> impl Iterator<Item = Note> {
+        let taken = self.from.images_of_blob(&self.file).into_iter().next().and_then(|view| view.image.taken);
+        let place = self.from.noted(&self.file, Field::Place).map(str::to_owned);
+        [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
+            let value = value.filter(|_| self.is_new)?;
+            self.from.source(&self.file, field, &value).note(self.file, field, &value, self.now)
         })
     }
 

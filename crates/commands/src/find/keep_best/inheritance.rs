@@ -1,5 +1,5 @@
 //! What the copy that stays gets from those that go. Nothing that it has is replaced, but the user's stars by more of them and the
-//! camera's date by a mended one. What finds no place becomes a comment. Turns stay behind, since a copy may be turned already.
+//! camera's date and place by mended ones. What finds no place becomes a comment. Turns stay behind, since a copy may be turned already.
 
 use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
@@ -17,6 +17,7 @@ pub enum Gain {
     Stars,
     Caption,
     Date,
+    Place,
     Tags,
     Comments,
     /// It stands for the album now.
@@ -29,6 +30,7 @@ impl Gain {
             Self::Stars => "your stars",
             Self::Caption => "a caption",
             Self::Date => "a date",
+            Self::Place => "a place",
             Self::Tags => "tags",
             Self::Comments => "comments",
             Self::Cover => "the place of the cover",
@@ -84,6 +86,7 @@ impl Inheritance<'_> {
         let notes = [
             (Gain::Caption, Vec::from_iter(self.caption())),
             (Gain::Date, Vec::from_iter(self.date())),
+            (Gain::Place, Vec::from_iter(self.place())),
             (Gain::Tags, self.tags()),
             (Gain::Comments, self.comments()),
             (Gain::Cover, Vec::from_iter(self.cover())),
@@ -127,6 +130,12 @@ impl Inheritance<'_> {
         let of_camera = self.copies.iter().find_map(|view| view.image.taken.as_deref());
         let date = mended(&self.file()).or(self.other_files().find_map(mended)).or(present).or(of_camera)?;
         (Some(date) != present).then(|| self.note(Field::Taken, date.to_owned()))
+    }
+
+    fn place(&self) -> Option<Note> {
+        let noted = |file: &BlobHash| self.album.noted(file, Field::Place);
+        let place = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
+        Some(self.note(Field::Place, place.to_owned()))
     }
 
     fn tags(&self) -> Vec<Note> {
