@@ -16,8 +16,9 @@ use crate::select::{SelectFlags, StackFlags};
 /// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
 /// writes one archive instead.
 ///
-/// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date and turn. Other photo
-/// programs read these files, and add-image gives it all back.
+/// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date, place and turn. Other photo
+/// programs read these files, and add-image gives it all back. Lightroom and Capture One look for x.xmp: add --lightroom.
+/// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
 ///
 /// --web writes a page that any browser shows, from a stick or a web space: smaller pictures with their captions, and films
 /// if ffmpeg is installed. No file of it tells where it was taken. Another export into the same folder brings it up to date.
@@ -40,7 +41,7 @@ pub struct Arguments {
     #[arg(long, value_name = "FILE")]
     pub zip: Option<OsString>,
     /// Write a page for browsers into this folder instead
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "by_date"])]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "lightroom", "by_date"])]
     pub web: Option<OsString>,
     /// What is written, and where.
     #[command(flatten)]
@@ -54,9 +55,13 @@ pub struct Arguments {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct ExportLayout {
-    /// Write words, stars, dates and turns as XMP beside each file
+    /// Write words, stars, dates, places and turns as XMP beside each file
     #[arg(long)]
     pub sidecars: bool,
+    /// Name the sidecars x.xmp, as Lightroom and Capture One do
+    #[arg(long, requires = "sidecars")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lightroom: bool,
     /// Sort the files into folders by when they were taken: 2024/07/
     #[arg(long)]
     pub by_date: bool,

@@ -17,7 +17,7 @@ use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
 pub use self::folder::{FolderWriter, create_folder};
-use self::sidecars::{Sidecar, words_of};
+use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::export::{ExportLayout, ExportReport};
 use crate::holders::holders_hint;
 use crate::images::file_names::{FileName, file_names};
@@ -46,6 +46,8 @@ pub struct ImageToWrite {
     album: AlbumId,
     /// The photo of its pair, if it is in one.
     photo: Option<BlobHash>,
+    /// Whether a sidecar without the ending in its name would be this file's.
+    owns_stem: bool,
     /// What its sidecar says, if it gets one.
     words: Option<Box<metadata::Words>>,
 }
@@ -67,27 +69,40 @@ impl ImageToWrite {
             }
         }
         self.words = layout.sidecars.then(|| Box::new(words_of(node, album, &view.image)));
+        if let Some(words) = self.words.as_mut().filter(|_| layout.lightroom && self.owns_stem) {
+            words.about = Some(self.file.name.clone());
+            // Lightroom shows a pair by its RAW, and people here write on its photo.
+            if let Some(photo) = self.photo.and_then(|photo| album.images_of_blob(&photo).into_iter().next())
+            {
+                let of_photo = words_of(node, album, &photo.image);
+                words.caption = words.caption.take().or(of_photo.caption);
+                words.rating = words.rating.or(of_photo.rating);
+            }
+        }
     }
 }
 
 /// Lists the images to write. File names depend on all images of the album, so that a file always has the same name,
 /// whichever images are chosen.
 pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<ImageToWrite> {
-    let (mut ids, mut names) = (Vec::new(), Vec::new());
+    let (mut ids, mut names, mut ranks) = (Vec::new(), Vec::new(), Vec::new());
     let stacks = Stacks::within(
         album,
         album.images().inspect(|view| {
             ids.push(view.id);
+            ranks.push(sidecars::rank(&view.image));
             names.push((view.image.name.clone(), view.image.hash));
         }),
     );
-    let mut files: BTreeMap<_, _> =
-        ids.into_iter().zip(file_names(&names, &|file| stacks.photo_of_pair(file))).collect();
+    let names = file_names(&names, &|file| stacks.photo_of_pair(file));
+    let owners = owners_of_stems(names.iter().map(|it| &it.name[..]).zip(ranks));
+    let mut files: BTreeMap<_, _> = ids.into_iter().zip(names).collect();
     let image_to_write = |view: crdt::ImageView| {
         let (file, is_turned) = (files.remove(&view.id)?, album.turn(&view.image.hash) != 0);
         let time = view.image.taken.unwrap_or_else(|| rfc3339(view.image.at));
         Some(ImageToWrite {
             shown_name: view.name,
+            owns_stem: owners.contains(&file.name),
             file,
             hash: view.image.hash,
             size: view.image.size,

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 
+use ::central::names::caseless;
 use metadata::{Comment, Exported, Version, Words};
 use store::Blobs;
 
@@ -41,9 +42,25 @@ pub fn words_of(node: &Node, album: &Album, image: &crdt::fact::Image) -> Words 
         tags: album.tags(file).map(str::to_owned).collect(),
         rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
         taken: image.taken.clone(),
+        position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
         exported: Some(Box::new(exported)),
         ..Words::default()
     }
+}
+
+/// Among files of one stem, a RAW has the first claim to the short name, and a film the last.
+pub(super) fn rank(image: &crdt::fact::Image) -> (bool, bool) {
+    (!node::stacks::is_raw(image), image.shape.as_ref().is_some_and(|it| it.media.starts_with("video/")))
+}
+
+/// The files whose sidecars may be named without their endings: one for each stem. `a.jpg.xmp` stays that of `a.jpg`, even beside
+/// `a.jpg.mov`.
+pub(super) fn owners_of_stems<'a>(files: impl Iterator<Item = (&'a str, impl Ord)>) -> BTreeSet<String> {
+    let mut files = Vec::from_iter(files);
+    files.sort_by(|one, other| one.1.cmp(&other.1));
+    let mut taken: BTreeSet<String> = files.iter().map(|(name, _)| caseless(name)).collect();
+    files.retain(|(name, _)| name.rsplit_once('.').is_some_and(|(stem, _)| taken.insert(caseless(stem))));
+    files.into_iter().map(|(name, _)| name.to_owned()).collect()
 }
 
 /// A sidecar that is ready to be written.
@@ -73,7 +90,11 @@ impl Sidecar {
             words.orientation = Some(stored.unwrap_or_default().turned(exported.turn));
         }
         let stem = match file_name.rsplit_once('.') {
-            Some((stem, _)) if own_name.len() + ".xmp".len() > FILE_NAME_BYTES_MAX => stem,
+            Some((stem, _))
+                if words.about.is_some() || own_name.len() + ".xmp".len() > FILE_NAME_BYTES_MAX =>
+            {
+                stem
+            }
             _ => file_name,
         };
         let xmp = metadata::write_xmp(&words);
