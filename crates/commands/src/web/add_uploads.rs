@@ -28,6 +28,8 @@ pub struct AddedUploads {
     pub already: Vec<String>,
     /// Paths of the files that may still tell their place, although that was to be removed.
     pub location_unsure: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub words_left_out: Vec<crate::add_image::LostWords>,
     pub failed: Vec<FailedFile>,
 }
 
@@ -61,6 +63,7 @@ impl Command for AddUploads {
             hashes,
             already: report.already.into_iter().map(|image| image.path).collect(),
             location_unsure: report.location_unsure.into_iter().map(|file| file.path).collect(),
+            words_left_out: report.words_left_out,
             failed,
         }))
     }

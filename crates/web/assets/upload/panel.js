@@ -71,7 +71,7 @@ const list = (label, entries, render) =>
  * @param {Sending} sending
  * @param {(wishes: Wish[]) => unknown} send
  */
-export function showSummary({ added, known, failed, unsure, left, undoable }, send) {
+export function showSummary({ added, known, failed, unsure, unread, left, undoable }, send) {
   const changes = [...undoable.values()];
   changes.forEach(noteUndoable);
   const undoAll = async () => {
@@ -109,6 +109,13 @@ export function showSummary({ added, known, failed, unsure, left, undoable }, se
         null,
         h("summary", null, `${count(unsure.length, "file")} may still tell where ${unsure.length > 1 ? "they were" : "it was"} taken`),
         list("May tell their place", unsure, (name) => h("bdi", null, name)),
+      ),
+    unread.size > 0 &&
+      h(
+        "details",
+        null,
+        h("summary", null, `Words of ${count(unread.size, "file")} did not come along`),
+        list("Not understood", [...unread], (line) => h("bdi", null, line)),
       ),
     failed.length > 0 && [
       h("p", { class: "problem" }, `${count(failed.length, "file was", "files were")} not added${isFull ? ": the album’s disk is full" : ""}`),

@@ -38,6 +38,8 @@ export class Sending extends EventTarget {
   failed = [];
   /** @type {string[]} Names of files that may still tell where they were taken. */
   unsure = [];
+  /** @type {Set<string>} The photos and sidecars whose words did not come along, each with the reason. */
+  unread = new Set();
   /** @type {Map<string | null, {api: Api, commands: string[]}>} What undoes the adding, by album. */
   undoable = new Map();
 
@@ -164,7 +166,7 @@ export class Sending extends EventTarget {
   async #post(deed, items, signal) {
     const frames = deed === "add" ? await this.#frames : undefined;
     const files = items.map(({ offer, folder, file }) => ({ ...offer, folder, frame: frames?.get(file) }));
-    const sidecars = await items[0].sidecars?.about(items).catch(() => Promise.reject(new ApiError(UNREADABLE)));
+    const sidecars = await items[0].sidecars?.about(items, deed === "add" ? this.unread : new Set()).catch(() => Promise.reject(new ApiError(UNREADABLE)));
     return items[0].api.post(`api/uploads/${deed}`, { files, sidecars, from_folder: Boolean(items[0].folder) }, { signal });
   }
 
@@ -226,6 +228,7 @@ export class Sending extends EventTarget {
     this.added += answer.added;
     for (const name of answer.already) this.known.push({ name });
     this.unsure.push(...answer.location_unsure);
+    for (const line of answer.words_left_out) this.unread.add(line);
     for (const failure of answer.failed) {
       if (failure.index !== null && items[failure.index]?.isDone === false) this.#finish(items[failure.index], failure);
       else this.failed.push(failure);

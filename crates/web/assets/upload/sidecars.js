@@ -55,8 +55,9 @@ export class Sidecars {
   /**
    * The texts that may tell of these photos, by their paths. Of a list they have only the head and the rows with such names.
    * @param {Found[]} photos
+   * @param {Set<string>} unread gets a line for each that is left out
    */
-  async about(photos) {
+  async about(photos, unread) {
     /** @type {Record<string, string>} */
     const texts = {};
     // Google cuts long names, and an edited copy has a longer name than its JSON.
@@ -64,8 +65,11 @@ export class Sidecars {
     let xmpBytes = 0;
     for (const found of new Set(keys.flatMap((key) => this.#byStem.get(key) ?? []))) {
       const { name, size } = found.file;
-      const fits = /\.xmp$/i.test(name) ? (xmpBytes += size) <= XMP_BYTES_MAX : size <= JSON_BYTES_MAX;
+      const isXmp = /\.xmp$/i.test(name);
+      const fits = isXmp ? xmpBytes + size <= XMP_BYTES_MAX : size <= JSON_BYTES_MAX;
+      if (fits && isXmp) xmpBytes += size;
       if (fits) texts[pathOf(found)] = await textOf(found.file);
+      else unread.add(`${name}: it is too large to be sent with these photos`);
     }
     const stems = photos.map(({ file }) => stemOf(file).replace(/^img_e|(_hevc)?(-\d{1,2})?$/g, ""));
     for (const table of this.#tables) {

@@ -107,6 +107,8 @@ struct AddAnswer {
     commands: Vec<String>,
     already: Vec<String>,
     location_unsure: Vec<String>,
+    /// For each photo or sidecar whose words did not come along: its name, and why.
+    words_left_out: Vec<String>,
     failed: Vec<NotAdded>,
 }
 
@@ -316,6 +318,11 @@ async fn add_files(gallery: &Gallery, album: String, mut offers: Offers) -> Resu
             commands: Vec::from_iter(report.command.clone()),
             already: report.already.iter().map(name_of).collect(),
             location_unsure: report.location_unsure.iter().map(name_of).collect(),
+            words_left_out: report
+                .words_left_out
+                .iter()
+                .map(|it| format!("{}: {}", name_of(&it.path), it.reason))
+                .collect(),
             failed: failed.collect(),
         }
     })

@@ -8,6 +8,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         StoredFile { name: HOSTILE_TEXT.into(), hash: HASH.into(), size: 980, ..StoredFile::default() };
     let range = CheckedRange { path: "blob".into(), len: 980, checksum: HASH.into() };
     let added = AddedUploads {
+        words_left_out: Vec::new(),
         added: 1,
         command: None,
         hashes: [("a.jpg".into(), HASH.into())].into(),
