@@ -32,6 +32,7 @@ notes() {
   new does "$1" tag beach '*.bmp' '*.jpg'
   new does "$1" untag beach blue.bmp
   new does "$1" set-date blue.bmp --to 1974-08-17
+  new does "$1" set-place blue.bmp --to Rome
   new does "$1" turn blue.bmp 90
   new does "$1" undo
   new does "$1" rename-image blue.bmp sea
@@ -45,7 +46,7 @@ notes() {
   meet new "$1" old "$2"
   old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
   new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
-  held "with captions, tags, comments, dates, turns and names the digests are equal"
+  held "with captions, tags, comments, dates, places, turns and names the digests are equal"
 }
 
 # late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD

@@ -31,6 +31,7 @@ pub use crate::find::ranking::Indexed;
 pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
 pub use crate::history::notes::{NamedNote, Notes};
 pub use crate::image_choice::ImageChoice;
+pub use crate::notes::source::CameFrom;
 pub use crate::notes::writing::NotedImages;
 pub use crate::people::membership::{GivenRole, Membership};
 pub use crate::registry::types::*;

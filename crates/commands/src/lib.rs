@@ -71,7 +71,7 @@ use images::{
     save, select, show, watch_folder,
 };
 use keep::{borrow, delete_set_aside, free_space, holders, pin, storage, unpin};
-use notes::{caption, comment, comments, info, rename_image, tag, tags, turn, untag};
+use notes::{caption, comment, comments, info, rename_image, set_place, tag, tags, turn, untag};
 use people::{
     add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,
     verify_user,

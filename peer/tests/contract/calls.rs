@@ -99,6 +99,7 @@ pub const CALLS: &[Call] = &[
     call("untag", &["beach", "a.bmp"], &["mountains", "a.bmp"]),
     call("comment", &["a.bmp", "who", "took", "this?"], &["nowhere.jpg", "hello"]),
     call("comments", &["a.bmp"], &["a.bmp", "--remove", "2"]),
+    call("set-place", &["a.bmp", "--clear"], &["a.bmp", "--to", "91,12"]),
     call("set-date", &["a.bmp", "--to", "1974-08-17"], &["a.bmp", "--to", "1974-02-30"]),
     call("timeline", &[], &["--taken", "summer"]),
     call("rename-image", &["a.bmp", "a"], &["a.bmp", "b"]),

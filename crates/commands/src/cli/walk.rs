@@ -19,6 +19,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "keep-best" => &["--all"],
         "caption" | "comment" | "rename-image" => &["a.jpg", "sunset"],
         "tag" | "untag" => &["beach", "a.jpg"],
+        "set-place" => &["a.jpg", "--to", "-33.9,151.2"],
         "set-date" => &["a.jpg", "--shift", "-7h"],
         "turn" => &["a.jpg", "-90"],
         "pin" | "unpin" => &["a.jpg"],

@@ -2,7 +2,7 @@
 
 use node::find::index::{self, Kind};
 pub use node::find::places::Place;
-use node::find::places::places_at;
+use node::find::places::{NotedPlaces, places_at};
 
 use crate::prelude::*;
 
@@ -14,6 +14,9 @@ const FILES_WITH_PROGRESS: usize = 1_000;
 pub struct PlaceAndCamera {
     /// `null` if the file has no position, or none near a town, or if that is not known here yet.
     pub place: Option<Place>,
+    /// Latitude and longitude, in degrees.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub position: Option<(f64, f64)>,
     /// Maker and model.
     pub camera: Option<String>,
 }
@@ -39,17 +42,23 @@ pub(crate) async fn read(
         1..FILES_WITH_PROGRESS => index::update_files(node, album, Kind::Camera, files.clone()).await,
         _ => index::update(node, album, Kind::Camera, progress_sender).await.map(drop),
     };
+    let wanted = files.clone();
+    let read_notes =
+        move |node: &mut Node| Some(NotedPlaces::of_files(album_here(node, album).ok()?, &wanted));
+    let noted = node.with(read_notes).await.ok().flatten().unwrap_or_default();
     let index = index::of(node);
     let read_rows = move || {
         let rows = index.cameras.get(&files);
         let facts = |file: &BlobHash| rows[files.binary_search(file).ok()?].as_ref()?.value.as_ref();
         let position = |file: &BlobHash| facts(file)?.position;
         let of_pair = |[file, top]: &[BlobHash; 2]| {
-            (position(file).or_else(|| position(top)), facts(file).and_then(|facts| facts.camera.clone()))
+            (noted.position([*file, *top], position), facts(file).and_then(|facts| facts.camera.clone()))
         };
         pairs.iter().map(of_pair).unzip()
     };
     let (positions, cameras): (Vec<_>, Vec<_>) = blocking(read_rows).await;
-    let places = places_at(node, positions).await;
-    places.into_iter().zip(cameras).map(|(place, camera)| PlaceAndCamera { place, camera }).collect()
+    let places = places_at(node, positions.clone()).await;
+    let degrees = positions.into_iter().map(|position| position.map(|it| (it.latitude(), it.longitude())));
+    let all = places.into_iter().zip(degrees).zip(cameras);
+    all.map(|((place, position), camera)| PlaceAndCamera { place, position, camera }).collect()
 }

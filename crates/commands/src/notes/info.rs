@@ -3,10 +3,12 @@
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
+use crdt::note::Field;
 use node::find::index::camera_name;
 use node::stacks::Part;
 
 use super::comments::comment_lines;
+use super::source::CameFrom;
 use crate::find::camera_facts::{self, Place, PlaceAndCamera};
 use crate::gallery::{ImageDetails, details_of};
 use crate::images::entries::{rating_text, remarks, word_lines};
@@ -16,6 +18,8 @@ use crate::prelude::*;
 const SEARCHED_BYTES: u64 = 1 << 20;
 
 /// Show one image: camera, date, place, words, stars, versions
+///
+/// It tells where date and place came from: the file, a sidecar, an export of Google or iCloud, or a member.
 ///
 /// Lens and exposure are read from the original, if that is on this machine. Place and camera come from other members too.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
@@ -38,7 +42,14 @@ pub struct ImageInfo {
     /// When the file says that it was taken, whatever was mended since.
     pub taken_by_file: Option<String>,
     #[serde(default)]
+    pub taken_from: Option<CameFrom>,
+    #[serde(default)]
     pub place: Option<Place>,
+    /// Latitude and longitude, in degrees.
+    #[serde(default)]
+    pub position: Option<(f64, f64)>,
+    #[serde(default)]
+    pub place_from: Option<CameFrom>,
     /// Maker and model.
     pub camera: Option<String>,
     pub lens: Option<String>,
@@ -64,16 +75,22 @@ impl Command for Info {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let details = details_of(node, album, &view);
+            let (file, taken) = (view.image.hash, view.image.taken.as_deref());
+            let taken_from = taken.map(|taken| CameFrom::of(node, album, &file, Field::Taken, taken));
+            let top = node::stacks::current(node, album).top_above(&file);
+            let place_from = std::iter::once(file).chain(top).find_map(|file| {
+                Some(CameFrom::of(node, album, &file, Field::Place, album.noted(&file, Field::Place)?))
+            });
             let added = match album.fact(&view.id).map(|element| element.fact) {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            Ok::<_, Failure>((album.id(), details, added))
+            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from))
         };
-        let (album, details, added) = node.with(read_details).await??;
+        let (album, details, added, taken_from, place_from) = node.with(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
-        let PlaceAndCamera { place, camera } = facts.into_iter().next().unwrap_or_default();
+        let PlaceAndCamera { place, position, camera } = facts.into_iter().next().unwrap_or_default();
         let (blobs, file) = (node.blobs.clone(), added.hash);
         let read_camera = move || Some(codec::Camera::read(&read_ends(&blobs.path(&file.0)?).ok()?));
         let codec::Camera { make, model, lens, seconds, aperture, iso, focal_length, .. } =
@@ -82,7 +99,10 @@ impl Command for Info {
             details,
             added_as: added.name,
             taken_by_file: added.taken,
+            taken_from,
             place,
+            position,
+            place_from: position.map(|_| place_from.unwrap_or_default()),
             camera: camera.or_else(|| camera_name(make, model)),
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
@@ -123,12 +143,19 @@ impl Show for ImageInfo {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
+        let mut origin = Vec::from_iter(self.taken_from.as_ref().map(CameFrom::text));
         if image.taken != self.taken_by_file {
-            taken += &format!(
-                " (mended; the file says {})",
+            origin.push(format!(
+                "mended; the file says {}",
                 self.taken_by_file.as_ref().map_or("nothing".into(), time)
-            );
+            ));
         }
+        if !origin.is_empty() {
+            taken += &format!(" ({})", origin.join("; "));
+        }
+        let position = self.position.zip(self.place_from.as_ref());
+        let position =
+            position.map(|((north, east), from)| format!("{north:.5}, {east:.5} ({})", from.text()));
         let mut file = vec![human::bytes(image.size)];
         file.extend(image.width.zip(image.height).map(|(width, height)| format!("{width}×{height}")));
         file.extend(image.media.clone());
@@ -154,7 +181,7 @@ impl Show for ImageInfo {
             ),
             ("tags", vec![image.tags.clone().unwrap_or_default().join(", ")]),
             ("taken", vec![taken]),
-            ("place", self.place.iter().map(Place::to_string).collect()),
+            ("place", self.place.iter().map(Place::to_string).chain(position).collect()),
             ("camera", self.camera.iter().cloned().collect()),
             ("lens", self.lens.iter().cloned().collect()),
             ("exposure", vec![self.exposure.text()]),

@@ -1,4 +1,4 @@
-//! Commands for what members note about images: captions, tags, comments, new names and turns. `dates` mends dates by the same
+//! Commands for what members note about images: captions, tags, comments, places, new names and turns. `dates` mends dates by the same
 //! means. A note is about a file, so entries with the same bytes share it; only a name belongs to one entry.
 
 pub(crate) mod caption;
@@ -6,6 +6,8 @@ pub(crate) mod comment;
 pub(crate) mod comments;
 pub(crate) mod info;
 pub(crate) mod rename_image;
+pub(crate) mod set_place;
+pub(crate) mod source;
 pub(crate) mod tag;
 pub(crate) mod tags;
 pub(crate) mod turn;

@@ -25,6 +25,9 @@ pub struct NotedImages {
     /// Names of the chosen images that have no date to shift.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub undated: Vec<String>,
+    /// For `set-place`: the place that was taken, and then others of its name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<String>,
 }
 
 /// The notes that a command is about to write.
@@ -60,6 +63,10 @@ impl Plan {
         self.reply.unchanged.push(view.name.clone());
     }
 
+    pub(crate) fn name_places(&mut self, places: Vec<String>) {
+        self.reply.places = places;
+    }
+
     pub(crate) fn leave_undated(&mut self, view: &ImageView) {
         self.reply.undated.push(view.name.clone());
     }
@@ -79,8 +86,9 @@ pub(crate) async fn write_notes(
             album,
             if field == Field::Comment { Role::Viewer } else { Role::Contributor },
         )?;
-        let (id, changed, unchanged, undated) = Default::default();
-        let reply = NotedImages { album: album.name().to_owned(), field, id, changed, unchanged, undated };
+        let (id, changed, unchanged, undated, places) = Default::default();
+        let reply =
+            NotedImages { album: album.name().to_owned(), field, id, changed, unchanged, undated, places };
         let mut plan = Plan { reply, notes: Vec::new(), slots: BTreeSet::new(), at: clock_ms() };
         make_plan(node, album, &mut plan)?;
         let (id, facts) = (album.id(), plan.notes.into_iter().map(Fact::Note).collect());
@@ -153,15 +161,21 @@ impl Show for NotedImages {
             [] => String::new(),
             names => format!("{why}: {}\n", human::list_names(names, 5)),
         };
-        let notes = list(&self.unchanged, "so already")
+        let mut notes = list(&self.unchanged, "so already")
             + &list(&self.undated, "without a date to shift, which /setDate --to gives");
+        if let [_, others @ ..] = &self.places[..]
+            && !others.is_empty()
+        {
+            notes += &format!("others of that name: {}\n", clean(&others.join("; ")));
+        }
+        let place = self.places.first().map(|name| format!(" ({})", clean(name))).unwrap_or_default();
         let album = clean(&self.album);
         if self.changed.is_empty() {
             return Page { out: format!("{album}: nothing changed\n"), notes, next: None };
         }
         let done = Notes { field: self.field, count: self.changed.len() as u64, notes: self.changed.clone() };
         Page {
-            out: format!("{album}: {}\n", done.text()),
+            out: format!("{album}: {}{place}\n", done.text()),
             notes,
             next: Some("/undo takes it back".to_owned()),
         }

@@ -113,6 +113,7 @@ commands! {
     info: in_album Info asks Info answers Info(Box<ImageInfo>);
     timeline: typed Timeline(Timeline) asks Timeline answers Timeline(ImageCounts);
     set_date: in_album SetDate changes SetDate;
+    set_place: in_album SetPlace changes SetPlace;
     caption: in_album Caption changes Caption;
     tag: in_album Tag changes Tag;
     untag: in_album Untag changes Untag;

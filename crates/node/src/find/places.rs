@@ -100,10 +100,39 @@ pub async fn atlas(handle: &Handle, album: AlbumId) -> Result<Arc<Atlas>, Failur
     if let Some(atlas) = kept.get(&state) {
         return Ok(atlas);
     }
-    let files = super::read_album(handle, album, files_of).await?;
-    let atlas = Arc::new(blocking(move || Atlas::new(&files, &index.cameras, towns)).await);
+    let (files, noted) =
+        super::read_album(handle, album, |node, album| (files_of(node, album), NotedPlaces::of(album)))
+            .await?;
+    let atlas = Arc::new(blocking(move || Atlas::new(&files, &noted, &index.cameras, towns)).await);
     kept.set(state, atlas.clone());
     Ok(atlas)
+}
+
+/// The positions that an album's notes give.
+#[derive(Default)]
+pub struct NotedPlaces(HashMap<BlobHash, (f64, f64)>);
+
+impl NotedPlaces {
+    fn of(album: &Album) -> Self {
+        Self(album.places().collect())
+    }
+
+    /// Only those of these files.
+    pub fn of_files(album: &Album, files: &[BlobHash]) -> Self {
+        Self(files.iter().filter_map(|file| Some((*file, album.place(file)?))).collect())
+    }
+
+    /// Where a file was taken, given with the top of its stack. A note counts before what is in a file, and a file before its top.
+    pub fn position(
+        &self,
+        file_and_top: [BlobHash; 2],
+        in_file: impl Fn(&BlobHash) -> Option<Position>,
+    ) -> Option<Position> {
+        match file_and_top.iter().find_map(|file| self.0.get(file)) {
+            Some((latitude, longitude)) => Position::new(*latitude, *longitude),
+            None => file_and_top.iter().find_map(in_file),
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -142,7 +171,12 @@ struct Located {
 }
 
 impl Atlas {
-    fn new(files: &[(BlobHash, Standing)], cameras: &Table<CameraFacts>, towns: Arc<LazyTowns>) -> Self {
+    fn new(
+        files: &[(BlobHash, Standing)],
+        noted: &NotedPlaces,
+        cameras: &Table<CameraFacts>,
+        towns: Arc<LazyTowns>,
+    ) -> Self {
         let (mut positions, mut files_by_camera) = (HashMap::new(), BTreeMap::<_, Vec<_>>::new());
         cameras.for_each(|row| {
             let CameraFacts { position, camera } = row.value.unwrap_or_default();
@@ -152,8 +186,10 @@ impl Atlas {
             }
         });
         let locate = |&(file, standing): &(BlobHash, Standing)| {
-            let of_top = if let Standing::Beneath(top) = standing { positions.get(&top) } else { None };
-            let position = *positions.get(&file).or(of_top)?;
+            let in_file = |file: &BlobHash| positions.get(file).copied();
+            let top = if let Standing::Beneath(top) = standing { Some(top) } else { None };
+            let of_top = top.and_then(|top| noted.position([top; 2], in_file));
+            let position = noted.position([file, top.unwrap_or(file)], in_file)?;
             let is_shown = standing != Standing::Removed && of_top.is_none();
             Some(Located { file, position, whereabouts: towns.at(position), is_shown })
         };

@@ -59,6 +59,7 @@ visitor untag* {"word":"sea"}
 visitor caption* {"words":["sea"]}
 visitor comment* {"words":["sea"]}
 visitor comments*
+visitor set-place* {"clear":true}
 visitor set-date* {"clear":true}
 visitor rename-image* {"new_name":"a.bmp"}
 visitor turn* {"quarters":1}

@@ -56,6 +56,7 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     let [shown, removed, private] = [1, 2, 3].map(|seed| hash_of(&world::bmp(seed)));
     alice.ok(&["add-image", "1.bmp", "2.bmp"]);
     alice.ok(&["comment", "1.bmp", "between", "us"]);
+    alice.ok(&["set-place", "1.bmp", "--to", "41.8902,12.4922"]);
     alice.ok(&["rate-image", "1.bmp", "4"]);
     alice.ok(&["remove-image", "2.bmp"]);
     alice.ok(&["create-album", "private"]);
@@ -77,7 +78,9 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     for route in ["api/tiles".to_owned(), format!("api/image/{shown}")] {
         let told = get(&route);
         assert!(told.text().contains("1.bmp"), "{}", told.text());
-        assert!(!told.text().contains("alice") && !told.text().contains("between"), "{}", told.text());
+        for secret in ["alice", "between", "41.8902", "Rome"] {
+            assert!(!told.text().contains(secret), "{}", told.text());
+        }
     }
     for size in ["small", "large"] {
         assert_eq!(get(&format!("{size}/{shown}")).head("content-type"), "image/jpeg");

@@ -102,6 +102,7 @@ fn a_page_gives_no_other_command_and_sets_no_other_field() {
         ("join", json!({"code": "7-carpet-monkey-lamp", "host": "127.0.0.1:1"}), none),
         ("begin", json!({"code": "7-carpet-monkey-lamp@127.0.0.1:1", "account": account}), none),
         ("set-date", json!({}), some),
+        ("set-place", json!({}), some),
         ("purge", json!({"consent": "all"}), empty),
         ("free-space", json!({}), empty),
         ("invite", json!({"uses": 0}), none),

@@ -11,7 +11,8 @@ pub(super) fn rome() -> Place {
 
 /// The images as `get-metadata` has them, the first one with a place and a camera.
 pub(super) fn described(images: Vec<ImageEntry>) -> Vec<DescribedImage> {
-    let mut facts = Some(PlaceAndCamera { place: Some(rome()), camera: Some("Canon EOS R6".into()) });
+    let mut facts =
+        Some(PlaceAndCamera { place: Some(rome()), position: None, camera: Some("Canon EOS R6".into()) });
     images
         .into_iter()
         .map(|image| DescribedImage { image, facts: facts.take().unwrap_or_default() })

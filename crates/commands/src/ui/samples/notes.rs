@@ -1,6 +1,6 @@
 //! Sample replies about captions, tags, comments and dates.
 
-use crdt::note::Field;
+use crdt::note::{Field, Source};
 
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
 use crate::api::*;
@@ -20,6 +20,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             changed,
             unchanged: vec![evil()],
             undated: Vec::new(),
+            places: if field == Field::Place {
+                vec!["Rome, Lazio, Italy".into(), evil()]
+            } else {
+                Vec::new()
+            },
         })
     };
     let described = ImageEntry {
@@ -44,6 +49,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         added_as: evil(),
         taken_by_file: Some("2026-11-21T01:12:44".into()),
         place: Some(super::find::rome()),
+        position: Some((41.8902, 12.4922)),
+        taken_from: Some(CameFrom { source: Source::Member, by: Some(evil()) }),
+        place_from: Some(CameFrom { source: Source::Google, by: None }),
         camera: Some("Canon EOS R6".into()),
         lens: Some(evil()),
         exposure: Exposure {
@@ -67,6 +75,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         ("caption", noted(Field::Caption, "", HOSTILE_TEXT)),
         ("tag", noted(Field::Tag, HOSTILE_TEXT, "yes")),
+        ("set-place", noted(Field::Place, "", "41.8902,12.4922")),
         ("tags", Reply::Tags(TagList { album: "trip".into(), tags })),
         ("comments", Reply::Comments(list)),
         ("info", Reply::Info(Box::new(info))),

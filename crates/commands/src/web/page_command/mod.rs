@@ -95,6 +95,10 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             }
             SetDate { album: page.album()?, names, to, shift, clear, select: page.select()?, stacks }.into()
         }
+        "set-place" => {
+            let (to, clear) = (page.get("to")?, page.get("clear")?);
+            SetPlace { album: page.album()?, names, to, clear, select: page.select()?, stacks }.into()
+        }
         "rename-image" => {
             RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? }
                 .into()
