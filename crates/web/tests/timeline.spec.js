@@ -131,6 +131,20 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await undo();
   await expect.poll(() => names(page)).toEqual(ALL);
 
+  await press(page, "Set the place");
+  const place = page.getByRole("textbox", { name: "Place" });
+  await place.fill("Xyzzyq");
+  await page.keyboard.press("Enter");
+  await expect(page.getByText(/no place "Xyzzyq" is known/i)).toBeVisible();
+  await expect(place).toHaveValue("Xyzzyq");
+  await place.fill("Roma");
+  await checkAccessible(page);
+  await shot(page, "timeline-place");
+  await page.keyboard.press("Enter");
+  await expect(page.getByText(/Set the place of 2 photos: Rome/)).toBeVisible();
+  expect((await album.run(alice, "places")).places).toMatchObject([{ town: "Rome", images: 2 }]);
+  await undo();
+
   await press(page, "Turn right");
   await expect(tile(page, "d.jpg").locator("img")).toHaveAttribute("src", /turn=90$/);
   await undo();

@@ -171,7 +171,8 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
     "iCloud Photos Part 1 of 1/Recently Deleted/deleted.jpg": photos[2],
     "Takeout/Google Photos/2018/apples.jpg": photos[3],
     "Takeout/Google Photos/2018/gone(1).jpg": photos[4],
-    "Takeout 2/Google Photos/2018/apples.jpg.json": '{"description": "Apples"}',
+    "Takeout/Google Photos/2018/apples.xmp": "<cut",
+    "Takeout 2/Google Photos/2018/apples.jpg.json": '{"description": "Apples", "geoData": {"latitude": 41.89, "longitude": 12.49}}',
     "Takeout 2/Google Photos/2018/gone.jpg(1).json": '{"trashed": true}',
   };
   for (const [path, bytes] of Object.entries(files)) {
@@ -184,8 +185,14 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
   await says("Added 2 files");
   expect(pieces.map(({ name }) => name).sort()).toEqual(["Liked.jpg", "apples.jpg"]);
   for (const name of ["hidden.jpg", "deleted.jpg", "gone(1).jpg"]) await expect(panel.getByRole("list", { name: "Not added" })).toContainText(name);
+  await panel.getByText("Words of 1 file did not come along").click();
+  await expect(panel.getByRole("list", { name: "Not understood" })).toHaveText("apples.xmp: its XMP is damaged");
   await shot(page, "upload-private");
   const { images } = await album.run(alice, "get-images");
   expect(images.find(({ name }) => name === "Liked.jpg")).toMatchObject({ taken: expect.stringMatching(/^2023-10/), rating: { mine: 5 } });
   expect(images.find(({ name }) => name === "apples.jpg").caption).toBe("Apples");
+  await open(alice, `#/album/${album.id}/photo/${images.find(({ name }) => name === "apples.jpg").hash}`);
+  await page.getByRole("button", { name: "Details" }).click();
+  await expect(page.locator("[data-fact=place]")).toContainText("Italy · from Google Photos");
+  await shot(page, "upload-place");
 });

@@ -4,7 +4,7 @@ import { chooseAlbum } from "../core/dialogs.js";
 import { change, progress, showError, toast, withProgress } from "../core/feedback.js";
 import { isAtLeast } from "../core/rights.js";
 import { count, listed } from "../core/text.js";
-import { askDate, askTag } from "./questions.js";
+import { askDate, askPlace, askTag } from "./questions.js";
 
 /**
  * @typedef {import("../core/types.js").Api} Api
@@ -43,6 +43,7 @@ export function actionsFor(targets) {
     [isOne && images[0].beneath, "download-stack", "Download all its files", "stack", () => download(targets, true)],
     [mayChange, "tag", "Tag", "tag", () => tag(targets)],
     [mayChange, "date", "Change the date", "calendar", () => setDate(targets)],
+    [mayChange, "place", "Set the place", "place", () => setPlace(targets)],
     [mayChange, "turn", "Turn right", "turn", () => turn(1)],
     [mayChange, "turn-left", "Turn left", "turn-left", () => turn(3)],
     [mayChange && hasStills, "filter", "Apply a filter", "filter", () => filter(targets)],
@@ -107,6 +108,19 @@ async function setDate({ api, images }) {
     if (undated?.length) return `Changed the dates, but not of ${count(undated.length, "photo")} without one`;
     return changed.length ? `Changed the date of ${named(images)}` : "The date was so already";
   });
+}
+
+/** @param {Targets} targets */
+async function setPlace({ api, images }) {
+  // A name that is not known is asked for again.
+  for (let fields = await askPlace(named(images), ""); fields; fields = await askPlace(named(images), fields.to ?? "")) {
+    const { to } = fields;
+    const answer = await change(api, api.run("set-place", fields, images), ({ changed, places }) => {
+      if (!changed.length) return "The place was so already";
+      return to ? `Set the place of ${named(images)}: ${places?.[0] ?? to}` : `Took back the place of ${named(images)}`;
+    });
+    if (answer) return answer;
+  }
 }
 
 /** @param {Targets} targets */

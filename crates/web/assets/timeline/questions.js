@@ -1,4 +1,4 @@
-// The dialogs that ask for a tag and for a date.
+// The dialogs that ask for a tag, a date and a place.
 
 import { closed, dialog } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
@@ -70,5 +70,20 @@ export function askDate(what, taken) {
   return askWith(`The date of ${what}`, form, [
     { label: "As in the file", answer: clear, needsForm: false },
     { label: "Change", answer },
+  ]);
+}
+
+/** Resolves to the fields of `set-place`. @param {string} what @param {string} value */
+export function askPlace(what, value) {
+  const input = h("input", { required: true, pattern: ".*\\S.*", maxlength: 200, autocomplete: "off", dir: "auto", value });
+  const hint = h("small", { class: "muted" }, "A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not.");
+  const form = h("form", { class: "column" }, h("label", { class: "field" }, "Place", input, hint));
+  /** @type {() => {to?: string, clear?: boolean}} */
+  const answer = () => ({ to: input.value.trim() });
+  /** @type {typeof answer} */
+  const clear = () => ({ clear: true });
+  return askWith(`The place of ${what}`, form, [
+    { label: "As in the file", answer: clear, needsForm: false },
+    { label: "Set", answer },
   ]);
 }

@@ -17,6 +17,18 @@ const joined = (...parts) => parts.filter(Boolean).join(" · ");
 /** @type {(number: number) => number} */
 const tenths = (number) => Math.round(number * 10) / 10;
 
+/** @type {Record<string, string>} */
+const SOURCES = {
+  sidecar: "from a sidecar",
+  google: "from Google Photos",
+  icloud: "from iCloud",
+  name: "from the file’s name",
+  change: "the file’s last change",
+};
+
+/** Nothing for what the file itself says. @param {Camera["taken_from"] | undefined} from */
+const sourceText = (from) => from && (from.by ? `set by ${from.by}` : SOURCES[from.source]);
+
 /** @param {Exposure} exposure */
 function exposureText({ seconds, aperture, iso, focal_length: length }) {
   const time = seconds && (seconds < 0.3 ? `1/${Math.round(1 / seconds)} s` : `${tenths(seconds)} s`);
@@ -34,12 +46,12 @@ function fact(iconName, title, lines, action) {
   return h("li", { "data-fact": iconName }, icon(iconName), h("div", { class: "grows" }, h("p", null, h("bdi", null, title)), small), action);
 }
 
-/** @param {import("./image.js").Api} api @param {import("../search/wanted.js").Place} place */
-function placeFact(api, place) {
+/** @param {import("./image.js").Api} api @param {import("../search/wanted.js").Place} place @param {unknown} source */
+function placeFact(api, place, source) {
   const [album, wanted] = [`#/album/${api.id}`, { place: placeName(place) }];
   const photos = h("a", { href: listAddress(album, wanted), title: "All photos from here" }, h("bdi", null, place.town));
   const map = h("a", { class: "button plain", href: listAddress(`${album}/map`, wanted) }, "Map");
-  return h("li", { "data-fact": "place" }, icon("place"), h("div", { class: "grows" }, h("p", null, photos), h("p", { class: "muted" }, place.country)), map);
+  return h("li", { "data-fact": "place" }, icon("place"), h("div", { class: "grows" }, h("p", null, photos), h("p", { class: "muted" }, joined(place.country, source))), map);
 }
 
 /**
@@ -89,8 +101,8 @@ export function factSection(subject, signal) {
     const renameButton = button({ label: "Rename", icon: "pencil", kind: "plain", iconOnly: true, onClick: () => rename(subject) });
     const turned = image.turn && `Shown turned by ${image.turn}°; the file is as it was added`;
     return [
-      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), isMended && "set by a member")]),
-      camera?.place && placeFact(api, camera.place),
+      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), camera ? sourceText(camera.taken_from) : isMended && "set by a member")]),
+      camera?.place && placeFact(api, camera.place, sourceText(camera.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? "Camera", [camera.lens, exposure]),
       fact("photo", image.name, [file, turned, image.damaged && "The file is damaged"], isMember(me, "contributor") && renameButton),
       image.author && fact("invite", `Added by ${image.author}`, [image.added && ago(image.added), image.restored_by && `Restored by ${image.restored_by}`]),
@@ -102,8 +114,7 @@ export function factSection(subject, signal) {
 
   async function loadMore() {
     const { image } = details;
-    // What is read from the original does not change. Without the original, a member may yet tell camera and place.
-    const info = (image.local && camera) || api.run("info", {}, [image], { signal });
+    const info = api.run("info", {}, [image], { signal });
     [camera, holders] = await Promise.all([info, loadHolders(api, image, signal)]);
     draw();
   }
