@@ -1,5 +1,8 @@
 //! Bringing a library along with its words, and taking it away again. exiftool writes what we read, and reads what we write.
 
+mod places;
+mod side_files;
+
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
