@@ -87,7 +87,7 @@ test("the list is narrowed to this day, a name or a tag, and put in another orde
   await expect(chosen(page).getByRole("button", { name: /trash|Tag/ })).toHaveCount(0);
 });
 
-test("photos chosen with the mouse are changed together, and each change is undone @desktop", async ({ page, open, alice, newAlbum }) => {
+test("photos chosen with the mouse are changed together, and each change is undone @desktop", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   const [album, other] = [await newAlbum({ photos: DAYS }), await newAlbum({ photos: 0 })];
   const images = async (of = album) => Object.fromEntries((await of.run(alice, "get-images")).images.map((image) => [image.name, image]));
   const fromMenu = async (opener, item) => {
@@ -131,8 +131,9 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await undo();
   await expect.poll(() => names(page)).toEqual(ALL);
 
-  await press(page, "Set the place");
+  await fromMenu("More for the chosen photos", "Set the place");
   const place = page.getByRole("textbox", { name: "Place" });
+  consoleErrors.allow(/status of 404 .*api\/command/);
   await place.fill("Xyzzyq");
   await page.keyboard.press("Enter");
   await expect(page.getByText(/no place "Xyzzyq" is known/i)).toBeVisible();
