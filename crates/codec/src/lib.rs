@@ -20,7 +20,6 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-mod boxes;
 pub mod clip;
 mod compare;
 mod decode;
@@ -30,7 +29,6 @@ mod error;
 mod exif;
 mod frames;
 mod heic;
-mod heif;
 mod instruction_sets;
 mod jpeg;
 mod location;
@@ -52,7 +50,7 @@ mod xmp;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use jpeg::{baseline_decoder, baseline_encoder, jpeg_markers, jpeg_metadata, jpeg_tables};
-use png_file::{png_late_metadata, png_rows, png_text, quick_png};
+use png_file::{png_late_metadata, png_rows, quick_png};
 
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};

@@ -6,7 +6,8 @@
 //! HEIC, CR3 and films consist of *boxes*. The first one, `ftyp`, lists *brands*: four letters for each format as which the file
 //! can be read.
 
-use crate::boxes::read_number;
+use containers::boxes::read_number;
+
 use crate::error::CodecError;
 use crate::raw;
 use crate::undecoded::UndecodedMedia;

@@ -8,7 +8,7 @@
 //! header (128 bytes) | number of tags (4) | for each tag: name (4), position (4) and length (4) of its value | the values
 //! ```
 
-use crate::boxes::read_number;
+use containers::boxes::read_number;
 
 /// Where the list of tags begins: behind the header (128 bytes) and their number (4).
 const TAGS_START: usize = 132;

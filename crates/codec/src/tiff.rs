@@ -1,10 +1,4 @@
-//! Reads the first directory of a TIFF file: a list of *entries*, each a *tag* (what it is) with its values. Sizes, colours and
-//! the positions of the pixels are entries (TIFF 6.0, §2; BigTIFF: the Library of Congress's fdd000328):
-//!
-//! ```text
-//! directory   number of entries (2 bytes; BigTIFF: 8) | entries | position of the next page's directory, or 0 (4; 8)
-//! entry       tag (2) | type (2) | number of values (4; 8) | the values if they fit, else their position (4; 8)
-//! ```
+//! The first directory of a TIFF file, whose entries have its size, its colours and the positions of its pixels.
 //!
 //! The pixels are decoded by the crate `tiff` ("the decoder"). This file does three things around it:
 //! - [`check_directory`] runs first, because the decoder allocates 32 bytes for each value that a directory merely claims to
@@ -12,31 +6,29 @@
 //! - [`profile`] and [`xmp`] find metadata.
 //! - [`Directory`] lets `scanned_tiff` read entries, and change them in a copy of the file.
 
-use std::ops::Range;
+use containers::tiff::{Entry, LONG, Tiff, XMP};
 
 /// Most values of one entry that the decoder may read: strips, tiles, colours.
 const VALUES_MAX: u64 = 65_536;
 /// Longest colour profile that earlier releases of calotype could read, in bytes.
 const PROFILE_BYTES_MAX: u64 = 1 << 19;
-/// Most entries of a directory; a BigTIFF may claim 2^64.
-const ENTRIES_MAX: u64 = 65_535;
 
 /// The tag of the colour profile.
 const PROFILE: u16 = 34_675;
-const XMP: u16 = 700;
 /// Tags of metadata that the decoder is not asked for: XMP, IPTC, Photoshop's two, EXIF's maker note, the colour profile.
 const UNREAD_TAGS: [u16; 6] = [XMP, 33_723, 34_377, 37_724, 37_500, PROFILE];
 
 /// Checks that each entry of the first directory fits the file and has at most [`VALUES_MAX`] values. The error says why not.
 pub(crate) fn check_directory(bytes: &[u8]) -> Result<(), String> {
-    let Some(directory) = Directory::new(bytes) else {
+    let Some(Directory(tiff)) = Directory::new(bytes) else {
         return Err("its directory lies outside the file".to_owned());
     };
-    for index in 0..directory.entry_count {
-        let Some(Entry { tag, kind, count, .. }) = directory.entry(index) else {
+    let mut entries = tiff.entries(tiff.first_ifd());
+    for _ in 0..tiff.entry_count(tiff.first_ifd()).unwrap_or(0) {
+        let Some(entry @ Entry { tag, count, .. }) = entries.next() else {
             return Err("its directory ends early".to_owned());
         };
-        let len = count.saturating_mul(value_bytes(kind));
+        let len = entry.value_bytes();
         if len > bytes.len() as u64 {
             return Err(format!("entry {tag} claims {len} bytes, the file has {}", bytes.len()));
         }
@@ -50,14 +42,14 @@ pub(crate) fn check_directory(bytes: &[u8]) -> Result<(), String> {
 
 /// The colour profile of the first page.
 pub(crate) fn profile(bytes: &[u8]) -> Option<&[u8]> {
-    let directory = Directory::new(bytes)?;
-    bytes.get(directory.value_range(&directory.find(PROFILE)?)?)
+    let Directory(tiff) = Directory::new(bytes)?;
+    bytes.get(tiff.claimed_range(&tiff.find_first(PROFILE)?)?)
 }
 
 /// The XMP packet of the first page.
 pub(crate) fn xmp(bytes: &[u8]) -> Option<&[u8]> {
-    let directory = Directory::new(bytes)?;
-    bytes.get(directory.value_range(&directory.find(XMP)?)?)
+    let Directory(tiff) = Directory::new(bytes)?;
+    bytes.get(tiff.claimed_range(&tiff.find_first(XMP)?)?)
 }
 
 /// Whether earlier releases took the file for damaged, because its colour profile is too long for them. A filtered picture of
@@ -66,109 +58,29 @@ pub(crate) fn has_long_profile(bytes: &[u8]) -> bool {
     profile(bytes).is_some_and(|profile| profile.len() as u64 > PROFILE_BYTES_MAX)
 }
 
-/// Bytes of one value of a type. An unknown type counts as 1 byte, the least possible.
-fn value_bytes(kind: u16) -> u64 {
-    match kind {
-        3 | 8 => 2,
-        4 | 9 | 11 | 13 => 4,
-        5 | 10 | 12 | 16..=18 => 8,
-        _ => 1,
-    }
-}
-
-/// An entry of a directory.
-#[derive(Clone, Copy)]
-pub(crate) struct Entry {
-    tag: u16,
-    /// The type of the values, such as 3 for numbers of two bytes.
-    kind: u16,
-    /// How many values there are.
-    count: u64,
-    /// Where the entry has its values, or the position of its values if they do not fit.
-    value_field: usize,
-}
-
-/// The first directory of a TIFF.
-pub(crate) struct Directory<'a> {
-    bytes: &'a [u8],
-    is_little_endian: bool,
-    /// Whether counts and positions have 8 bytes instead of 4.
-    is_big_tiff: bool,
-    /// Where the first entry begins.
-    entries_start: usize,
-    entry_count: u64,
-}
+/// The first directory of a TIFF or BigTIFF.
+pub(crate) struct Directory<'a>(Tiff<'a>);
 
 impl<'a> Directory<'a> {
     pub fn new(bytes: &'a [u8]) -> Option<Directory<'a>> {
-        let (is_little_endian, is_big_tiff) = match bytes.get(..4)? {
-            b"II*\0" => (true, false),
-            b"MM\0*" => (false, false),
-            b"II+\0" => (true, true),
-            b"MM\0+" => (false, true),
-            _ => return None,
-        };
-        let mut directory =
-            Directory { bytes, is_little_endian, is_big_tiff, entries_start: 0, entry_count: 0 };
-        // The header ends with the position of the directory, which begins with the number of its entries.
-        let (link_position, link_width) = if is_big_tiff { (8, 8) } else { (4, 4) };
-        let start = usize::try_from(directory.number(link_position, link_width)?).ok()?;
-        let count_width = if is_big_tiff { 8 } else { 2 };
-        directory.entry_count = directory.number(start, count_width)?.min(ENTRIES_MAX);
-        directory.entries_start = start.checked_add(count_width)?;
-        Some(directory)
+        Tiff::with_any_header(bytes)
+            .filter(|tiff| tiff.entry_count(tiff.first_ifd()).is_some())
+            .map(Directory)
     }
 
     /// Whether another directory follows: that of the next page.
     pub fn has_next(&self) -> bool {
-        // Behind the last entry stands the position of the next directory, or 0.
-        let link = self.entry_start(self.entry_count);
-        link.and_then(|link| self.number(link, self.position_width())).is_some_and(|next| next != 0)
-    }
-
-    /// Where the entry with this index begins.
-    fn entry_start(&self, index: u64) -> Option<usize> {
-        let len = if self.is_big_tiff { 20 } else { 12 };
-        self.entries_start.checked_add(usize::try_from(index).ok()?.checked_mul(len)?)
-    }
-
-    fn entry(&self, index: u64) -> Option<Entry> {
-        let start = self.entry_start(index)?;
-        let u16_at = |position| Some(self.number(position, 2)? as u16);
-        let width = self.position_width();
-        let (tag, kind, count) = (u16_at(start)?, u16_at(start + 2)?, self.number(start + 4, width)?);
-        Some(Entry { tag, kind, count, value_field: start + 4 + width })
-    }
-
-    /// The number of bytes that a count or a position has.
-    fn position_width(&self) -> usize {
-        if self.is_big_tiff { 8 } else { 4 }
-    }
-
-    fn find(&self, tag: u16) -> Option<Entry> {
-        (0..self.entry_count).map_while(|index| self.entry(index)).find(|entry| entry.tag == tag)
-    }
-
-    /// Where the values of an entry are in the file.
-    fn value_range(&self, entry: &Entry) -> Option<Range<usize>> {
-        let len = usize::try_from(entry.count.checked_mul(value_bytes(entry.kind))?).ok()?;
-        let width = self.position_width();
-        let start = match len <= width {
-            true => entry.value_field,
-            false => usize::try_from(self.number(entry.value_field, width)?).ok()?,
-        };
-        Some(start..start.checked_add(len)?)
+        self.0.next_ifd(self.0.first_ifd()).is_some_and(|next| next != 0)
     }
 
     /// The values of an entry, at most [`VALUES_MAX`]. Empty if there is no such entry.
     pub fn values(&self, tag: u16) -> Vec<u64> {
-        let read = || {
-            let entry = self.find(tag)?;
-            let width = value_bytes(entry.kind) as usize;
-            let positions = self.value_range(&entry)?.step_by(width).take(VALUES_MAX as usize);
-            Some(positions.map_while(|position| self.number(position, width)).collect())
-        };
-        read().unwrap_or_default()
+        self.0
+            .find_first(tag)
+            .iter()
+            .flat_map(|entry| self.0.numbers(entry))
+            .take(VALUES_MAX as usize)
+            .collect()
     }
 
     /// The first value of an entry.
@@ -179,33 +91,13 @@ impl<'a> Directory<'a> {
     /// Changes an entry in `copy`, a copy of the file, so that it has the single value `value`. Does nothing if there is no
     /// such entry.
     pub fn set_value(&self, copy: &mut [u8], tag: u16, value: u32) {
-        /// The type of a number of four bytes.
-        const LONG: u64 = 4;
-        let Some(entry) = self.find(tag) else { return };
-        let mut write = |position: usize, number: u64, width: usize| {
-            let bytes = match self.is_little_endian {
-                true => number.to_le_bytes(),
-                // The first `width` bytes are written, so the number is moved there.
-                false => (number << (64 - 8 * width)).to_be_bytes(),
-            };
-            copy[position..position + width].copy_from_slice(&bytes[..width]);
-        };
+        let Directory(tiff) = self;
+        let Some(Entry { value_field, .. }) = tiff.find_first(tag) else { return };
         // Before the value stand the type, in two bytes, and the count.
-        let count_width = self.position_width();
-        let count_field = entry.value_field - count_width;
-        write(count_field - 2, LONG, 2);
-        write(count_field, 1, count_width);
-        write(entry.value_field, value.into(), 4);
-    }
-
-    /// An unsigned number of `width` bytes, in the byte order of the file.
-    fn number(&self, position: usize, width: usize) -> Option<u64> {
-        let bytes = self.bytes.get(position..position.checked_add(width)?)?;
-        let append = |number: u64, byte: &u8| number << 8 | u64::from(*byte);
-        Some(match self.is_little_endian {
-            true => bytes.iter().rev().fold(0, append),
-            false => bytes.iter().fold(0, append),
-        })
+        let count_field = value_field - tiff.position_width();
+        tiff.write(&mut copy[count_field - 2..count_field], LONG.into());
+        tiff.write(&mut copy[count_field..value_field], 1);
+        tiff.write(&mut copy[value_field..value_field + 4], value.into());
     }
 }
 

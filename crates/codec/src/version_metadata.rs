@@ -8,8 +8,10 @@
 //! A property of XMP has a name such as `dc:title`. What its *prefix* `dc` means, each packet declares for itself: the attribute
 //! `xmlns:dc` gives the address of a *namespace*. So some rules name namespaces, and first look up their prefixes.
 
+use containers::xmp;
+
 use crate::jpeg_metadata::{IPTC_BYTES_MAX, XMP_BYTES_MAX};
-use crate::{location, xmp};
+use crate::location;
 
 /// How much of XMP a version keeps. New versions use `Meta3`; `Meta2` is needed to make older ones again, byte for byte. The id
 /// of the encoder, which each version names, ends with the rules.

@@ -18,8 +18,7 @@ use super::write_webp::{HAS_ALPHA, extended_header};
 use super::{ClipFrame, ClipInfo};
 use crate::CodecError;
 
-/// Where the first chunk begins: behind `RIFF`, the length of the file and `WEBP`.
-const CHUNKS_START: usize = 12;
+const CHUNKS_START: usize = containers::webp::CHUNKS_START as usize;
 
 /// A chunk of a RIFF file.
 struct Chunk<'a> {
@@ -32,11 +31,10 @@ struct Chunk<'a> {
 
 /// The chunk that begins at `start`. `None` if it is cut off.
 fn chunk_at(bytes: &[u8], start: usize) -> Option<Chunk<'_>> {
-    let head = bytes.get(start..start.checked_add(8)?)?;
-    let len = u32::from_le_bytes(head[4..].try_into().ok()?) as usize;
-    let end = start.checked_add(8)?.checked_add(len)?;
+    let chunk = containers::webp::chunks(bytes, start as u64).next().filter(|chunk| chunk.is_whole)?;
+    let body = containers::in_memory(&chunk.body);
     // A chunk is padded to an even length.
-    Some(Chunk { name: &head[..4], body: bytes.get(start + 8..end)?, next_start: end + len % 2 })
+    Some(Chunk { name: &bytes[start..start + 4], next_start: body.end + body.len() % 2, body: &bytes[body] })
 }
 
 /// The chunks from `start` on.

@@ -1,15 +1,14 @@
 //! Chooses among the dates in a picture's metadata. A scan has up to three: when the photo was taken, when it became a file, and
 //! when that was last changed. They count in this order, wherever they stand.
 
+use containers::photoshop::data_sets;
+
 use super::Decoded;
 use crate::exif::{DateField, Exif};
-use crate::location::without_data_sets;
 use crate::media::Media;
 use crate::moment::Moment;
 use crate::{tiff, xmp};
 
-/// The tag under which a TIFF has its IPTC.
-const IPTC_IN_TIFF: u16 = 0x83bb;
 /// The data sets of IPTC's second record for the day, as `19740817`, and the time, as `150000+0100` (IIM 4.2, chapter 6).
 const IPTC_DAY: u8 = 55;
 const IPTC_TIME: u8 = 60;
@@ -23,13 +22,14 @@ pub(crate) struct Dates<'a> {
 
 impl Dates<'_> {
     pub fn best(&self) -> Option<Moment> {
-        self.made().or_else(|| self.exif?.date(DateField::CHANGED))
+        self.made().or_else(|| DateField::CHANGED.read(self.exif?))
     }
 
     /// When it was taken, or else when it became a file.
     fn made(&self) -> Option<Moment> {
-        let by =
-            |field, names| self.exif.and_then(|it| it.date(field)).or_else(|| xmp::date(self.xmp?, names));
+        let by = |field: DateField, names| {
+            self.exif.and_then(|it| field.read(it)).or_else(|| xmp::date(self.xmp?, names))
+        };
         let taken = by(DateField::TAKEN, xmp::TAKEN).or_else(|| self.in_iptc());
         taken.or_else(|| by(DateField::DIGITIZED, xmp::DIGITIZED))
     }
@@ -37,17 +37,12 @@ impl Dates<'_> {
     fn in_iptc(&self) -> Option<Moment> {
         let sets = self.iptc.or_else(|| {
             let exif = self.exif?;
-            exif.bytes().get(exif.value_range(&exif.find(exif.first_ifd(), IPTC_IN_TIFF)?)?)
+            exif.bytes().get(exif.value_range(&exif.find_first(containers::tiff::IPTC)?)?)
         })?;
-        // The head of a data set has 5 bytes.
-        let value = |wanted| {
-            Some(
-                without_data_sets(sets, |record, number| (record, number) != (2, wanted))?.get(5..)?.to_vec(),
-            )
-        };
+        let value = |wanted| data_sets(sets).find(|set| set.kind == [2, wanted]).map(|set| set.value);
         let day = value(IPTC_DAY)?;
-        let with_time = value(IPTC_TIME).and_then(|time| Moment::read(&[&day[..], b"T", &time].concat()));
-        with_time.or_else(|| Moment::read_rough(&day))
+        let with_time = value(IPTC_TIME).and_then(|time| Moment::read(&[day, b"T", time].concat()));
+        with_time.or_else(|| Moment::read_rough(day))
     }
 }
 

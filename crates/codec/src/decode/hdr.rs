@@ -11,6 +11,7 @@
 
 use std::f64::consts::LN_2;
 
+use containers::png;
 use filters::{Channels, Samples};
 
 /// The brightest light that is told from brighter, as a multiple of white. HLG ends at 3.77.
@@ -160,15 +161,10 @@ fn exp(x: f64) -> f64 {
 
 /// Where the chunk `cICP` of a PNG begins. It stands before the pixels.
 fn png_colour_chunk(png: &[u8]) -> Option<usize> {
-    let mut start = png.starts_with(b"\x89PNG").then_some(8)?;
-    loop {
-        let len = usize::try_from(crate::boxes::read_number(png, start, 4)?).ok()?;
-        match png.get(start + 4..start + 8)? {
-            b"cICP" if len == 4 => return Some(start),
-            b"IDAT" => return None,
-            _ => start = start.checked_add(len)?.checked_add(12)?,
-        }
-    }
+    let chunks = png.starts_with(b"\x89PNG").then(|| png::chunks(png, png::CHUNKS_START))?;
+    let mut headers = chunks.take_while(|chunk| chunk.kind != *b"IDAT");
+    let chunk = headers.find(|chunk| chunk.kind == *b"cICP" && chunk.body.end - chunk.body.start == 4)?;
+    Some(chunk.start as usize)
 }
 
 /// A copy of an HDR file that does not say that it is HDR. It is decoded to the pixels that earlier releases of calotype got from

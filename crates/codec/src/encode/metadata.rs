@@ -6,7 +6,7 @@ use filters::{Raster, Shape};
 
 use super::{EncodeError, check_sample_count};
 use crate::decode::Metadata;
-use crate::exif::Exif;
+use crate::exif::{Exif, patched_for_version};
 use crate::version_metadata::{self, XmpRules};
 
 /// What a written file keeps of a picture's metadata.
@@ -37,7 +37,7 @@ pub(super) fn metadata_for_shape(shape: Shape, metadata: &Metadata, xmp_rules: X
     let xmp = xmp_by(xmp_rules);
     let needs_meta_3_id = xmp != xmp_by(XmpRules::Meta2);
     let metadata = Metadata {
-        exif: exif.map(|exif| exif.patched_for_version(shape.width, shape.height)),
+        exif: exif.map(|exif| patched_for_version(exif, shape.width, shape.height)),
         icc: icc.map(<[u8]>::to_vec),
         xmp,
         iptc: metadata.iptc.as_deref().and_then(version_metadata::iptc_of_version),

@@ -1,9 +1,6 @@
-//! Reads the two things that calotype wants from EXIF: how the picture must be turned, and when it was taken.
-//!
-//! EXIF has *directories* (IFDs) of entries, each known by a number, its *tag*. The orientation is in the first directory; the
-//! dates are mostly in a second one, to which the first points.
+//! Reads from EXIF when a picture was taken.
 
-use super::{Exif, ORIENTATION};
+use super::Exif;
 use crate::moment::Moment;
 
 /// A field with a date: its tag, and that of the fraction of its second.
@@ -13,29 +10,20 @@ impl DateField {
     pub const TAKEN: DateField = DateField(0x9003, 0x9291);
     pub const DIGITIZED: DateField = DateField(0x9004, 0x9292);
     pub const CHANGED: DateField = DateField(0x0132, 0x9290);
+
+    /// The date in this field. Some writers put it in the first directory.
+    pub fn read(&self, exif: Exif<'_>) -> Option<Moment> {
+        let text = |tag| {
+            let mut ifds = exif.exif_ifd().into_iter().chain([exif.first_ifd()]);
+            ifds.find_map(|ifd| exif.text(&exif.find(ifd, tag)?))
+        };
+        Some(Moment::read_rough(text(self.0)?)?.with_fraction(text(self.1).unwrap_or_default()))
+    }
 }
 
-impl Exif<'_> {
-    /// The orientation, 1 to 8. It is 1 if the field is missing or has another value.
-    pub fn orientation(&self) -> u8 {
-        let entry = self.find(self.first_ifd(), ORIENTATION);
-        let value = entry.and_then(|entry| self.number(&entry)).unwrap_or(1);
-        if (1..=8).contains(&value) { value as u8 } else { 1 }
-    }
-
-    /// When the picture was taken, by the best field that holds a date.
-    pub fn capture_time(&self) -> Option<Moment> {
-        [DateField::TAKEN, DateField::DIGITIZED, DateField::CHANGED].into_iter().find_map(|it| self.date(it))
-    }
-
-    /// The date in a field. Some writers put these fields in the first directory.
-    pub fn date(&self, DateField(date_tag, fraction_tag): DateField) -> Option<Moment> {
-        let text = |tag| {
-            let mut ifds = self.exif_ifd().into_iter().chain([self.first_ifd()]);
-            ifds.find_map(|ifd| self.text(&self.find(ifd, tag)?))
-        };
-        Some(Moment::read_rough(text(date_tag)?)?.with_fraction(text(fraction_tag).unwrap_or_default()))
-    }
+/// When the picture was taken, by the best field that holds a date.
+pub(crate) fn capture_time(exif: Exif<'_>) -> Option<Moment> {
+    [DateField::TAKEN, DateField::DIGITIZED, DateField::CHANGED].iter().find_map(|field| field.read(exif))
 }
 
 #[cfg(test)]
@@ -69,7 +57,7 @@ mod tests {
         let none = "0000:00:00 00:00:00\0";
         for in_first in [false, true] {
             let check = |fields: &[(u16, &str)], expect: Option<(&str, u32)>| {
-                let found = Exif::new(&block(fields, in_first)).unwrap().capture_time();
+                let found = capture_time(Exif::new(&block(fields, in_first)).unwrap());
                 let found = found.as_ref().map(|moment| (&moment.second[..], moment.micros));
                 assert_eq!(found, expect, "{fields:?}");
             };

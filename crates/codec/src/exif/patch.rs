@@ -5,72 +5,67 @@
 //! into it by offsets, in a format that only the maker knows; these must stay right. An *IFD* is a directory of entries, each
 //! known by a number, its *tag*.
 
-use super::{Entry, Exif, LONG, ORIENTATION, SHORT};
+use containers::tiff::{LONG, ORIENTATION, SHORT};
+
+use super::{Entry, Exif};
 
 const WIDTH_TAGS: [u16; 2] = [0x0100, 0xa002];
 const HEIGHT_TAGS: [u16; 2] = [0x0101, 0xa003];
 /// Tags of the position and the length of a thumbnail, which is stored as a JPEG or as strips.
 const THUMBNAIL_TAGS: [(u16, u16); 2] = [(0x0201, 0x0202), (0x0111, 0x0117)];
 
-impl Exif<'_> {
-    /// A copy of the block with orientation 1 and this size. The thumbnail is wiped, since it would show the unfiltered picture.
-    pub fn patched_for_version(&self, width: u32, height: u32) -> Vec<u8> {
-        let mut out = self.bytes.to_vec();
-        let first_ifd = self.first_ifd();
-        let exif_entries = self.exif_ifd().into_iter().flat_map(|ifd| self.entries(ifd));
-        for entry in self.entries(first_ifd).chain(exif_entries) {
-            match entry.tag {
-                ORIENTATION => self.overwrite_number(&mut out, &entry, 1),
-                tag if WIDTH_TAGS.contains(&tag) => self.overwrite_number(&mut out, &entry, width),
-                tag if HEIGHT_TAGS.contains(&tag) => self.overwrite_number(&mut out, &entry, height),
-                _ => {}
-            }
-        }
-        self.wipe_thumbnail(&mut out);
-        out
-    }
-
-    /// Overwrites the thumbnail, which is in the second directory, with zeros. Then unlinks that directory.
-    fn wipe_thumbnail(&self, out: &mut [u8]) {
-        let first_ifd = self.first_ifd();
-        let Some(second_ifd) = self.next_ifd(first_ifd).filter(|ifd| *ifd != 0) else { return };
-        for (start_tag, len_tag) in THUMBNAIL_TAGS {
-            let number = |tag| self.find(second_ifd, tag).and_then(|entry| self.number(&entry));
-            if let (Some(start), Some(len)) = (number(start_tag), number(len_tag)) {
-                let (start, end) = (start as usize, (start as usize).saturating_add(len as usize));
-                let end = end.min(out.len());
-                // One that claims to begin before a directory is only unlinked: overwriting it could wipe the directory.
-                let is_behind_directories = start > second_ifd.max(first_ifd);
-                if let Some(thumbnail) = out.get_mut(start..end).filter(|_| is_behind_directories) {
-                    thumbnail.fill(0);
-                }
-            }
-        }
-        let link = self.next_ifd_link(first_ifd);
-        let link = link.expect("the first directory has a link: it was followed just now");
-        out[link..link + 4].fill(0);
-    }
-
-    /// Overwrites the value of an entry that holds a single number, if `value` fits its type.
-    fn overwrite_number(&self, out: &mut [u8], entry: &Entry, value: u32) {
-        let start = entry.value_field;
-        match (entry.kind, entry.count) {
-            (SHORT, 1) if value <= u32::from(u16::MAX) => {
-                out[start..start + 2].copy_from_slice(&self.u16_bytes(value as u16));
-            }
-            (LONG, 1) => {
-                let bytes = if self.is_little_endian { value.to_le_bytes() } else { value.to_be_bytes() };
-                out[start..start + 4].copy_from_slice(&bytes);
-            }
+/// A copy of the block with orientation 1 and this size. The thumbnail is wiped, since it would show the unfiltered picture.
+pub(crate) fn patched_for_version(exif: Exif<'_>, width: u32, height: u32) -> Vec<u8> {
+    let mut out = exif.bytes().to_vec();
+    let first_ifd = exif.first_ifd();
+    let exif_entries = exif.exif_ifd().into_iter().flat_map(|ifd| exif.entries(ifd));
+    for entry in exif.entries(first_ifd).chain(exif_entries) {
+        match entry.tag {
+            ORIENTATION => overwrite_number(exif, &mut out, &entry, 1),
+            tag if WIDTH_TAGS.contains(&tag) => overwrite_number(exif, &mut out, &entry, width),
+            tag if HEIGHT_TAGS.contains(&tag) => overwrite_number(exif, &mut out, &entry, height),
             _ => {}
         }
+    }
+    wipe_thumbnail(exif, &mut out);
+    out
+}
+
+/// Overwrites the thumbnail, which is in the second directory, with zeros. Then unlinks that directory.
+fn wipe_thumbnail(exif: Exif<'_>, out: &mut [u8]) {
+    let first_ifd = exif.first_ifd();
+    let Some(second_ifd) = exif.next_ifd(first_ifd).filter(|ifd| *ifd != 0) else { return };
+    for (start_tag, len_tag) in THUMBNAIL_TAGS {
+        let number = |tag| exif.find(second_ifd, tag).and_then(|entry| exif.number(&entry));
+        if let (Some(start), Some(len)) = (number(start_tag), number(len_tag)) {
+            let (start, end) = (start as usize, (start as usize).saturating_add(len as usize));
+            let end = end.min(out.len());
+            // One that claims to begin before a directory is only unlinked: overwriting it could wipe the directory.
+            let is_behind_directories = start > second_ifd.max(first_ifd);
+            if let Some(thumbnail) = out.get_mut(start..end).filter(|_| is_behind_directories) {
+                thumbnail.fill(0);
+            }
+        }
+    }
+    let link = exif.next_ifd_link(first_ifd);
+    let link = link.expect("the first directory has a link: it was followed just now");
+    out[link..link + 4].fill(0);
+}
+
+/// Overwrites the value of an entry that holds a single number, if `value` fits its type.
+fn overwrite_number(exif: Exif<'_>, out: &mut [u8], entry: &Entry, value: u32) {
+    let start = entry.value_field;
+    match (entry.kind, entry.count) {
+        (SHORT, 1) if value <= u32::from(u16::MAX) => exif.write(&mut out[start..start + 2], value.into()),
+        (LONG, 1) => exif.write(&mut out[start..start + 4], value.into()),
+        _ => {}
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::exif::{ASCII, EXIF_IFD};
+    use containers::tiff::{ASCII, EXIF_IFD};
 
     /// A camera's own notes point into the block by absolute offsets, in a format that only the camera's maker knows. So they
     /// must not move, whatever is changed or removed around them.
@@ -101,7 +96,7 @@ mod tests {
         block.resize(160, 0);
         block.extend(b"the face");
         let exif = Exif::new(&block).unwrap();
-        let patched = exif.patched_for_version(30, 20);
+        let patched = patched_for_version(exif, 30, 20);
         let without = crate::location::exif_without_location(&patched);
         assert!(patched.ends_with(&[0; 8]) && without[80..98] == [0; 18]);
         for out in [&patched, &without] {
@@ -109,7 +104,7 @@ mod tests {
             assert_eq!((out.len(), found.orientation()), (block.len(), 1));
             assert_eq!(out[128..128 + notes.len()], notes);
             let entry = found.find(50, 0x927c).unwrap();
-            assert_eq!((found.u32(entry.value_field), entry.count), (Some(128), notes.len() as u32));
+            assert_eq!((found.u32(entry.value_field), entry.count), (Some(128), notes.len() as u64));
             assert_eq!(found.number(&found.find(50, WIDTH_TAGS[1]).unwrap()), Some(30));
         }
     }

@@ -30,8 +30,8 @@ mod with_decoder {
     use crate::decode::{Hdr, Metadata};
     use crate::error::{CodecError, one_line};
     use crate::exif::strip_prefix;
-    use crate::heif::Heif;
     use crate::jpeg_metadata::XMP_BYTES_MAX;
+    use containers::heif::Heif;
 
     /// The colour matrix is not specified (a code of ITU-T H.273).
     const UNSPECIFIED: u16 = 2;

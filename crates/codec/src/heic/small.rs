@@ -2,12 +2,12 @@
 //! together of *tiles*, each a picture of its own. The decoder reads only the main picture of a file, so in a copy of the file one
 //! tile after the other is named as that.
 
+use containers::heif::Heif;
 use filters::{Channels, Raster, Samples};
 
 use super::with_decoder::{decode, on_one_thread, stated_colours, to_codec_error, without_empty_properties};
 use crate::decode::Limits;
 use crate::error::CodecError;
-use crate::heif::Heif;
 use crate::orient;
 
 /// Longest side of the small picture.

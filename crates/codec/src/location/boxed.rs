@@ -7,12 +7,12 @@
 
 use std::ops::Range;
 
-use super::{Stripper, names, readable, wipe_if_location};
-use crate::boxes::{IsoBox, boxes, boxes_in_meta, find_box, read_number};
-use crate::heif::Heif;
+use containers::boxes::{IsoBox, XMP_UUID, boxes, boxes_in_meta, find_box, read_number};
+use containers::heif::Heif;
+use containers::quicktime;
 
-/// The id of a `uuid` box with XMP (XMP part 3, §1.2.7).
-const XMP_UUID: [u8; 16] = *b"\xbe\x7a\xcf\xcb\x97\xa9\x42\xe8\x9c\x71\x99\x94\x91\xe3\xaf\xac";
+use super::{Stripper, names, readable, wipe_if_location};
+
 /// Boxes that hold further boxes, which may tell the location.
 pub(crate) const HOLDERS: [&[u8; 4]; 6] = [b"moov", b"trak", b"mdia", b"udta", b"moof", b"traf"];
 /// Boxes that players need, and those with pictures and sound. They are never changed, even if some bytes look like a location.
@@ -103,9 +103,7 @@ impl Stripper {
     fn strip_film_metadata(&mut self, bytes: &[u8], range: Range<usize>, out: &mut [u8]) {
         let metadata = boxes_in_meta(&bytes[range.clone()]);
         let metadata_start = range.end - metadata.len();
-        // Version, flags and the number of keys take 8 bytes.
-        let key_list = find_box(metadata, b"keys").and_then(|keys| keys.get(8..)).unwrap_or_default();
-        let are_location_keys: Vec<bool> = boxes(key_list).map(|key| is_location_key(key.body)).collect();
+        let are_location_keys: Vec<bool> = quicktime::keys(metadata).map(is_location_key).collect();
         let Some(value_list) = boxes(metadata).find(|found| found.kind == *b"ilst") else { return };
         for value in boxes(value_list.body) {
             // The numbers of keys count from 1.
@@ -129,7 +127,7 @@ fn is_location_key(key: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::boxes::find_box_by_path;
+    use containers::boxes::find_box_by_path;
 
     fn iso_box(kind: &[u8; 4], body: &[u8]) -> Vec<u8> {
         [&(body.len() as u32 + 8).to_be_bytes()[..], kind, body].concat()

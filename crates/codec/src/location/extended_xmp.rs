@@ -10,13 +10,10 @@
 
 use std::ops::Range;
 
+use containers::jpeg::{XMP_EXTENSION_HEAD, XMP_EXTENSION_HEAD_LEN};
+
 use super::jpeg_segments::strip_joined;
 use super::{Stripper, photoshop};
-
-/// How such a segment begins.
-pub(super) const XMP_EXTENSION_HEAD: &[u8] = b"http://ns.adobe.com/xmp/extension/\0";
-/// Bytes before the piece of text.
-pub(super) const XMP_EXTENSION_HEAD_LEN: usize = XMP_EXTENSION_HEAD.len() + 32 + 4 + 4;
 
 impl Stripper {
     /// Removes the location from the text in these `segments` of the file `bytes`. `out` is the copy of the file that is

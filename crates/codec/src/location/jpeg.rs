@@ -11,8 +11,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::extended_xmp::{XMP_EXTENSION_HEAD, XMP_EXTENSION_HEAD_LEN};
-use super::jpeg_segments::{STRAY_BYTES, Segment, segments, strip_joined};
+use containers::jpeg::{STRAY_BYTES, XMP_EXTENSION_HEAD, XMP_EXTENSION_HEAD_LEN};
+
+use super::jpeg_segments::{Segment, segments, strip_joined};
 use super::{Stripper, find, names, readable, wipe_if_location};
 use crate::exif::Exif;
 use crate::jpeg_markers as markers;
@@ -196,7 +197,10 @@ fn is_exif(data: &[u8]) -> bool {
 /// Whether an index names a picture that ends after `end`, counted from the beginning of the index. The first picture has the
 /// index itself, and its offset is 0.
 fn names_picture_beyond(index: &[u8], end: usize) -> bool {
-    let entries = Exif::new(index).and_then(|index| index.numbers_of_4_bytes(PICTURE_LIST));
+    let entries = Exif::new(index).and_then(|index| {
+        let list = index.value_range(&index.find_first(PICTURE_LIST)?)?;
+        Some(list.step_by(4).map_while(|position| index.u32(position)).collect::<Vec<_>>())
+    });
     // An entry has four numbers: the type of the picture, its length, its offset, and on which pictures it depends.
     let is_beyond = |entry: &[u32]| entry[2] != 0 && entry[2] as usize + entry[1] as usize > end;
     entries.is_none_or(|entries| entries.chunks_exact(4).any(is_beyond))

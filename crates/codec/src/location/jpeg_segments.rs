@@ -5,10 +5,7 @@
 
 use std::ops::Range;
 
-use crate::jpeg_markers as markers;
-
-/// Stands in place of a marker for bytes between segments that belong to none.
-pub(super) const STRAY_BYTES: u8 = 0;
+use containers::{in_memory, jpeg};
 
 /// A segment of a picture.
 pub(super) struct Segment {
@@ -21,52 +18,16 @@ pub(super) struct Segment {
 /// the file. `None` if its headers cannot be followed.
 pub(super) fn segments(bytes: &[u8], start: usize) -> Option<(Vec<Segment>, usize)> {
     let mut segments = Vec::new();
-    // The marker that begins a picture has 2 bytes.
-    let mut position = start + 2;
-    let mut has_pixels = false;
-    loop {
-        // Decoders skip all bytes before the next marker.
-        let Some(marker_start) = next_marker(bytes, position) else {
-            return has_pixels.then_some((segments, bytes.len()));
-        };
-        if bytes[position..marker_start].iter().any(|byte| *byte != 0xff) {
-            segments.push(Segment { marker: STRAY_BYTES, body: position..marker_start });
+    for jpeg::Segment { marker, body } in jpeg::segments(bytes, start as u64) {
+        let body = in_memory(&body);
+        if marker == jpeg::END_OF_PICTURE {
+            return Some((segments, body.end));
         }
-        let marker = bytes[marker_start + 1];
-        position = marker_start + 2;
-        match marker {
-            markers::END_OF_PICTURE => return Some((segments, position)),
-            // Markers without data.
-            0x01 | 0xd0..=0xd8 => continue,
-            _ => {}
-        }
-        let len = bytes.get(position..position + 2);
-        let len = len.map(|len| usize::from(u16::from_be_bytes([len[0], len[1]])));
-        let Some(len) = len.filter(|len| (2..=bytes.len() - position).contains(len)) else {
-            return has_pixels.then_some((segments, bytes.len()));
-        };
-        segments.push(Segment { marker, body: position + 2..position + len });
-        position += len;
-        // The header of a scan. The coded pixels follow it.
-        if marker == markers::SCAN {
-            has_pixels = true;
-            position = scan_end(bytes, position);
+        if !jpeg::stands_alone(marker) {
+            segments.push(Segment { marker, body });
         }
     }
-}
-
-/// Where the next marker begins. 0xff 0xff is padding, and 0xff 0x00 a byte of the coded pixels; neither is a marker.
-fn next_marker(bytes: &[u8], start: usize) -> Option<usize> {
-    let mut pairs = bytes.get(start..)?.windows(2);
-    let distance = pairs.position(|pair| pair[0] == 0xff && !matches!(pair[1], 0x00 | 0xff))?;
-    Some(start + distance)
-}
-
-/// Where the coded pixels end: at the next marker, except for restart markers (0xd0 to 0xd7), which stand within them.
-fn scan_end(bytes: &[u8], start: usize) -> usize {
-    let mut pairs = bytes[start..].windows(2);
-    let is_end = |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0x00 | 0xd0..=0xd7 | 0xff);
-    pairs.position(is_end).map_or(bytes.len(), |distance| start + distance)
+    segments.iter().any(|segment| segment.marker == jpeg::SCAN).then_some((segments, bytes.len()))
 }
 
 /// Joins data that is split over several ranges of `bytes`, strips it as a whole with `strip`, and writes it to the same ranges

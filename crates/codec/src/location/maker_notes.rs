@@ -10,8 +10,9 @@
 //! Adobe's converter moves the notes into a block of its own when it makes a DNG; [`Stripper::strip_adobe_data`] finds them
 //! there.
 
+use containers::boxes::read_number;
+
 use super::{Stripper, readable};
-use crate::boxes::read_number;
 use crate::exif::Exif;
 
 /// Makers whose tags are all known. [`NOTE_FORMATS`] and [`NIKON_TAGS`] have those that tell a location.

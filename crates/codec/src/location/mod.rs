@@ -36,6 +36,8 @@ mod xmp;
 
 use std::collections::BTreeSet;
 
+use containers::tiff::start_in_raw;
+
 use crate::decode::{Limits, sniff};
 use crate::error::CodecError;
 use crate::exif::Exif;
@@ -43,7 +45,7 @@ use crate::media::Media;
 use crate::undecoded::UndecodedMedia;
 
 pub(crate) use boxed::HOLDERS;
-pub(crate) use photoshop::{resource, without_data_sets};
+pub(crate) use photoshop::without_data_sets;
 
 /// How deep pictures within the metadata of pictures are searched.
 const DEPTH_MAX: u32 = 3;
@@ -143,9 +145,7 @@ impl Stripper {
             _ if bytes.starts_with(b"FOVb") => {
                 self.unread.insert("the properties of Sigma's RAW".to_owned());
             }
-            _ => {
-                self.strip_directories(crate::raw::tiff_of(bytes)?, &mut out[crate::raw::tiff_start(bytes)..])
-            }
+            _ => self.strip_directories(crate::raw::tiff_of(bytes)?, &mut out[start_in_raw(bytes)..]),
         }
         for jpeg_start in crate::raw::jpeg_positions(bytes) {
             self.strip_jpeg_headers(bytes, jpeg_start, out);

@@ -8,8 +8,10 @@
 //! *Content credentials* (C2PA) are signed statements about the picture. They are removed if they mention a location, and also
 //! if anything else was changed, because they sign the bytes of the file.
 
+use containers::in_memory;
+use containers::png::{CHUNKS_START, HEX_KEYWORD_HEAD, TextChunk, XMP_KEYWORD, chunks, hex_bytes};
+
 use super::{Stripper, find, names, readable};
-use crate::png_text::TextChunk;
 
 /// Chunks of a PNG without a location: those of the standard and its extensions, and those of ImageMagick and Apple.
 const PNG_PLAIN: [&[u8]; 36] = [
@@ -18,13 +20,9 @@ const PNG_PLAIN: [&[u8]; 36] = [
     b"fdAT", b"oFFs", b"pCAL", b"sCAL", b"gIFg", b"gIFt", b"gIFx", b"sTER", b"vpAg", b"caNv", b"orNT",
     b"iDOT", b"CgBI", b"gdAT",
 ];
-/// The keyword of a PNG's text that is XMP.
-const XMP_KEYWORD: &[u8] = b"XML:com.adobe.xmp";
 /// Keywords of texts that do not tell where a picture was taken (PNG, 3rd edition, §11.3.3): who made it, when, and with what.
 const PLAIN_KEYWORDS: [&[u8]; 7] =
     [b"Author", b"Copyright", b"Creation Time", b"Disclaimer", b"Software", b"Source", b"Warning"];
-/// The beginning of ImageMagick's keywords for metadata. The type of the metadata follows; the text has its bytes as hex digits.
-const HEX_KEYWORD_HEAD: &[u8] = b"Raw profile type ";
 
 impl Stripper {
     /// Returns the file without the location. `None` if it ends before its last chunk.
@@ -33,14 +31,12 @@ impl Stripper {
         let mut out = bytes.get(..8)?.to_vec();
         // Where `out` has content credentials, and whether they mention a location.
         let (mut credentials, mut credentials_mention_location) = (Vec::new(), false);
-        let mut start = 8;
+        let mut chunks = chunks(bytes, CHUNKS_START);
         loop {
-            // A chunk has the length of its data (4 bytes), its kind (4), the data, and a checksum (4).
-            let len = u32::from_be_bytes(bytes.get(start..start + 4)?.try_into().ok()?) as usize;
-            let kind = bytes.get(start + 4..start + 8)?;
-            let data = bytes.get(start + 8..(start + 8).checked_add(len)?)?;
-            let chunk = bytes.get(start..start + 12 + len)?;
-            start += chunk.len();
+            let part = chunks.next()?;
+            let (kind, data) = (&part.kind[..], &bytes[in_memory(&part.body)]);
+            // With its head and its checksum.
+            let chunk = bytes.get(in_memory(&(part.start..part.body.end + 4)))?;
             // Content credentials stay for now; whether they must go is known only at the end.
             if kind == b"caBX" {
                 credentials.push(out.len()..out.len() + chunk.len());
@@ -92,7 +88,7 @@ impl Stripper {
 
     /// The same for a text chunk.
     fn strip_png_text(&mut self, kind: [u8; 4], data: &[u8]) -> Option<([u8; 4], Vec<u8>)> {
-        let Some(text_chunk) = TextChunk::read(&kind, data, self.text_bytes_max) else {
+        let Ok(text_chunk) = TextChunk::read(&kind, data, self.text_bytes_max) else {
             return (!names::mentions_location(data)).then(|| (kind, data.to_vec()));
         };
         let TextChunk { keyword, plain_head, text } = text_chunk;
@@ -121,14 +117,7 @@ impl Stripper {
     /// Removes the location from metadata that ImageMagick wrote as hex digits: decodes them, strips the bytes, and writes them
     /// back into the same places of `text`. `kind` is the type of the metadata.
     fn strip_hex_metadata(&mut self, kind: &[u8], text: &mut [u8]) {
-        // An empty line, a line with the type, one with the length; then the digits.
-        let line_ends = text.iter().enumerate().filter(|(_, byte)| **byte == b'\n');
-        let digits_start = line_ends.map(|(position, _)| position + 1).nth(2).unwrap_or(text.len());
-        let is_digit = |position: &usize| text[*position].is_ascii_hexdigit();
-        let digit_positions: Vec<usize> = (digits_start..text.len()).filter(is_digit).collect();
-        let digit = |position: usize| char::from(text[position]).to_digit(16).unwrap_or(0) as u8;
-        let byte_positions = digit_positions.chunks_exact(2);
-        let data: Vec<u8> = byte_positions.map(|pair| digit(pair[0]) << 4 | digit(pair[1])).collect();
+        let (data, digit_positions): (Vec<u8>, Vec<[usize; 2]>) = hex_bytes(text).unzip();
         let mut out = data.clone();
         match kind {
             // XMP with the address that stands before it in a JPEG.
@@ -144,7 +133,7 @@ impl Stripper {
             _ => self.strip_unknown(&data, &mut out, Some(format!("the profile {}", readable(kind)))),
         }
         if out != data {
-            for (pair, byte) in digit_positions.chunks_exact(2).zip(out) {
+            for (pair, byte) in digit_positions.into_iter().zip(out) {
                 text[pair[0]] = b"0123456789abcdef"[usize::from(byte >> 4)];
                 text[pair[1]] = b"0123456789abcdef"[usize::from(byte & 15)];
             }

@@ -2,7 +2,7 @@
 //! `bytes`, and change `out`, which begins as a copy of it.
 //!
 //! The structure has *directories* (IFDs) of *entries*. An entry has a *tag*, the number that says what it is, and a value; a
-//! value of more than 4 bytes lies elsewhere in the structure ([`crate::exif`] has the layout). Each entry of each directory is
+//! value of more than 4 bytes lies elsewhere in the structure ([`containers::tiff`] has the layout). Each entry of each directory is
 //! one of these:
 //! - it tells the location, as the pointer to the GPS directory does: its value is overwritten, and the entry is removed;
 //! - it holds metadata in another format, such as XMP: that is stripped where it stands;
@@ -10,18 +10,15 @@
 
 use std::ops::Range;
 
+use containers::tiff::{GPS_IFD, IPTC, MAKE, PHOTOSHOP, XMP};
+
 use super::maker_notes::ADOBE_HEAD;
 use super::{Stripper, photoshop};
 use crate::exif::{Entry, Exif};
 
 // Tags of entries.
-const GPS_IFD: u16 = 0x8825;
 /// Entries that point to subdirectories: that of EXIF, and those of smaller pictures.
 const SUB_IFDS: [u16; 2] = [0x8769, 0x014a];
-const XMP: u16 = 0x02bc;
-const IPTC: u16 = 0x83bb;
-const PHOTOSHOP: u16 = 0x8649;
-const MAKER: u16 = 0x010f;
 const MAKER_NOTES: u16 = 0x927c;
 /// Private data of a DNG: maker notes, or what Adobe's converter took over from the original file.
 const PRIVATE_DATA: u16 = 0xc634;
@@ -83,11 +80,11 @@ impl Stripper {
     /// The same whatever its first bytes are.
     pub(super) fn strip_directories(&mut self, exif: Exif<'_>, out: &mut [u8]) {
         let bytes = exif.bytes();
-        let directories = directories(&exif);
+        let directories = exif.directories(&SUB_IFDS, DIRECTORIES_MAX);
         // A directory ends with its link to the next one, of 4 bytes.
         let directory_range = |start: &usize| Some(*start..exif.next_ifd_link(*start)? + 4);
         let guard = DirectoryGuard(directories.iter().filter_map(directory_range).collect());
-        let maker = exif.find(exif.first_ifd(), MAKER).and_then(|entry| exif.value_range(&entry));
+        let maker = exif.find(exif.first_ifd(), MAKE).and_then(|entry| exif.value_range(&entry));
         let maker = maker.map_or(&[][..], |range| &bytes[range]);
         let tiff = Structure { bytes, exif: &exif, maker, guard: &guard };
         for directory in &directories {
@@ -153,7 +150,7 @@ impl Stripper {
                 self.unread.insert("the original RAW file in it".to_owned());
                 false
             }
-            (tag, Some(range)) if exif.is_text(entry) && !PERSONAL_TEXTS.contains(&tag) => {
+            (tag, Some(range)) if entry.is_text() && !PERSONAL_TEXTS.contains(&tag) => {
                 let mentions_location = super::names::mentions_location(&bytes[range.clone()]);
                 if mentions_location && tag == LAYERS {
                     self.unread.insert("Photoshop's layers".to_owned());
@@ -176,23 +173,6 @@ impl Stripper {
     }
 }
 
-/// The positions of all directories except the GPS directory, each once.
-fn directories(exif: &Exif<'_>) -> Vec<usize> {
-    let mut directories = vec![exif.first_ifd()];
-    let mut visited = 0;
-    while let Some(directory) = directories.get(visited).copied() {
-        let pointers = exif.entries(directory).filter(|entry| SUB_IFDS.contains(&entry.tag));
-        let subdirectories = pointers.flat_map(|entry| exif.pointers(&entry));
-        for next in exif.next_ifd(directory).into_iter().chain(subdirectories) {
-            if next != 0 && !directories.contains(&next) && directories.len() < DIRECTORIES_MAX {
-                directories.push(next);
-            }
-        }
-        visited += 1;
-    }
-    directories
-}
-
 /// Overwrites the GPS directory, to which `entry` points, and its values.
 fn wipe_gps_directory(exif: &Exif<'_>, entry: &Entry, guard: &DirectoryGuard, out: &mut [u8]) {
     let Some(start) = exif.pointer(entry) else { return };
@@ -213,10 +193,13 @@ fn remove_entry(exif: &Exif<'_>, out: &mut [u8], directory: usize, index: usize)
     let (Some(count), Some(link)) = (current.u16(directory), current.next_ifd_link(directory)) else {
         return;
     };
-    let new_count = exif.u16_bytes(count - 1);
+    // Directories that overlap may have lost the entry already.
+    if index >= usize::from(count) {
+        return;
+    }
     let entry_start = directory + 2 + index * ENTRY_LEN;
     let end = link + 4;
     out.copy_within(entry_start + ENTRY_LEN..end, entry_start);
     out[end - ENTRY_LEN..end].fill(0);
-    out[directory..directory + 2].copy_from_slice(&new_count);
+    exif.write(&mut out[directory..directory + 2], u64::from(count - 1));
 }

@@ -3,6 +3,8 @@
 //! A WebP is a sequence of *chunks*, each named by four letters. Nothing moves: the location is overwritten in EXIF and XMP, and
 //! any other chunk is overwritten as a whole if it mentions one. Chunks of unknown kinds that stay are reported to the user.
 
+use containers::{in_memory, webp};
+
 use super::{Stripper, readable};
 
 /// The known kinds of chunks, which are not reported.
@@ -15,13 +17,9 @@ impl Stripper {
         // Some writers give too large a size; decoders read such files, too.
         let end = size.checked_add(8)?.min(bytes.len());
         let mut credentials = Vec::new();
-        // The header of the file has 12 bytes. A chunk has its kind (4 bytes), the length of its data (4), and the data.
-        let mut start = 12;
-        while start + 8 <= end {
-            let kind = &bytes[start..start + 4];
-            let len = u32::from_le_bytes(bytes[start + 4..start + 8].try_into().ok()?) as usize;
-            let range = start + 8..(start + 8).checked_add(len)?;
-            let (data, data_out) = (bytes.get(range.clone())?, &mut out[range.clone()]);
+        for chunk in webp::chunks(bytes, webp::CHUNKS_START).take_while(|it| it.body.start <= end as u64) {
+            let (kind, range) = (&chunk.kind[..], chunk.is_whole.then(|| in_memory(&chunk.body))?);
+            let (data, data_out) = (&bytes[range.clone()], &mut out[range.clone()]);
             match kind {
                 b"EXIF" => self.strip_exif(data, data_out),
                 b"XMP " => self.strip_xmp(data, data_out),
@@ -33,8 +31,6 @@ impl Stripper {
             if kind == b"C2PA" {
                 credentials.push(range);
             }
-            // Data is padded to an even length.
-            start += 8 + len.next_multiple_of(2);
         }
         // Data behind the chunks is cut off, as it could be anything. Zeros stay.
         if bytes[end..].iter().any(|byte| *byte != 0) {

@@ -4,8 +4,9 @@
 //! First the properties that tell a location are removed. Then the JPEGs that the packet holds as text are stripped, because
 //! each can have metadata of its own.
 
+use containers::xmp;
+
 use super::{Stripper, find, names};
-use crate::xmp;
 
 impl Stripper {
     /// Strips an XMP packet. It is removed as a whole if it cannot be read, or if it declares a DOCTYPE: XMP has none, and it

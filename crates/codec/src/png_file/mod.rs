@@ -2,5 +2,4 @@
 
 pub(crate) mod png_late_metadata;
 pub(crate) mod png_rows;
-pub(crate) mod png_text;
 pub(crate) mod quick_png;

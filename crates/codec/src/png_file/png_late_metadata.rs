@@ -1,28 +1,24 @@
 //! Finds EXIF and XMP behind the pixels of a PNG. Some programs write them there, but the decoder reads only what stands before
 //! the pixels.
 
-use crate::boxes::read_number;
+use containers::in_memory;
+use containers::png::{CHUNKS_START, TextChunk, XMP_KEYWORD, chunks};
+
 use crate::jpeg_metadata::XMP_BYTES_MAX;
-use crate::png_text::png_text;
 
 /// The EXIF block and the XMP packet behind the pixels. An XMP packet that is too long for a filtered picture to keep is left out.
 pub(crate) fn exif_and_xmp_behind_pixels(png: &[u8]) -> (Option<Vec<u8>>, Option<Vec<u8>>) {
-    let (mut exif, mut xmp, mut is_behind_pixels) = (None, None, false);
-    // The chunks follow the signature of 8 bytes. Each has its length (4 bytes), its kind (4), its data, and a checksum (4).
-    let mut chunk_start = 8_usize;
-    while let Some(len) = read_number(png, chunk_start, 4).and_then(|len| usize::try_from(len).ok()) {
-        let kind_and_data = png.get(chunk_start + 4..).and_then(|rest| rest.get(..len.checked_add(4)?));
-        let Some((kind, data)) = kind_and_data.and_then(|bytes| bytes.split_at_checked(4)) else { break };
-        match kind {
-            b"IDAT" => is_behind_pixels = true,
-            b"IEND" => break,
-            b"eXIf" if is_behind_pixels && exif.is_none() => exif = Some(data.to_vec()),
-            b"tEXt" | b"zTXt" | b"iTXt" if is_behind_pixels && xmp.is_none() => {
-                xmp = png_text(kind, data, b"XML:com.adobe.xmp", XMP_BYTES_MAX);
+    let (mut exif, mut xmp) = (None, None);
+    for chunk in chunks(png, CHUNKS_START).skip_while(|it| it.kind != *b"IDAT").filter(|it| it.is_whole) {
+        let data = &png[in_memory(&chunk.body)];
+        let is_xmp = matches!(data.strip_prefix(XMP_KEYWORD), Some([0, ..]));
+        match &chunk.kind {
+            b"eXIf" if exif.is_none() => exif = Some(data.to_vec()),
+            kind if is_xmp && xmp.is_none() => {
+                xmp = TextChunk::read(kind, data, XMP_BYTES_MAX).ok().map(|it| it.text)
             }
             _ => {}
         }
-        chunk_start += 12 + len;
     }
     (exif, xmp)
 }

@@ -6,6 +6,8 @@
 
 use std::collections::BTreeSet;
 
+use containers::jpeg::{Segment, segment_at};
+
 use super::{TILE_OFFSETS, directories};
 use crate::exif::Exif;
 
@@ -61,23 +63,20 @@ fn tile_positions(tiff: &Exif) -> BTreeSet<usize> {
 
 /// The number of pixels of a JPEG; `None` if it is lossless, which few decoders read, or no JPEG at all.
 fn count_pixels(jpeg: &[u8]) -> Option<u64> {
-    // The header is a sequence of segments: 0xff, a marker for the kind, a length of two bytes, and the content.
     let mut position = 2;
     for _ in 0..SEGMENTS_MAX {
-        let [0xff, marker, high, low] = *jpeg.get(position..position + 4)? else { return None };
+        let Segment { marker, body } = segment_at(jpeg, position)?;
         match marker {
             // The frame header of a JPEG that is not lossless.
             0xc0..=0xc2 => {
                 // 8 bits a sample, height, width, and one or three components.
-                let frame = jpeg.get(position + 4..position + 10)?;
+                let frame = jpeg[body.start as usize..].get(..6)?;
                 let [8, h1, h0, w1, w0, 1 | 3] = *frame else { return None };
                 let side = |high, low| u64::from(u16::from_be_bytes([high, low]));
                 return Some(side(h1, h0) * side(w1, w0));
             }
             // Other segments that may stand before it: tables, application data, comments.
-            0xc4 | 0xcc | 0xdb..=0xef | 0xfe => {
-                position += 2 + usize::from(u16::from_be_bytes([high, low])).max(2);
-            }
+            0xc4 | 0xcc | 0xdb..=0xef | 0xfe => position = body.end,
             _ => return None,
         }
     }

@@ -7,8 +7,10 @@
 mod crw;
 mod jpegs;
 
-use crate::boxes::{boxes, find_box};
-use crate::exif::Exif;
+use containers::boxes::{boxes, find_box};
+use containers::tiff::{MAKE, start_in_raw};
+
+use crate::exif::{Exif, capture_time};
 use crate::media::Media;
 use crate::moment::Moment;
 pub(crate) use jpegs::{jpeg_positions, largest_jpeg};
@@ -25,7 +27,6 @@ const STRIP_LENGTHS: u16 = 0x0117;
 /// Width and height of the sensor in an RW2.
 const RW2_SIZE: (u16, u16) = (2, 3);
 const PHOTOMETRIC: u16 = 0x0106;
-const MAKE: u16 = 0x010f;
 const SUB_DIRECTORIES: u16 = 0x014a;
 const TILE_OFFSETS: u16 = 0x0144;
 const DNG_VERSION: u16 = 0xc612;
@@ -69,16 +70,8 @@ pub(crate) fn format_of_tiff(bytes: &[u8]) -> Option<Media> {
 
 /// The TIFF structure of a RAW, whatever number stands behind its byte order.
 pub(crate) fn tiff_of(bytes: &[u8]) -> Option<Exif<'_>> {
-    let bytes = &bytes[tiff_start(bytes)..];
+    let bytes = &bytes[start_in_raw(bytes)..];
     Exif::without_header(bytes, bytes.get(..2)?)
-}
-
-/// Where that structure begins. Minolta has it in the block `TTW`, one of the first.
-pub(crate) fn tiff_start(bytes: &[u8]) -> usize {
-    let block = bytes
-        .starts_with(b"\0MRM")
-        .then(|| bytes.windows(8).take(512).position(|it| it.starts_with(b"\0TTW")));
-    block.flatten().map_or(0, |start| start + 8)
 }
 
 fn number(tiff: &Exif, ifd: usize, tag: u16) -> Option<u32> {
@@ -87,18 +80,7 @@ fn number(tiff: &Exif, ifd: usize, tag: u16) -> Option<u32> {
 
 /// The positions of the directories of a TIFF, and of their subdirectories. Samsung links these to each other as well.
 fn directories(tiff: &Exif) -> Vec<usize> {
-    let mut directories = vec![tiff.first_ifd()];
-    let mut visited = 0;
-    while let Some(ifd) = directories.get(visited).copied() {
-        let subdirectories = tiff.find(ifd, SUB_DIRECTORIES).map(|entry| tiff.pointers(&entry));
-        for next in subdirectories.into_iter().flatten().chain(tiff.next_ifd(ifd)) {
-            if next != 0 && !directories.contains(&next) && directories.len() < DIRECTORIES_MAX {
-                directories.push(next);
-            }
-        }
-        visited += 1;
-    }
-    directories
+    tiff.directories(&[SUB_DIRECTORIES], DIRECTORIES_MAX)
 }
 
 /// A RAW without a JPEG, as old cameras and some phones write. Albums keep it, but cannot show it.
@@ -150,14 +132,14 @@ pub(crate) fn orientation_and_time(media: Media, bytes: &[u8]) -> Option<(u8, Op
             let mut contents = uuid_boxes.filter_map(|found| found.body.get(16..));
             let canon_boxes = contents.find(|content| find_box(content, b"CMT1").is_some())?;
             let directory = |kind| Exif::new(find_box(canon_boxes, kind)?);
-            let taken = directory(b"CMT2").and_then(|exif| exif.capture_time());
+            let taken = directory(b"CMT2").and_then(capture_time);
             let first = directory(b"CMT1")?;
-            Some((first.orientation(), taken.or_else(|| first.capture_time())))
+            Some((first.orientation(), taken.or_else(|| capture_time(first))))
         }
         Media::Crw => Some(crw::Crw::read(bytes)).map(|crw| (crw.orientation, crw.taken)),
         _ => {
             let exif = tiff_of(bytes)?;
-            Some((exif.orientation(), exif.capture_time()))
+            Some((exif.orientation(), capture_time(exif)))
         }
     }
 }

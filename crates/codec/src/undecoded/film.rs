@@ -11,9 +11,11 @@
 //!   meta, udta    metadata, which may have the local time
 //! ```
 
+use containers::boxes::{boxes, find_box, find_box_by_path, read_number};
+use containers::quicktime::keyed_value;
+
 use super::stream_dates::exif_date_within;
 use super::{UndecodedFile, UndecodedHeader, UndecodedMedia, cut_off_message};
-use crate::boxes::{IsoBox, boxes, boxes_in_meta, find_box, find_box_by_path, read_number};
 use crate::location::find;
 use crate::moment::Moment;
 
@@ -93,22 +95,4 @@ fn head_time(index: &[u8], offset: i64) -> Option<Moment> {
 fn offset_seconds(text: &[u8]) -> Option<i64> {
     let number: i16 = str::from_utf8(text).ok()?.replace([':', '\0'], "").parse().ok()?;
     Some(i64::from(number / 100) * 3600 + i64::from(number % 100) * 60)
-}
-
-/// The value for a key, in either of the two positions that metadata has.
-pub(crate) fn keyed_value<'a>(index: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
-    let metadata = [find_box(index, b"meta"), find_box_by_path(index, &[b"udta", b"meta"])];
-    metadata.into_iter().flatten().find_map(|metadata| quicktime_value(boxes_in_meta(metadata), key))
-}
-
-/// The value for a key in QuickTime's metadata. One list has the keys; another has the values, each marked with the number of its
-/// key.
-fn quicktime_value<'a>(metadata: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
-    // The keys follow 8 bytes of version, flags and count. A value's box has the number of its key, from 1, in place of a name.
-    let keys = boxes(find_box(metadata, b"keys")?.get(8..)?);
-    let key_number = 1 + u32::try_from(keys.take_while(|found| found.body != key).count()).ok()?;
-    let has_this_key = |value: &IsoBox| value.kind == key_number.to_be_bytes();
-    let value = boxes(find_box(metadata, b"ilst")?).find(has_this_key)?;
-    // The value follows 8 bytes that give its type and language.
-    find_box(value.body, b"data")?.get(8..)
 }

@@ -3,10 +3,14 @@
 //! The coded picture is the *codestream*, whose header has the size. A file is either the bare codestream, or a sequence of
 //! *boxes*, each named by four letters: these hold the codestream, and EXIF or XMP with the date.
 
+use containers::blocks::{Block, Container, Reach};
+use containers::boxes::find_box;
+use containers::{Budget, Pieces};
+
 use super::{UndecodedFile, UndecodedMedia, cut_off_message};
-use crate::boxes::{find_box, read_number};
 use crate::decode::Dates;
 use crate::exif::Exif;
+use crate::moment::Moment;
 
 /// How a codestream begins.
 const SIGNATURE: [u8; 2] = [0xff, 0x0a];
@@ -19,8 +23,7 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
         // If the codestream is split over several boxes, each has a number of 4 bytes before its share.
         let first_share = || find_box(bytes, b"jxlp")?.get(4..);
         codestream = whole.or_else(first_share).ok_or("it has no picture")?;
-        let exif = find_box(bytes, b"Exif").and_then(read_exif_box);
-        taken = Dates { exif, xmp: find_box(bytes, b"xml "), iptc: None }.best();
+        taken = date(bytes);
         // Only boxes state their lengths, so a bare codestream that was cut off goes unnoticed.
         damaged = cut_off_message(bytes);
     }
@@ -28,10 +31,16 @@ pub(super) fn probe_jpeg_xl(bytes: &[u8]) -> Result<UndecodedFile, &'static str>
     Ok(UndecodedFile { kind: UndecodedMedia::JpegXl, width, height, taken, damaged })
 }
 
-/// The content of the box `Exif` begins with a number of 4 bytes: how many further bytes stand before the EXIF data.
-fn read_exif_box(content: &[u8]) -> Option<Exif<'_>> {
-    let offset = usize::try_from(read_number(content, 0, 4)?).ok()?;
-    Exif::new(content.get(4..)?.get(offset..)?)
+fn date(bytes: &[u8]) -> Option<Moment> {
+    let file = Pieces::of_file(std::io::Cursor::new(bytes), Budget::METADATA).ok()?;
+    let (mut exif, mut xmp) = (None, None);
+    // A picture is good without its metadata. The reader of its words names what cannot be unpacked.
+    _ = Container::JpegXl.blocks(&file, Reach::Whole, |block, content| match block {
+        Block::Exif if exif.is_none() => exif = content.whole().map(Vec::from),
+        Block::Xmp if xmp.is_none() => xmp = content.whole().map(Vec::from),
+        _ => {}
+    });
+    Dates { exif: exif.as_deref().and_then(Exif::new), xmp: xmp.as_deref(), iptc: None }.best()
 }
 
 /// Width and height from the header of a codestream, as the picture is shown. `None` if the header ends early, or is none.

@@ -10,13 +10,13 @@ mod outline;
 mod stream;
 mod stream_dates;
 
-use crate::boxes::boxes;
+use containers::boxes::boxes;
+use containers::heif::Heif;
+
 use crate::decode::Dates;
 use crate::error::CodecError;
 use crate::exif::Exif;
-use crate::heif::Heif;
 use crate::moment::Moment;
-pub(crate) use film::keyed_value;
 use film::probe_film;
 use jpeg_xl::probe_jpeg_xl;
 pub use outline::{FilmChanges, FilmOutline};

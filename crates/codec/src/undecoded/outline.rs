@@ -4,8 +4,11 @@
 //! The outline of a film in another format is its beginning.
 
 use std::collections::BTreeSet;
-use std::io::{self, BufReader, Read, Seek};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
+
+use containers::boxes::boxes_in;
+use containers::{Budget, Part, Pieces, Source};
 
 use super::UndecodedMedia;
 use super::stream::START_BYTES;
@@ -17,7 +20,15 @@ const LEFT_OUT: [&[u8; 4]; 11] =
 /// Bytes of the outline up to which it takes further boxes. Those of the index (`moov`) may have as many again.
 const BYTES_MAX: u64 = 4 << 20;
 /// Most boxes that are walked: enough for ten hours with a fragment for each frame.
-const BOXES_MAX: u32 = 1 << 24;
+const BOXES_MAX: u64 = 1 << 24;
+/// The outline itself limits the bytes.
+const BUDGET: Budget = Budget {
+    reads: BOXES_MAX,
+    pieces: BOXES_MAX,
+    bytes: u64::MAX,
+    piece_bytes_min: 8 << 10,
+    piece_bytes_max: 2 * BYTES_MAX,
+};
 /// Most kinds of unread boxes that are named.
 const UNREAD_MAX: usize = 8;
 /// How deep boxes within boxes are walked.
@@ -30,7 +41,6 @@ pub struct FilmOutline {
     /// Sections of `bytes` that are copies, each with its position in the film. They are in the film's order.
     copies: Vec<(Range<usize>, u64)>,
     unread: BTreeSet<String>,
-    box_count: u32,
 }
 
 impl FilmOutline {
@@ -42,9 +52,16 @@ impl FilmOutline {
             film.take(START_BYTES as u64 - crate::HEAD_BYTES).read_to_end(&mut bytes)?;
             return Ok(FilmOutline { bytes, ..FilmOutline::default() });
         }
-        film.rewind()?;
+        let film = Pieces::of_file(film, BUDGET)?;
+        if film.size() < size {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
         let mut outline = FilmOutline::default();
-        let is_whole = outline.add_boxes(&mut BufReader::new(film), 0..size, 0, BYTES_MAX)?;
+        let is_whole = outline.add_boxes(&film, 0..size, 0, BYTES_MAX);
+        if film.is_over_budget() {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "it has more parts than any video"));
+        }
+        film.finish()?;
         if !is_whole {
             // A box that is longer than the file.
             outline.bytes.extend(b"\0\0\0\x10mdat");
@@ -71,53 +88,28 @@ impl FilmOutline {
         FilmChanges(self.copies.iter().filter_map(change).collect())
     }
 
-    /// Adds the boxes in `range`, from whose start to whose end `film` moves. Returns whether the last one is whole.
-    fn add_boxes<R: Read + Seek>(
-        &mut self,
-        film: &mut BufReader<R>,
-        range: Range<u64>,
-        depth: u32,
-        bytes_max: u64,
-    ) -> io::Result<bool> {
-        let (mut position, mut is_whole) = (range.start, true);
-        while range.end - position >= 8 {
-            self.box_count += 1;
-            if self.box_count > BOXES_MAX {
-                return Err(io::Error::new(io::ErrorKind::InvalidData, "it has more parts than any video"));
-            }
-            let (start, left) = (position, range.end - position);
-            let (short_len, kind) = (u32::from_be_bytes(read_array(film)?), read_array(film)?);
-            // See `Boxes` for these forms of a length.
-            let (head_len, len) = match short_len {
-                0 => (8, left),
-                1 if left >= 16 => (16, u64::from_be_bytes(read_array(film)?)),
-                len => (8, len.into()),
-            };
-            position += head_len;
-            if len < head_len {
-                break;
-            }
-            if start == 0 && kind != *b"ftyp" {
+    /// Adds the boxes in `range`. Returns whether the last one is whole.
+    fn add_boxes(&mut self, film: &Pieces<'_>, range: Range<u64>, depth: u32, bytes_max: u64) -> bool {
+        let mut is_whole = true;
+        for found in boxes_in(film, range) {
+            if found.start == 0 && found.kind != *b"ftyp" {
                 // QuickTime's old format is known by its first box, which may be one that is left out.
                 self.bytes.extend(b"\0\0\0\x08wide");
             }
-            is_whole = len <= left;
-            let body = position..start + len.min(left);
-            position = body.end;
-            self.add_box(film, (kind, start), body, depth, bytes_max)?;
+            is_whole = found.is_whole;
+            self.add_box(film, found, depth, bytes_max);
         }
-        skip(film, range.end - position).map(|()| is_whole)
+        is_whole
     }
 
-    /// Adds one box or leaves it out. `film` moves from the start of its `body` to the end.
-    fn add_box<R: Read + Seek>(
+    /// Adds one box or leaves it out.
+    fn add_box(
         &mut self,
-        film: &mut BufReader<R>,
-        (kind, start): ([u8; 4], u64),
-        body: Range<u64>,
+        film: &Pieces<'_>,
+        Part { kind, start, body, .. }: Part,
         depth: u32,
         bytes_max: u64,
-    ) -> io::Result<()> {
+    ) {
         let bytes_max = if depth == 0 && kind == *b"moov" { 2 * BYTES_MAX } else { bytes_max };
         let (is_holder, len) = (HOLDERS.contains(&&kind) && depth < DEPTH_MAX, body.end - body.start);
         let fits = (self.bytes.len() as u64).saturating_add(if is_holder { 0 } else { len }) <= bytes_max;
@@ -125,35 +117,25 @@ impl FilmOutline {
             if !LEFT_OUT.contains(&&kind) && self.unread.len() < UNREAD_MAX {
                 self.unread.insert(format!("a large block of data ({})", readable(&kind)));
             }
-            return skip(film, len);
+            return;
         }
         let head = self.bytes.len();
         self.bytes.extend([[0; 4], kind].as_flattened());
         if is_holder {
-            self.add_boxes(film, body, depth + 1, bytes_max)?;
+            self.add_boxes(film, body, depth + 1, bytes_max);
             // Nothing is left of most fragments, and a film may have millions.
             if self.bytes.len() == head + 8 && matches!(&kind, b"moof" | b"traf") {
                 self.bytes.truncate(head);
-                return Ok(());
+                return;
             }
         } else {
-            self.bytes.resize(head + 8 + len as usize, 0);
-            film.read_exact(&mut self.bytes[head + 8..])?;
+            // `read` fails at its end if these bytes could not be read.
+            self.bytes.extend_from_slice(&film.bytes_at(body.clone()).unwrap_or_default());
             self.copies.extend([(head + 4..head + 8, start + 4), (head + 8..self.bytes.len(), body.start)]);
         }
         let len = (self.bytes.len() - head) as u32;
         self.bytes[head..head + 4].copy_from_slice(&len.to_be_bytes());
-        Ok(())
     }
-}
-
-fn read_array<const N: usize>(film: &mut impl Read) -> io::Result<[u8; N]> {
-    let mut bytes = [0; N];
-    film.read_exact(&mut bytes).map(|()| bytes)
-}
-
-fn skip<R: Seek>(film: &mut BufReader<R>, bytes: u64) -> io::Result<()> {
-    film.seek_relative(i64::try_from(bytes).map_err(io::Error::other)?)
 }
 
 /// New bytes for sections of a film, by their positions. They are in order, and do not overlap.

@@ -2,9 +2,10 @@
 //! should be. So an album knows these also where ffmpeg is not installed. Only H.264 and its successors in an MTS, and an FLV, do not
 //! state their size in a fixed place.
 
+use containers::boxes::read_number;
+
 use super::stream_dates::{avchd_date, avi_date, dv_date};
 use super::{UndecodedFile, UndecodedHeader, UndecodedMedia};
-use crate::boxes::read_number;
 use crate::location::find;
 use crate::moment::Moment;
 
