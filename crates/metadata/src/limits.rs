@@ -12,7 +12,5 @@ pub const CSV_ROWS_MAX: usize = 200_000;
 pub const XML_DEPTH_MAX: usize = 64;
 /// Most elements and attributes in the properties that are read, and most keywords of IPTC.
 pub const VALUES_MAX: usize = 20_000;
-/// Most reads in one file: one or two for each segment, chunk or box.
-pub(crate) const READS_MAX: usize = 200_000;
-/// Most bytes that are read or unpacked in one file.
-pub(crate) const READ_BYTES_MAX: u64 = 2 * XMP_BYTES_MAX as u64;
+/// Most namespaces that are declared around one element.
+pub const NAMESPACES_MAX: usize = 256;

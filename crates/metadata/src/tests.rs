@@ -132,11 +132,14 @@ fn limits_hold_at_their_value_and_refuse_one_more() {
         assert_eq!(read_xmp(text(limit + 1).as_bytes()), Err(Unreadable::TooLarge("XMP")));
     };
     check(&|depth| "<a>".repeat(depth) + &"</a>".repeat(depth), XML_DEPTH_MAX);
+    check(&|count| format!("<a{}/>", " xmlns:a='b'".repeat(count)), limits::NAMESPACES_MAX);
     check(&|count| packet("", &bag("d:subject", &vec!["a"; count - 2])), VALUES_MAX);
     check(&|len| "<a/>".to_owned() + &" ".repeat(len - 4), XMP_BYTES_MAX);
     let json = |len: usize| read_google((r#"{"people":[]}"#.to_owned() + &" ".repeat(len - 13)).as_bytes());
     assert!(json(JSON_BYTES_MAX).is_ok() && json(JSON_BYTES_MAX + 1).is_err());
     assert_eq!(read_xmp(&packet("", "").as_bytes()[..200]), Err(Unreadable::Damaged("XMP")));
-    let endless = [&b"\xff\xd8"[..], &b"\xff\xe0\0\x02".repeat(limits::READS_MAX)].concat();
+    assert_eq!(read_xmp(packet("broken d:title='a'", "").as_bytes()), Err(Unreadable::Damaged("XMP")));
+    let endless =
+        [&b"\xff\xd8"[..], &b"\xff\xe0\0\x02".repeat(containers::Budget::METADATA.reads as usize)].concat();
     assert_eq!(read_embedded(Cursor::new(endless)).unreadable, Some(Unreadable::TooLarge("metadata")));
 }

@@ -1,14 +1,12 @@
 //! Parses the wanted properties of an XMP packet into trees. RDF lets a value stand as an element or as an attribute, and a
 //! structure with or without `rdf:Description` around it; all of these give the same tree.
 
-use quick_xml::escape::resolve_predefined_entity;
-use quick_xml::events::{BytesStart, Event};
-use quick_xml::name::{LocalName, ResolveResult};
-use quick_xml::{NsReader, XmlVersion};
+use containers::xmp::{Tag, TagKind, tags};
+use quick_xml::escape::unescape;
 
 use super::RDF;
 use crate::Unreadable;
-use crate::limits::{VALUES_MAX, XML_DEPTH_MAX};
+use crate::limits::{NAMESPACES_MAX, VALUES_MAX, XML_DEPTH_MAX};
 
 const DAMAGED: Unreadable = Unreadable::Damaged("XMP");
 const TOO_LARGE: Unreadable = Unreadable::TooLarge("XMP");
@@ -47,8 +45,12 @@ enum Open {
     Unwanted,
 }
 
+#[derive(Default)]
 struct Parser<'a> {
-    reader: NsReader<&'a [u8]>,
+    /// Each prefix that is declared here with its namespace, the innermost last.
+    namespaces: Vec<(&'a str, &'a str)>,
+    /// For each open element its name, and how many namespaces were declared outside it.
+    scopes: Vec<(&'a str, usize)>,
     wanted: &'a [Property],
     open: Vec<Open>,
     found: Vec<(Property, Value)>,
@@ -56,68 +58,100 @@ struct Parser<'a> {
 }
 
 pub(super) fn parse(xml: &str, wanted: &[Property]) -> Result<Vec<(Property, Value)>, Unreadable> {
-    let mut reader = NsReader::from_str(xml);
-    reader.config_mut().expand_empty_elements = true;
-    reader.config_mut().allow_dangling_amp = true;
-    let mut parser = Parser { reader, wanted, open: Vec::new(), found: Vec::new(), value_count: 0 };
-    let mut has_elements = false;
-    loop {
-        match parser.reader.read_event().map_err(|_| DAMAGED)? {
-            Event::Start(start) => {
-                has_elements = true;
-                parser.start(&start)?;
-            }
-            // Padding and the remains of an older packet may follow.
-            Event::End(_) if matches!(parser.open.last(), Some(Open::Root)) => return Ok(parser.found),
-            Event::End(_) => parser.end(),
-            Event::Text(text) => parser.text(&text.xml10_content()),
-            Event::CData(text) => parser.text(&text.xml10_content()),
-            Event::GeneralRef(name) => match (name.resolve_char_ref(), resolve_predefined_entity(&name)) {
-                (Ok(Some(sign)), _) => parser.text(sign.encode_utf8(&mut [0; 4])),
-                (_, Some(sign)) => parser.text(sign),
-                // Entities of a DTD are never expanded.
-                _ => parser.text(&format!("&{};", &*name)),
-            },
-            Event::Eof if parser.open.is_empty() && (has_elements || xml.trim().is_empty()) => {
-                return Ok(parser.found);
-            }
-            Event::Eof => return Err(DAMAGED),
-            _ => {}
+    let mut parser = Parser { wanted, ..Parser::default() };
+    let (mut has_elements, mut is_well_formed) = (false, true);
+    for tag in tags(xml) {
+        let tag = tag.ok_or(DAMAGED)?;
+        if matches!(tag.kind, TagKind::Start | TagKind::Empty) {
+            has_elements = true;
+            is_well_formed = is_well_formed && (!parser.found.is_empty() || tag.is_well_formed());
+            parser.start(&tag)?;
         }
+        if matches!(tag.kind, TagKind::End | TagKind::Empty) {
+            let (_, outside) = parser.scopes.pop().filter(|(name, _)| *name == tag.name()).ok_or(DAMAGED)?;
+            parser.namespaces.truncate(outside);
+            // Padding and the remains of an older packet may follow.
+            if matches!(parser.open.last(), Some(Open::Root)) {
+                parser.open.clear();
+                break;
+            }
+            parser.end();
+        }
+        if let Some(Open::Property(_, value) | Open::Inner(value)) = parser.open.last_mut() {
+            let literal = tag.written.strip_prefix("<![CDATA[").and_then(|rest| rest.strip_suffix("]]>"));
+            value.text.extend([
+                with_line_feeds(literal.unwrap_or_default()),
+                unescaped(&with_line_feeds(tag.text)),
+            ]);
+        }
+    }
+    // A broken attribute hides those behind it. What was found all the same counts.
+    let is_hidden = !is_well_formed && parser.found.is_empty();
+    if !is_hidden && parser.open.is_empty() && (has_elements || xml.trim().is_empty()) {
+        Ok(parser.found)
+    } else {
+        Err(DAMAGED)
     }
 }
 
-fn is_named((namespace, name): &(ResolveResult<'_>, LocalName<'_>), property: Property) -> bool {
-    // Some programs leave out the last slash.
-    let is_same = |found: &str| found.trim_end_matches('/') == property.0.trim_end_matches('/');
-    name.into_inner() == property.1 && matches!(namespace, ResolveResult::Bound(found) if is_same(found.0))
+/// XML 1.0, §2.11.
+fn with_line_feeds(text: &str) -> String {
+    text.replace("\r\n", "\n").replace('\r', "\n")
 }
 
-impl Parser<'_> {
-    fn start(&mut self, start: &BytesStart<'_>) -> Result<(), Unreadable> {
-        let resolver = self.reader.resolver();
-        let find_wanted = |name: &_| self.wanted.iter().copied().find(|wanted| is_named(name, *wanted));
-        let name = resolver.resolve_element(start.name());
-        let value = || Value { name: name.1.into_inner().to_owned(), ..Value::default() };
+/// An `&` that begins no known reference stays. So the entities of a DTD are never expanded.
+fn unescaped(text: &str) -> String {
+    let mut out = String::new();
+    for piece in text.split_inclusive(';') {
+        let (plain, reference) = piece.split_at(piece.rfind('&').unwrap_or(piece.len()));
+        out.extend([plain, &*unescape(reference).unwrap_or(reference.into())]);
+    }
+    out
+}
+
+/// The prefix, which may be empty, and the name itself.
+fn split_name(name: &str) -> (&str, &str) {
+    name.split_once(':').unwrap_or(("", name))
+}
+
+impl<'a> Parser<'a> {
+    fn find(&self, name: &str, among: &[Property]) -> Option<Property> {
+        let (prefix, name) = split_name(name);
+        // Some programs leave out the last slash.
+        let namespace = || self.namespaces.iter().rfind(|it| it.0 == prefix).map(|it| it.1);
+        among.iter().copied().find(|it| it.1 == name && namespace() == Some(it.0.trim_end_matches('/')))
+    }
+
+    fn start(&mut self, tag: &Tag<'a>) -> Result<(), Unreadable> {
+        let name = tag.name();
+        self.scopes.push((name, self.namespaces.len()));
+        let declared = tag.attributes().filter_map(|it| match split_name(it.name) {
+            ("xmlns", prefix) | (prefix @ "", "xmlns") => Some((prefix, it.value.trim_end_matches('/'))),
+            _ => None,
+        });
+        self.namespaces.extend(declared.take(NAMESPACES_MAX + 1));
+        if self.namespaces.len() > NAMESPACES_MAX {
+            return Err(TOO_LARGE);
+        }
+        let value = || Value { name: split_name(name).1.to_owned(), ..Value::default() };
         let mut element = match self.open.last() {
             Some(Open::Root) => Open::Description,
             Some(Open::Description) => {
-                find_wanted(&name).map_or(Open::Unwanted, |it| Open::Property(it, value()))
+                self.find(name, self.wanted).map_or(Open::Unwanted, |it| Open::Property(it, value()))
             }
             Some(Open::Property(..) | Open::Inner(_)) => Open::Inner(value()),
-            _ if is_named(&name, (RDF, "RDF")) && self.open.len() < 2 => Open::Root,
+            _ if self.open.len() < 2 && self.find(name, &[(RDF, "RDF")]).is_some() => Open::Root,
             _ => Open::Unwanted,
         };
         self.value_count += usize::from(matches!(element, Open::Property(..) | Open::Inner(_)));
-        for attribute in start.attributes().with_checks(false).map_while(Result::ok) {
+        for attribute in tag.attributes() {
             let value = || {
-                let text =
-                    attribute.normalized_value(XmlVersion::Implicit1_0).unwrap_or(attribute.value.clone());
-                let name = attribute.key.local_name().into_inner().to_owned();
-                Value { name, text: text.into_owned(), children: Vec::new() }
+                // XML 1.0, §3.3.3.
+                let text = unescaped(&with_line_feeds(attribute.value).replace(['\n', '\t'], " "));
+                Value { name: split_name(attribute.name).1.to_owned(), text, children: Vec::new() }
             };
             match &mut element {
-                Open::Description => match find_wanted(&resolver.resolve_attribute(attribute.key)) {
+                Open::Description => match self.find(attribute.name, self.wanted) {
                     Some(property) => self.found.push((property, value())),
                     None => continue,
                 },
@@ -131,12 +165,6 @@ impl Parser<'_> {
         }
         self.open.push(element);
         if self.open.len() > XML_DEPTH_MAX || self.value_count > VALUES_MAX { Err(TOO_LARGE) } else { Ok(()) }
-    }
-
-    fn text(&mut self, text: &str) {
-        if let Some(Open::Property(_, value) | Open::Inner(value)) = self.open.last_mut() {
-            value.text.push_str(text);
-        }
     }
 
     fn end(&mut self) {

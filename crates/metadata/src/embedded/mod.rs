@@ -1,0 +1,95 @@
+//! Reads the words inside a photo or film, and decides between the formats in which it has them.
+
+use std::io::{Read, Seek};
+
+use containers::blocks::{Block, Container, Reach};
+use containers::tiff::Tiff;
+use containers::{Budget, Pieces, Source, UnpackError, photoshop};
+
+use crate::{Orientation, Unreadable, Words, iptc, read_xmp};
+
+/// What a photo or film says of itself.
+#[derive(Debug, Default)]
+pub struct Embedded {
+    /// Those of XMP, and of IPTC where XMP has none.
+    pub words: Words,
+    /// How its pixels are stored. `None` for a kind of file that says so in another way than by EXIF.
+    pub orientation: Option<Orientation>,
+    /// Why a part was left out.
+    pub unreadable: Option<Unreadable>,
+}
+
+/// Reads the words inside a file. A file of an unknown kind has none.
+pub fn read_embedded(file: impl Read + Seek) -> Embedded {
+    let Ok(file) = Pieces::of_file(file, Budget::METADATA) else { return Embedded::default() };
+    let Some(container) = Container::of(&file) else { return Embedded::default() };
+    let mut found = Found::default();
+    let searched = container.blocks(&file, Reach::Whole, |block, content| _ = found.add(block, content));
+    let left_out = match (searched, file.is_over_budget()) {
+        (Err(UnpackError::TooLarge), _) | (_, true) => Some(Unreadable::TooLarge("metadata")),
+        (Err(UnpackError::Damaged), _) => Some(Unreadable::Damaged("metadata")),
+        (Ok(()), false) => None,
+    };
+    Embedded {
+        orientation: match container {
+            Container::JpegXl => None,
+            Container::Boxes => found.orientation,
+            _ => Some(found.orientation.unwrap_or_default()),
+        },
+        unreadable: found.xmp_error.take().filter(|_| found.xmp.is_none()).or(left_out),
+        words: found.into_words(),
+    }
+}
+
+/// What the blocks of a file have said so far.
+#[derive(Default)]
+struct Found {
+    /// Of the first packet that has words. The others are those of gain maps and the like.
+    xmp: Option<Words>,
+    xmp_error: Option<Unreadable>,
+    more_xmp: Option<Words>,
+    iptc: Option<Vec<u8>>,
+    resources: Vec<u8>,
+    /// Of the first EXIF.
+    orientation: Option<Orientation>,
+}
+
+impl Found {
+    fn add(&mut self, block: Block, content: &dyn Source) -> Option<()> {
+        match block {
+            Block::Exif if self.orientation.is_none() => {
+                let exif = Tiff::with_any_header(content)?;
+                self.orientation = Orientation::new(exif.orientation().into());
+            }
+            Block::Xmp if self.xmp.is_none() => match read_xmp(&content.whole()?) {
+                Ok(said) => self.xmp = only_words(said),
+                Err(error) => self.xmp_error = Some(error),
+            },
+            Block::MoreXmp if self.more_xmp.is_none() => {
+                self.more_xmp = only_words(read_xmp(&content.whole()?).ok()?)
+            }
+            Block::Iptc => self.iptc = Some(content.whole()?.into_owned()),
+            Block::Resources => self.resources.extend_from_slice(&content.whole()?),
+            _ => {}
+        }
+        Some(())
+    }
+
+    fn into_words(self) -> Words {
+        let xmp = self.xmp.unwrap_or_default().or(self.more_xmp.unwrap_or_default());
+        let resource = |number| {
+            photoshop::resources(&self.resources)
+                .find(|it| it.number == number)
+                .map(|it| &self.resources[it.data])
+        };
+        let sets = self.iptc.as_deref().or_else(|| resource(photoshop::IPTC)).unwrap_or_default();
+        let iptc = iptc::without_cut_copies(iptc::read(sets), &xmp);
+        xmp.or(iptc)
+    }
+}
+
+/// `None` if there are none. Date, place and orientation are those of the picture as its decoder reads it.
+fn only_words(Words { caption, title, tags, rating, .. }: Words) -> Option<Words> {
+    Some(Words { caption, title, tags, rating, ..Words::default() })
+        .filter(|words| *words != Words::default())
+}
