@@ -5,7 +5,8 @@ use std::fs::File;
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
-use codec::FilmOutline;
+use containers::boxes::find_in;
+use containers::{Budget, Pieces, Section, Source};
 use crdt::id::BlobHash;
 use store::Blobs;
 
@@ -24,33 +25,19 @@ impl FilmLengths {
             return None;
         }
         let file = File::open(blobs.path(&film.0)?).ok()?;
-        let size = file.metadata().ok()?.len();
-        let length = FilmOutline::read(file, size).ok().and_then(|outline| length_ms(outline.bytes()));
+        let length = length_ms(&Pieces::of_file(file, Budget::METADATA).ok()?);
         known().insert(film, length);
         length
     }
 }
 
 /// Reads the movie header (ISO/IEC 14496-12, 8.2.2). A film in fragments states 0 there.
-fn length_ms(outline: &[u8]) -> Option<u64> {
-    let header = body_of(body_of(outline, b"moov")?, b"mvhd")?;
-    let number = |start: usize, length: usize| {
-        Some(header.get(start..start + length)?.iter().fold(0_u64, |sum, byte| sum << 8 | u64::from(*byte)))
-    };
-    let (ticks_per_second, ticks) = match header.first()? {
+fn length_ms(film: &Pieces<'_>) -> Option<u64> {
+    let header = Section::new(film, find_in(film, find_in(film, 0..film.size(), b"moov")?, b"mvhd")?);
+    let number = |start, width| header.number_at(start, width);
+    let (ticks_per_second, ticks) = match number(0, 1)? {
         0 => (number(12, 4)?, number(16, 4).filter(|ticks| *ticks != u64::from(u32::MAX))?),
         _ => (number(20, 4)?, number(24, 8)?),
     };
     ticks.checked_mul(1000)?.checked_div(ticks_per_second).filter(|ms| *ms > 0)
-}
-
-/// The body of the first box of a kind. In an outline all boxes have lengths of 32 bits.
-fn body_of<'a>(mut boxes: &'a [u8], kind: &[u8; 4]) -> Option<&'a [u8]> {
-    loop {
-        let (first, rest) = boxes.split_at_checked(u32::from_be_bytes(*boxes.first_chunk()?) as usize)?;
-        if first.get(4..8)? == kind {
-            return first.get(8..);
-        }
-        boxes = rest;
-    }
 }
