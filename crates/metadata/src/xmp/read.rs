@@ -25,6 +25,9 @@ properties! {
     HEADLINE = PHOTOSHOP, "Headline";
     KEYWORDS = DC, "subject";
     PEOPLE = "http://iptc.org/std/Iptc4xmpExt/2008-02-29/", "PersonInImage";
+    REGIONS = "http://www.metadataworkinggroup.com/schemas/regions/", "Regions";
+    WINDOWS_REGIONS = "http://ns.microsoft.com/photo/1.2/", "RegionInfo";
+    ACDSEE_REGIONS = "http://ns.acdsee.com/regions/", "Regions";
     LIGHTROOM_PATHS = "http://ns.adobe.com/lightroom/1.0/", "hierarchicalSubject";
     DIGIKAM_PATHS = "http://www.digikam.org/ns/1.0/", "TagsList";
     WINDOWS_PATHS = MICROSOFT, "LastKeywordXMP";
@@ -129,11 +132,26 @@ impl Packet {
         let levels =
             paths.flat_map(|path| path.split('|')).chain(slashed_paths.flat_map(|path| path.split('/')));
         let mut seen = BTreeSet::new();
-        let tags = keywords.chain(levels).chain(self.texts(PEOPLE)).map(str::trim);
+        let tags = keywords.chain(levels).chain(self.texts(PEOPLE)).chain(self.faces()).map(str::trim);
         tags.filter(|tag| !tag.is_empty() && seen.insert(*tag))
             .take(VALUES_MAX + 1)
             .map(str::to_owned)
             .collect()
+    }
+
+    /// The names on regions of the picture. Cameras also mark where they focused, and bar codes.
+    fn faces(&self) -> impl Iterator<Item = &str> {
+        let structures = [REGIONS, WINDOWS_REGIONS, ACDSEE_REGIONS].into_iter().flat_map(|it| self.items(it));
+        let regions =
+            structures.filter_map(|it| it.child("RegionList").or(it.child("Regions"))).flat_map(Value::items);
+        let faces = regions.filter(|it| {
+            it.child("Type").is_none_or(|kind| !matches!(kind.text.trim(), "Focus" | "BarCode"))
+        });
+        let names = faces
+            .filter_map(|it| it.child("Name").or(it.child("PersonDisplayName")))
+            .map(|it| it.text.trim());
+        // What programs write for a face that nobody has named.
+        names.filter(|name| !matches!(*name, "Unknown" | "Unconfirmed" | "Ignored" | "ffffffffffffffff"))
     }
 
     fn exported(&self) -> Option<Box<Exported>> {
