@@ -2,6 +2,7 @@
 
 use containers::photoshop::data_sets;
 use encoding_rs::Encoding;
+use md5::{Digest, Md5};
 
 use crate::limits::VALUES_MAX;
 use crate::words::written_by_a_person;
@@ -61,5 +62,14 @@ pub(crate) fn without_cut_copies(mut iptc: Words, xmp: &Words) -> Words {
             && wholes.iter().any(|whole| whole.starts_with(text.trim_end_matches('\u{fffd}')))
     };
     iptc.tags.retain(|tag| !is_cut(tag, &xmp.tags));
+    iptc.caption.take_if(|caption| is_cut(caption, xmp.caption.as_slice()));
+    iptc.title.take_if(|title| is_cut(title, xmp.title.as_slice()));
     iptc
+}
+
+/// Whether a program that knows no XMP has changed IPTC since its digest was stored. That is the rule of the Metadata Working
+/// Group. The digest may or may not count the padding.
+pub(crate) fn is_newer_than_xmp(sets: &[u8], digest: &[u8]) -> bool {
+    let len: usize = data_sets(sets).map(|set| set.bytes.len()).sum();
+    [sets, &sets[..len]].iter().all(|bytes| Md5::digest(bytes)[..] != *digest)
 }

@@ -84,7 +84,9 @@ impl Found {
         };
         let sets = self.iptc.as_deref().or_else(|| resource(photoshop::IPTC)).unwrap_or_default();
         let iptc = iptc::without_cut_copies(iptc::read(sets), &xmp);
-        xmp.or(iptc)
+        let is_iptc_newer =
+            resource(photoshop::IPTC_DIGEST).is_some_and(|digest| iptc::is_newer_than_xmp(sets, digest));
+        if is_iptc_newer { iptc.or(xmp) } else { xmp.or(iptc) }
     }
 }
 
