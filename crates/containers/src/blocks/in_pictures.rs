@@ -84,6 +84,7 @@ impl Search<'_> {
         let keyword = head.split(|byte| *byte == 0).next()?;
         let block = match (keyword, keyword.strip_prefix(HEX_KEYWORD_HEAD)) {
             (XMP_KEYWORD, _) | (_, Some(b"xmp")) => Block::Xmp,
+            (_, Some(b"exif" | b"APP1")) => Block::Exif,
             (_, Some(b"iptc" | b"8bim")) => Block::Iptc,
             _ => return None,
         };

@@ -1,20 +1,26 @@
 //! Reads the words inside a photo or film, and decides between the formats in which it has them.
 
+mod exif;
+mod film;
+
 use std::io::{Read, Seek};
 
 use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
 use containers::{Budget, Pieces, Source, UnpackError, photoshop};
 
-use crate::{Orientation, Unreadable, Words, iptc, read_xmp};
+use crate::limits::VALUES_MAX;
+use crate::{Orientation, Unreadable, Words, decode_text, iptc, read_xmp};
 
 /// What a photo or film says of itself.
 #[derive(Debug, Default)]
 pub struct Embedded {
-    /// Those of XMP, and of IPTC where XMP has none.
+    /// The first counts: XMP, IPTC, then EXIF or a film's index. IPTC that is newer than XMP comes before it.
     pub words: Words,
     /// How its pixels are stored. `None` for a kind of file that says so in another way than by EXIF.
     pub orientation: Option<Orientation>,
+    /// The time zone of the camera's clock, as EXIF has it: `+02:00`.
+    pub zone: Option<String>,
     /// Why a part was left out.
     pub unreadable: Option<Unreadable>,
 }
@@ -37,6 +43,7 @@ pub fn read_embedded(file: impl Read + Seek) -> Embedded {
             _ => Some(found.orientation.unwrap_or_default()),
         },
         unreadable: found.xmp_error.take().filter(|_| found.xmp.is_none()).or(left_out),
+        zone: found.zone.take(),
         words: found.into_words(),
     }
 }
@@ -52,6 +59,9 @@ struct Found {
     resources: Vec<u8>,
     /// Of the first EXIF.
     orientation: Option<Orientation>,
+    zone: Option<String>,
+    exif: Words,
+    film: Option<Words>,
 }
 
 impl Found {
@@ -60,7 +70,9 @@ impl Found {
             Block::Exif if self.orientation.is_none() => {
                 let exif = Tiff::with_any_header(content)?;
                 self.orientation = Orientation::new(exif.orientation().into());
+                (self.exif, self.zone) = (exif::read(exif), exif::zone(exif));
             }
+            Block::FilmIndex if self.film.is_none() => self.film = Some(film::read(&content.whole()?)),
             Block::Xmp if self.xmp.is_none() => match read_xmp(&content.whole()?) {
                 Ok(said) => self.xmp = only_words(said),
                 Err(error) => self.xmp_error = Some(error),
@@ -86,7 +98,11 @@ impl Found {
         let iptc = iptc::without_cut_copies(iptc::read(sets), &xmp);
         let is_iptc_newer =
             resource(photoshop::IPTC_DIGEST).is_some_and(|digest| iptc::is_newer_than_xmp(sets, digest));
-        if is_iptc_newer { iptc.or(xmp) } else { xmp.or(iptc) }
+        let written = if is_iptc_newer { iptc.or(xmp) } else { xmp.or(iptc) };
+        let mut plain = self.exif.or(self.film.unwrap_or_default());
+        // A title is surely a person's. A description here may be a camera's, and would be shown in its place.
+        plain.caption.take_if(|_| written.title.is_some());
+        written.or(plain)
     }
 }
 
@@ -94,4 +110,27 @@ impl Found {
 fn only_words(Words { caption, title, tags, rating, .. }: Words) -> Option<Words> {
     Some(Words { caption, title, tags, rating, ..Words::default() })
         .filter(|words| *words != Words::default())
+}
+
+/// A text up to its first 0. What follows is padding, or the rest of an older text.
+fn plain_text(bytes: &[u8]) -> String {
+    match bytes {
+        [0xfe, 0xff, ..] | [0xff, 0xfe, ..] => wide_text(bytes),
+        _ => decode_text(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned(),
+    }
+}
+
+/// The same for UTF-16, which is little-endian unless it has a byte order mark.
+fn wide_text(bytes: &[u8]) -> String {
+    let (text, ..) = encoding_rs::UTF_16LE.decode(&bytes[..bytes.len() & !1]);
+    text.split('\0').next().unwrap_or_default().to_owned()
+}
+
+fn keywords(list: &str, separators: &[char]) -> Vec<String> {
+    list.split(separators)
+        .map(str::trim)
+        .filter(|it| !it.is_empty())
+        .take(VALUES_MAX)
+        .map(str::to_owned)
+        .collect()
 }
