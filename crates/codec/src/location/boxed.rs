@@ -73,9 +73,13 @@ impl Stripper {
                 b"XMP_" | b"xml " => self.strip_xmp(body, &mut out[body_range]),
                 // The 4 bytes before the TIFF structure say where that begins.
                 b"Exif" if body.len() > 4 => {
-                    self.strip_exif(&body[4..], &mut out[body_start + 4..body_range.end]);
+                    let start = read_number(body, 0, 4)
+                        .map(|skipped| 4 + skipped as usize)
+                        .filter(|it| *it < body.len())
+                        .unwrap_or(4);
+                    self.strip_exif(&body[start..], &mut out[body_start + start..body_range.end]);
                 }
-                // A compressed box of JPEG XL.
+                // A compressed box of JPEG XL that could not be unpacked.
                 b"brob" => {
                     self.unread.insert("packed metadata".to_owned());
                 }

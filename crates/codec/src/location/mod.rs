@@ -12,7 +12,7 @@
 //!
 //! | modules | format |
 //! |---|---|
-//! | `jpeg`, `png`, `gif`, `webp` | these files |
+//! | `jpeg`, `png`, `gif`, `webp`, `jpeg_xl` | these files |
 //! | `boxed` | HEIC, AVIF, JPEG XL, CR3 and films |
 //! | `tiff` | TIFF files, most camera RAW, and the EXIF block of any file |
 //! | `xmp`, `extended_xmp`, `photoshop`, `maker_notes`, `thermal` | other metadata within files |
@@ -23,6 +23,7 @@ mod extended_xmp;
 mod gif;
 mod jpeg;
 mod jpeg_segments;
+mod jpeg_xl;
 mod maker_notes;
 mod names;
 mod photoshop;
@@ -79,21 +80,20 @@ pub fn strip_location(bytes: &[u8], limits: &Limits) -> Result<Stripped, CodecEr
             texts: Vec::new(),
         });
     }
-    // An AVIF has the same form as a HEIC. The other undecoded types are handled by the first arm below.
+    // An AVIF has the same form as a HEIC. The other undecoded types are handled by the first arms below.
     let media = if undecoded.is_some() { Media::Heic } else { sniff(bytes, limits)? };
     let mut stripper = Stripper {
         text_bytes_max: usize::try_from(limits.file_bytes_max).unwrap_or(usize::MAX),
         ..Stripper::default()
     };
     let mut out = bytes.to_vec();
-    let is_film_or_jpeg_xl =
-        matches!(undecoded, Some(UndecodedMedia::Mp4 | UndecodedMedia::Mov | UndecodedMedia::JpegXl));
     let is_readable = match media {
-        _ if is_film_or_jpeg_xl => {
-            // A JPEG XL without boxes has no metadata.
-            if !bytes.starts_with(&[0xff, 0x0a]) {
-                stripper.strip_boxes(bytes, 0..bytes.len(), &mut out);
-            }
+        _ if undecoded == Some(UndecodedMedia::JpegXl) => {
+            out = stripper.strip_jpeg_xl(bytes);
+            Some(())
+        }
+        _ if undecoded.is_some_and(UndecodedMedia::is_film) => {
+            stripper.strip_boxes(bytes, 0..bytes.len(), &mut out);
             Some(())
         }
         Media::Heic => stripper.strip_heif(bytes, &mut out),

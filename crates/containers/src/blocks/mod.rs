@@ -10,7 +10,7 @@ use crate::source::{Section, Source, array};
 use crate::{UnpackError, tiff};
 
 /// Most blocks of one file that are unpacked.
-const UNPACKED_MAX: usize = 16;
+pub const UNPACKED_MAX: usize = 16;
 
 /// What a block is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
