@@ -32,6 +32,7 @@ pub const DECODERS: &[&str] = &[
     HDR_PNG_DECODER,
     #[cfg(feature = "heic")]
     HDR_HEIC_DECODER,
+    RAW_PREVIEW_DECODER,
 ];
 /// HDR pictures, converted to sRGB.
 pub(super) const HDR_PNG_DECODER: &str = "png-0.18.1+hdr";
@@ -43,6 +44,8 @@ pub(crate) const WEBP_CLIP_DECODER: &str = "image-webp-0.2.4+clip";
 const RAW_DECODER: &str = "zune-jpeg-0.5.15+raw";
 /// The same for the makers whose RAW earlier releases refuse.
 const MORE_RAW_DECODER: &str = "zune-jpeg-0.5.15+more-raw";
+/// The preview in a RAW without a JPEG.
+pub(super) const RAW_PREVIEW_DECODER: &str = "tiff-0.11.3+raw";
 /// A PNG with EXIF or XMP behind its pixels.
 pub(super) const LATE_METADATA_DECODER: &str = "png-0.18.1+late";
 /// A TIFF of the kinds in [`crate::scanned_tiff`], or with a long colour profile.

@@ -8,7 +8,7 @@
 use filters::{Channels, Raster};
 use image::ImageDecoder;
 
-use super::ids::{SCANNED_TIFF_DECODER, decoder_id};
+use super::ids::{RAW_PREVIEW_DECODER, SCANNED_TIFF_DECODER, decoder_id};
 use super::image_crate::read_samples;
 use super::{
     Dates, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN,
@@ -50,6 +50,8 @@ pub(super) enum Reader<'a> {
     Heic(&'a [u8], Channels, Limits),
     /// A TIFF whose colours we compute ourselves.
     ScannedTiff(&'a [u8], ScannedTiff, Limits),
+    /// A TIFF that was made of the preview in a RAW.
+    RawPreview(Vec<u8>, Channels, Limits),
     /// A decoder of the crate `image`, and how to convert its samples.
     Image(Box<dyn ImageDecoder + 'a>, Channels, Option<Hdr>),
 }
@@ -112,20 +114,24 @@ impl<'a> Opened<'a> {
         Ok(Opened { probe, metadata, notes, reader: Reader::Jpeg(bytes, headers) })
     }
 
-    /// Opens the JPEG that a camera put into its RAW.
+    /// Opens the picture that a camera put into its RAW.
     fn raw(
         purpose: Purpose,
         media: Media,
         bytes: &'a [u8],
         limits: &Limits,
     ) -> Result<Opened<'a>, CodecError> {
-        let jpeg = raw::largest_jpeg(bytes).ok_or_else(|| match raw::probe_bare_raw(bytes) {
-            Some(_) => CodecError::OnlyKept { what: media.name() },
-            None => CodecError::damaged(media.name(), "there is no JPEG in it to show"),
-        })?;
-        let mut opened = Opened::jpeg(purpose, jpeg, limits)?;
+        let (mut opened, decoder, shown) = match raw::largest_jpeg(bytes) {
+            Some(jpeg) => (Opened::jpeg(purpose, jpeg, limits)?, decoder_id(media), "JPEG"),
+            None if raw::probe_bare_raw(bytes).is_some() => {
+                let preview =
+                    Opened::raw_preview(bytes, limits).ok_or(CodecError::OnlyKept { what: media.name() })?;
+                (preview, RAW_PREVIEW_DECODER, "preview")
+            }
+            None => return Err(CodecError::damaged(media.name(), "there is no JPEG in it to show")),
+        };
         let probe = &mut opened.probe;
-        (probe.media, probe.decoder) = (media, decoder_id(media));
+        (probe.media, probe.decoder) = (media, decoder);
         // What the RAW says counts more than what its JPEG says.
         if let Some((orientation, taken)) = raw::orientation_and_time(media, bytes) {
             // `turn_size` only swaps the sides or not, so it also undoes the turn by the JPEG's orientation.
@@ -136,8 +142,20 @@ impl<'a> Opened<'a> {
                 (probe.taken, probe.taken_micros) = (Some(second), micros);
             }
         }
-        opened.notes.push("shown is the JPEG that the camera put into it".to_owned());
+        opened.notes.push(format!("shown is the {shown} that the camera put into it"));
         Ok(opened)
+    }
+
+    fn raw_preview(bytes: &[u8], limits: &Limits) -> Option<Opened<'a>> {
+        let tiff = raw::preview_as_tiff(bytes)?;
+        let Description { probe, channels, metadata, .. } =
+            Opened::by_crate_image(Media::Tiff, &tiff, limits).ok()?.describe();
+        Some(Opened {
+            probe,
+            metadata,
+            notes: Vec::new(),
+            reader: Reader::RawPreview(tiff, channels, *limits),
+        })
     }
 
     #[cfg(feature = "heic")]
@@ -216,7 +234,7 @@ impl<'a> Opened<'a> {
             #[cfg(feature = "heic")]
             Reader::Heic(_, channels, _) => channels,
             Reader::ScannedTiff(_, scanned, _) => scanned.channels,
-            Reader::Image(_, channels, _) => channels,
+            Reader::Image(_, channels, _) | Reader::RawPreview(_, channels, _) => channels,
         };
         let samples = u64::from(probe.width) * u64::from(probe.height) * channels.count() as u64;
         let bits = if probe.decoded_bytes > samples { 16 } else { 8 };
@@ -247,6 +265,11 @@ impl<'a> Opened<'a> {
             Reader::Heic(bytes, ..) => (crate::heic::pixels(bytes, (width, height))?, None),
             Reader::ScannedTiff(bytes, scanned, limits) => {
                 (stored(scanned.channels, scanned.pixels(bytes, &limits)?), None)
+            }
+            Reader::RawPreview(tiff, _, limits) => {
+                let preview = Opened::by_crate_image(Media::Tiff, &tiff, &limits).and_then(Opened::decode);
+                // The sensor's data is worth keeping, whatever is wrong with the preview.
+                (preview.map_err(|_| CodecError::OnlyKept { what: probe.media.name() })?.raster, None)
             }
             Reader::Image(decoder, channels, hdr) => {
                 let mut samples = read_samples(probe.media, decoder)?;

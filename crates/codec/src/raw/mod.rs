@@ -1,11 +1,12 @@
 //! Camera RAW: tells the formats apart, and reads orientation and date. calotype does not develop the sensor's data; it shows a
-//! JPEG that the camera put into the file, which [`jpegs`] finds.
+//! JPEG that the camera put into the file, which [`jpegs`] finds, or else a [`plain_preview`].
 //!
 //! Most RAW files have the form of a TIFF: *directories* (IFDs) of entries, each known by a number, its *tag*. EXIF has the same
 //! form, so [`Exif`] reads them. ORF and RW2 only begin with other bytes. Canon's CR3 and CRW, and Fujifilm's RAF have other forms.
 
 mod crw;
 mod jpegs;
+mod plain_preview;
 
 use containers::boxes::{boxes, find_box};
 use containers::tiff::{MAKE, start_in_raw};
@@ -14,6 +15,7 @@ use crate::exif::{Exif, capture_time};
 use crate::media::Media;
 use crate::moment::Moment;
 pub(crate) use jpegs::{jpeg_positions, largest_jpeg};
+pub(crate) use plain_preview::preview_as_tiff;
 
 /// Most directories of a TIFF that are read.
 const DIRECTORIES_MAX: usize = 64;
@@ -83,7 +85,7 @@ fn directories(tiff: &Exif) -> Vec<usize> {
     tiff.directories(&[SUB_DIRECTORIES], DIRECTORIES_MAX)
 }
 
-/// A RAW without a JPEG, as old cameras and some phones write. Albums keep it, but cannot show it.
+/// A RAW without a JPEG, as old cameras and some phones write. Albums keep it, also if it has no preview.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BareRaw {
     /// Its type.
