@@ -5,6 +5,7 @@ mod dates;
 mod films;
 mod folders;
 mod hdr;
+mod inside;
 mod previews;
 mod stills;
 
