@@ -4,6 +4,7 @@ use codec::{
     CodecError, Limits, Media, UndecodedMedia, capture_time_in_xmp, decode, decode_for_preview,
     probe_for_preview, probe_undecoded, strip_location,
 };
+use containers::boxes::make_box;
 
 use crate::{Seed, seed};
 
@@ -40,6 +41,10 @@ pub fn run(data: &[u8]) {
         Err(error) => check_error(&error),
     }
     capture_time_in_xmp(data).iter().for_each(|taken| check_time(&taken.second, taken.micros));
+}
+
+pub(crate) fn read_shot(data: &[u8]) -> codec::Shot {
+    codec::Shot::read(data.len() as u64, &mut |start, len| Some(data[start as usize..][..len].to_vec()))
 }
 
 fn check_time(second: &str, micros: u32) {
@@ -86,13 +91,8 @@ pub fn large() -> Vec<Vec<u8>> {
     ]
 }
 
-/// A box of a video or HEIC file: its length, its kind and its content.
-fn make_box(kind: &[u8; 4], body: &[u8]) -> Vec<u8> {
-    [&(body.len() as u32 + 8).to_be_bytes()[..], kind, body].concat()
-}
-
 /// A video with a date and a place.
-fn video_file(brand: &[u8; 4]) -> Vec<u8> {
+pub(crate) fn video_file(brand: &[u8; 4]) -> Vec<u8> {
     let mut track_header = vec![0; 84];
     // 480 × 360 pixels, to be turned by 90°.
     track_header[45] = 1;
@@ -144,14 +144,19 @@ fn heic_file(brand: &[u8; 4]) -> Vec<u8> {
     [file_type, make_box(b"meta", &description.concat())].concat()
 }
 
-fn jpeg_file() -> Vec<u8> {
+pub(crate) fn jpeg_file() -> Vec<u8> {
     let raster =
         filters::Raster::new(16, 8, filters::Channels::Gray, filters::Samples::U8(vec![90; 128])).unwrap();
     codec::encode_version(&raster, Media::Jpeg, &codec::Metadata::default()).unwrap().bytes
 }
 
 /// A TIFF of 8 × 8 pixels.
-fn tiff_file(colours: u16, bits: &[u16], more_entries: &[(u16, Vec<u16>)], data: &[u8]) -> Vec<u8> {
+pub(crate) fn tiff_file(
+    colours: u16,
+    bits: &[u16],
+    more_entries: &[(u16, Vec<u16>)],
+    data: &[u8],
+) -> Vec<u8> {
     let samples = vec![bits.len() as u16];
     let basic_entries = [
         (256, vec![8]),

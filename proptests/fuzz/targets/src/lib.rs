@@ -14,7 +14,9 @@ pub mod camera;
 pub mod central;
 pub mod checkpoint;
 pub mod chunk_list;
+pub mod containers;
 pub mod dht;
+pub mod film;
 pub mod filters;
 pub mod gossip;
 pub mod hello;
@@ -22,6 +24,7 @@ pub mod image;
 pub mod index;
 pub mod mutate;
 pub mod op;
+pub mod raw;
 pub mod recipe;
 pub mod request;
 pub mod rows;
@@ -83,6 +86,9 @@ targets! {
     central 1_500 8,
     image 2_500 16,
     camera 4_000 16,
+    containers 4_000 32,
+    film 4_000 16,
+    raw 2_000 16,
     recipe 20_000 4,
     filters 1_500 24,
     words 8_000 16,
