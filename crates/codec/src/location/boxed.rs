@@ -34,13 +34,16 @@ impl Stripper {
         if heif.has_split_metadata() {
             self.unread.insert("metadata in several parts".to_owned());
         }
-        for range in exif {
+        for range in exif.clone() {
             self.strip_exif(&bytes[range.clone()], &mut out[range]);
         }
-        for range in xmp {
+        for range in xmp.clone() {
             self.strip_xmp(&bytes[range.clone()], &mut out[range]);
         }
-        Some(())
+        // An item may claim to lie in the boxes that describe the file, which are then destroyed.
+        let after = Heif::new(out)?;
+        (find_box(out, b"ftyp") == find_box(bytes, b"ftyp") && (after.exif(), after.xmp()) == (exif, xmp))
+            .then_some(())
     }
 
     /// Strips the boxes within `range` of a film, a JPEG XL or Canon's RAW.

@@ -189,15 +189,16 @@ fn wipe_gps_directory(exif: &Exif<'_>, entry: &Entry, guard: &DirectoryGuard, ou
 fn remove_entry(exif: &Exif<'_>, out: &mut [u8], directory: usize, index: usize) {
     /// Bytes of an entry.
     const ENTRY_LEN: usize = 12;
+    let entry_start = directory + 2 + index * ENTRY_LEN;
     let current = exif.with_bytes(out);
     let (Some(count), Some(link)) = (current.u16(directory), current.next_ifd_link(directory)) else {
-        return;
+        // A directory that is cut off has no end up to which entries could move.
+        return out[entry_start..entry_start + ENTRY_LEN].fill(0);
     };
     // Directories that overlap may have lost the entry already.
     if index >= usize::from(count) {
         return;
     }
-    let entry_start = directory + 2 + index * ENTRY_LEN;
     let end = link + 4;
     out.copy_within(entry_start + ENTRY_LEN..end, entry_start);
     out[end - ENTRY_LEN..end].fill(0);
