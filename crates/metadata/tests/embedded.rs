@@ -98,7 +98,7 @@ fn exif_has_words_in_every_kind_of_photo() {
         (JPEG, "-XPTitle=Сад|-EXIF:ImageDescription=???", "Сад"),
         (JPEG, "-XPComment=Garden|-EXIF:ImageDescription=SONY DSC", "Garden"),
         (JPEG, "-XMP:Description=New|-EXIF:ImageDescription=Old", "New"),
-        (JPEG, "-XMP:Title=New|-EXIF:ImageDescription=Old", "New"),
+        (JPEG, "-XMP:Title=IMG_0042|-EXIF:ImageDescription=Lake", "Lake"),
     ]);
 }
 

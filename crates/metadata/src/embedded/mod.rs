@@ -99,10 +99,7 @@ impl Found {
         let is_iptc_newer =
             resource(photoshop::IPTC_DIGEST).is_some_and(|digest| iptc::is_newer_than_xmp(sets, digest));
         let written = if is_iptc_newer { iptc.or(xmp) } else { xmp.or(iptc) };
-        let mut plain = self.exif.or(self.film.unwrap_or_default());
-        // A title is surely a person's. A description here may be a camera's, and would be shown in its place.
-        plain.caption.take_if(|_| written.title.is_some());
-        written.or(plain)
+        written.or(self.exif).or(self.film.unwrap_or_default())
     }
 }
 
