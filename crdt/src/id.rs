@@ -126,6 +126,8 @@ ids! {
     AlbumSeed: 16,
     /// Random number of an invite. The op that lets the invited user in carries it.
     InviteId: 16,
+    /// Random number of a vault. Copies of a vault have the same.
+    VaultId: 16,
     /// BLAKE3 of an op's signed header text.
     HeaderHash: 32,
     /// First 16 bytes of a [`HeaderHash`]. By it an op names those on which it builds (its `deps`).

@@ -29,6 +29,10 @@ pub enum Domain {
     /// What a member does on an album's *stage*, where the connected members vote on a style for an image, signed by
     /// the device.
     Stage,
+    /// A log file of a vault, signed by the device that wrote it.
+    VaultLog,
+    /// A guest's wish to be let in, signed by the key of an invitation link.
+    VaultClaim,
 }
 
 impl Domain {
@@ -43,6 +47,8 @@ impl Domain {
             Domain::Invite => "calotype 1 invite\n",
             Domain::Code => "calotype 1 code\n",
             Domain::Stage => "calotype 1 stage\n",
+            Domain::VaultLog => "calotype 1 vault log\n",
+            Domain::VaultClaim => "calotype 1 vault claim\n",
         }
     }
 

@@ -54,6 +54,7 @@ mod sync;
 pub mod text;
 pub mod tree;
 pub mod undo;
+pub mod vault;
 mod view;
 mod waiting;
 

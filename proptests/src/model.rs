@@ -298,6 +298,8 @@ impl Model {
             | Fact::Note(_)
             | Fact::Purge { .. }
             | Fact::Expiry { .. }
+            | Fact::Vault(_)
+            | Fact::Invite(_)
             | Fact::Opaque { .. } => Role::Contributor,
         });
         let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id) {

@@ -89,6 +89,8 @@ fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
         "rating" => read_rating(json),
         "chat" => read_chat(json).or_else(|_| read_comment(json)),
         "note" => read_note(json),
+        "vault" => read_json(json).map(Fact::Vault),
+        "invite" => read_json(json).map(Fact::Invite),
         "purge" => read_json(json).map(|PurgeJson { image, at, expired, .. }| Fact::Purge {
             image,
             at,
@@ -241,6 +243,8 @@ pub(super) fn write_fact(fact: &Fact) -> String {
             let key = Some(key).filter(|key| !key.is_empty());
             text::write(&NoteJson { kind: "note", field, at, image, key, value })
         }
+        Fact::Vault(vault) => text::write(&vault),
+        Fact::Invite(invite) => text::write(&invite),
         Fact::Opaque { kind } => text::write(&Kind { kind }),
         Fact::Image(image) => text::write(&ImageJson::from(image)),
     }

@@ -117,6 +117,10 @@ pub enum Fact {
     },
     /// A caption, a tag, a comment or the like ([`crate::note`]).
     Note(Note),
+    /// The album has a vault.
+    Vault(Box<crate::vault::Vault>),
+    /// An invitation link is open.
+    Invite(crate::vault::Invite),
     /// Content that this program cannot read: a kind that a later version added, or keys that do not fit their kind.
     Opaque {
         /// The kind it names.
@@ -275,6 +279,8 @@ impl Fact {
             Fact::Chat { .. } => "chat",
             Fact::Purge { .. } => "purge",
             Fact::Expiry { .. } => "expiry",
+            Fact::Vault(_) => "vault",
+            Fact::Invite(_) => "invite",
             // Older programs let a viewer write no other kind than `chat` and `rating`.
             Fact::Note(Note { field: Field::Comment, .. }) => "chat",
             Fact::Note(_) => "note",

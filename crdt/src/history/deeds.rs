@@ -115,6 +115,18 @@ pub enum Deed {
         /// The device.
         device: PublicKey,
     },
+    /// Set a vault up, or removed it.
+    Vault {
+        /// Its name, as written.
+        name: String,
+        /// False if it was removed.
+        is_set: bool,
+    },
+    /// Made or cancelled an invitation link.
+    Link {
+        /// False if it was cancelled.
+        is_open: bool,
+    },
     /// Said or removed something that this program does not read.
     Other {
         /// How many facts.
@@ -235,6 +247,8 @@ impl Tally {
                 Fact::Note(note) => self.count_note(note, true),
                 Fact::Purge { image, .. } => self.called_back.push(image),
                 Fact::Expiry { .. } => self.expiry = self.expiry.or(Some(None)),
+                Fact::Vault(vault) => self.deeds.push(Deed::Vault { name: vault.name, is_set: false }),
+                Fact::Invite(_) => self.deeds.push(Deed::Link { is_open: false }),
                 _ => self.other_facts += 1,
             },
         }
@@ -264,6 +278,12 @@ impl Tally {
             Fact::Note(note) => self.count_note(note, false),
             Fact::Chat { .. } | Fact::Preview { .. } => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
+            Fact::Vault(vault) => {
+                // New credentials replace the fact.
+                self.deeds.retain(|deed| !matches!(deed, Deed::Vault { is_set: false, .. }));
+                self.deeds.push(Deed::Vault { name: vault.name, is_set: true });
+            }
+            Fact::Invite(_) => self.deeds.push(Deed::Link { is_open: true }),
         }
     }
 

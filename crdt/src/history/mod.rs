@@ -220,6 +220,8 @@ pub(crate) fn author_clock(fact: &Fact) -> Option<u64> {
         | Fact::Chat { at, .. } => Some(*at),
         Fact::Image(image) => Some(image.at),
         Fact::Note(note) => Some(note.at),
+        Fact::Vault(vault) => Some(vault.at),
+        Fact::Invite(invite) => Some(invite.at),
         Fact::Opaque { .. } => None,
     }
 }

@@ -19,6 +19,8 @@ pub(crate) struct Purges {
     pub(super) facts: BTreeMap<BlobHash, Vec<FactPosition>>,
     /// All received facts that let the trash expire.
     pub(super) expiries: Vec<FactPosition>,
+    /// All received vaults and invitation links, which the same look finds.
+    pub(crate) vault_facts: Vec<FactPosition>,
     /// Made when the first purge arrives.
     pub(super) entries: Option<Entries>,
     covered: BTreeSet<FactPosition>,
@@ -48,6 +50,7 @@ impl Purges {
             match read_other(graph, fact) {
                 Some(Fact::Purge { image, .. }) => self.facts.entry(image).or_default().push(fact),
                 Some(Fact::Expiry { .. }) => self.expiries.push(fact),
+                Some(Fact::Vault(_) | Fact::Invite(_)) => self.vault_facts.push(fact),
                 _ => {}
             }
         }

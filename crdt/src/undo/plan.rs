@@ -45,6 +45,7 @@ impl Album {
         again.extend(planner.ratings_to_bring_back());
         again.extend(planner.notes_to_bring_back());
         again.extend(planner.name_to_bring_back());
+        again.extend(planner.vaults_to_bring_back());
         let Planner { removes, left, .. } = planner;
         let revision = Revision {
             again: again.into_iter().map(|fact| self.fact_id(fact)).collect(),
@@ -162,6 +163,24 @@ impl Planner<'_> {
         let names = self.removed_facts(Class::Album).into_iter().filter(|name| !self.others_removed(*name));
         let last_name = names.max_by_key(|name| self.album.graph.order(*name))?;
         (!self.any_is_newer(&self.album.setting_ids())).then_some(last_name)
+    }
+
+    /// Rule 2 for vaults. A cancelled link stays so, as its holders have been told.
+    fn vaults_to_bring_back(&self) -> Vec<FactPosition> {
+        let (removed, vaults) = (self.removed_facts(Class::Other), self.album.vaults());
+        let again = vaults.iter().filter_map(|vault| {
+            let fact = self
+                .album
+                .find_fact(&vault.id)
+                .filter(|it| removed.contains(it) && !self.others_removed(*it))?;
+            let live: Vec<FactId> = vaults
+                .iter()
+                .filter(|it| it.is_live && it.fact.id == vault.fact.id)
+                .map(|it| it.id)
+                .collect();
+            (!self.any_is_newer(&live)).then_some(fact)
+        });
+        again.collect()
     }
 
     /// The facts of one class that the command removed, and that valid ops had added.

@@ -94,7 +94,7 @@ pub fn dated(mut fact: Fact, at_ms: u64) -> Fact {
         | Fact::Chat { at, .. } => *at = at_ms,
         Fact::Image(image) => image.at = at_ms,
         Fact::Note(note) => note.at = at_ms,
-        Fact::Opaque { .. } => {}
+        Fact::Vault(_) | Fact::Invite(_) | Fact::Opaque { .. } => {}
     }
     fact
 }

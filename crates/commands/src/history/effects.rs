@@ -92,6 +92,15 @@ pub enum Effect {
     Revoked {
         device: String,
     },
+    /// Set a vault up, or removed it.
+    Vault {
+        name: String,
+        set: bool,
+    },
+    /// Made or cancelled an invitation link.
+    Link {
+        open: bool,
+    },
     /// Wrote this many elements of a kind that only later releases know.
     Other {
         count: u64,
@@ -185,6 +194,12 @@ fn effect_text(effect: &Effect) -> String {
             format!("accepted {what}")
         }
         Effect::Revoked { device } => format!("revoked the device {}", human::short_id(device)),
+        Effect::Vault { name, set } => format!(
+            "{} the vault {}",
+            if *set { "set up" } else { "removed" },
+            shorten(name, USER_NAME_COLUMNS)
+        ),
+        Effect::Link { open } => format!("{} an invitation link", if *open { "made" } else { "cancelled" }),
         Effect::Other { count } => {
             let what = human::count(*count, "thing", "things");
             format!("did {what} that this version does not know")

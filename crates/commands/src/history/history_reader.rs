@@ -97,6 +97,8 @@ impl<'a> HistoryReader<'a> {
             }
             Deed::Accepted { ops } => Effect::Accepted { ops },
             Deed::Revoked { device } => Effect::Revoked { device: device.hex() },
+            Deed::Vault { name, is_set } => Effect::Vault { name, set: is_set },
+            Deed::Link { is_open } => Effect::Link { open: is_open },
             Deed::Other { count } => Effect::Other { count: count as u64 },
         }
     }
