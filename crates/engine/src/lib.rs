@@ -77,6 +77,7 @@ pub use sync::{Lag, Standing};
 use tell::Followers;
 pub use traffic::{Flow, Kind, Traffic};
 use transfer::Transfer;
+pub use transfer::vaults::VaultStock;
 
 /// All albums of this device, and what is under way with linked peers.
 pub struct Engine {

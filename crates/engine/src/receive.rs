@@ -28,6 +28,8 @@ pub(crate) enum OpsFrom {
     Gossip,
     /// In the answer to a request.
     AntiEntropy,
+    /// Out of a vault. Linked peers get a hint, as there may be a whole history.
+    Vault,
 }
 
 /// What came of a peer's ops.
@@ -46,11 +48,11 @@ impl Engine {
         &mut self,
         now: u64,
         id: AlbumId,
-        from: PublicKey,
+        from: impl Into<Option<PublicKey>>,
         texts: Vec<Box<RawValue>>,
         came_by: OpsFrom,
     ) -> ReceivedOps {
-        let mut received = ReceivedOps::default();
+        let (from, mut received) = (from.into(), ReceivedOps::default());
         if self.is_receiving_paused {
             return received;
         }
@@ -60,7 +62,7 @@ impl Engine {
             let op = match Op::decode(text.get()) {
                 Ok(op) => Arc::new(op),
                 Err(refusal) => {
-                    self.count_refusal(refusal.kind(), Some(from));
+                    self.count_refusal(refusal.kind(), from);
                     continue;
                 }
             };
@@ -76,7 +78,7 @@ impl Engine {
                 Receipt::Early { .. } => received.any_early = true,
                 Receipt::Duplicate => continue,
                 Receipt::Refused(refusal) => {
-                    self.count_refusal(refusal.kind(), Some(from));
+                    self.count_refusal(refusal.kind(), from);
                     continue;
                 }
             }
@@ -97,8 +99,10 @@ impl Engine {
         self.add_to_counter("ops_in", new_ops.len());
         self.persist(id, new_ops.clone());
         self.follow_changes(now, id, &new_ops, EditedBy::Peer);
-        if came_by == OpsFrom::Gossip {
-            self.publish_or_gather(now, id, new_ops);
+        match came_by {
+            OpsFrom::Gossip => self.publish_or_gather(now, id, new_ops),
+            OpsFrom::Vault => self.publish_hint(id),
+            OpsFrom::AntiEntropy => {}
         }
     }
 

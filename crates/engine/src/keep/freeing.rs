@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, PublicKey};
+use crdt::id::{AlbumId, BlobHash, PublicKey, VaultId};
 
 use super::{Permit, trash_files};
 use crate::Engine;
@@ -21,9 +21,15 @@ use crate::Engine;
 #[must_use]
 pub struct Freeing {
     copies: usize,
-    /// For each file and each album that names it: the devices that have proved it.
-    proofs: BTreeMap<BlobHash, BTreeMap<AlbumId, BTreeSet<PublicKey>>>,
+    /// For each file and each album that names it: who has proved it.
+    proofs: BTreeMap<BlobHash, BTreeMap<AlbumId, BTreeSet<Prover>>>,
     asked: BTreeSet<(PublicKey, AlbumId)>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Prover {
+    Device(PublicKey),
+    Vault(VaultId),
 }
 
 /// Asks a device for proofs.
@@ -52,7 +58,20 @@ impl Freeing {
     /// Notes a right proof in the answer to a question of this freeing.
     pub fn note_proof(&mut self, question: &Question, blob: &BlobHash) {
         if let Some(provers) = self.proofs.get_mut(blob).and_then(|albums| albums.get_mut(&question.album)) {
-            provers.insert(question.peer);
+            provers.insert(Prover::Device(question.peer));
+        }
+    }
+
+    /// The files that still lack proofs in an album.
+    pub fn unproven(&self, album: &AlbumId) -> Vec<BlobHash> {
+        let named = self.proofs.iter().filter(|(_, albums)| albums.contains_key(album));
+        named.map(|(blob, _)| *blob).filter(|blob| !self.has_proofs(album, blob)).collect()
+    }
+
+    /// Notes that a file was read back in full from a trusted vault of an album, after it was marked.
+    pub fn note_read_back(&mut self, album: &AlbumId, vault: VaultId, blob: &BlobHash) {
+        if let Some(provers) = self.proofs.get_mut(blob).and_then(|albums| albums.get_mut(album)) {
+            provers.insert(Prover::Vault(vault));
         }
     }
 }
@@ -78,10 +97,13 @@ impl Engine {
         self.being_freed.contains(blob)
     }
 
-    /// Whether enough devices that could prove a file are linked, by their receipts.
+    /// Whether enough devices that could prove a file are linked, by their receipts. Trusted vaults count too.
     pub fn has_provers(&self, blob: &BlobHash, copies: usize) -> bool {
         let mut albums = self.albums().filter(|album| album.names_blob(blob));
-        albums.all(|album| self.provers(album.id(), *blob).len() >= copies)
+        albums.all(|album| {
+            self.provers(album.id(), *blob).len() + self.transfer.vaults.count_trusted(album.id(), blob)
+                >= copies
+        })
     }
 
     /// The linked devices that would be asked for proofs if the user quit an album.
@@ -133,7 +155,7 @@ impl Engine {
 
     /// The files that may be deleted now. One may have been pinned, removed or added to another album since it was marked.
     pub fn proven(&self, freeing: &Freeing) -> Vec<BlobHash> {
-        let is_proven = |(blob, albums): &(&BlobHash, &BTreeMap<AlbumId, BTreeSet<PublicKey>>)| {
+        let is_proven = |(blob, albums): &(&BlobHash, &BTreeMap<AlbumId, BTreeSet<Prover>>)| {
             self.albums().filter(|album| album.names_blob(blob)).map(Album::id).eq(albums.keys().copied())
                 && albums.values().all(|provers| provers.len() >= freeing.copies)
                 && !self.policy().pinned.contains(blob)

@@ -18,6 +18,17 @@ impl Purger {
         Permit { blobs, takes_copies: true, engine: PhantomData }
     }
 
+    /// The purges of an album whose delay is over. Only these leave a vault, also if this device wrote them: a call back may find
+    /// its last copy there.
+    pub fn past_delay(&self, album: &Album) -> Vec<Purge> {
+        album.purges().into_iter().filter(|purge| self.timers.is_over(&purge.id.header)).collect()
+    }
+
+    /// Number of their ops. This takes little time.
+    pub fn count_past_delay(&self, album: &crdt::id::AlbumId) -> usize {
+        self.ops_of(album).filter(|op| self.timers.is_over(op)).count()
+    }
+
     /// The purges of an album whose entries hold no file here any more.
     pub(crate) fn due_in(&self, album: &Album) -> Vec<Purge> {
         album.purges().into_iter().filter(|purge| self.blobs_by_op.contains_key(&purge.id.header)).collect()

@@ -19,6 +19,7 @@ mod questions;
 mod selection;
 mod sent;
 mod stock;
+pub(crate) mod vaults;
 mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,6 +73,7 @@ pub(crate) struct Transfer {
     /// a blob any more, as all devices keep the files of removed images, which may be brought back.
     copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
     pub(crate) receipts: Receipts,
+    pub(crate) vaults: vaults::Stocks,
     pub(crate) selection: Selection,
     /// Until when fetches pause because this disk was full; 0 if they do not.
     pub(crate) paused_until: u64,
@@ -336,8 +338,13 @@ impl Transfer {
         self.wants.iter().any(|(blob, want)| want.albums.contains(album) && holder.may_hold(blob))
     }
 
-    /// Whether it is being fetched, or a linked peer holds it or may hold it.
+    /// Whether it may come from a peer or a vault.
     pub(crate) fn may_come(&self, blob: &BlobHash) -> bool {
+        self.may_come_by_link(blob) || (self.vaults.offers(blob) && self.wants.contains_key(blob))
+    }
+
+    /// Whether it is being fetched, or a linked peer holds it or may hold it.
+    fn may_come_by_link(&self, blob: &BlobHash) -> bool {
         self.is_fetching(blob) || self.holders.values().any(|holder| holder.may_hold(blob))
     }
 
