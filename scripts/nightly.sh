@@ -31,6 +31,7 @@ part crowd 30 "members|links|reach all|converged" \
 part sim-200 30 "seeds, .* converged|^SEED" \
   "cargo run --release -p proptests --bin sim -- --peers 200 --seeds 5"
 part losses 30 "counts checked" "LOSSES_SEEDS=2000 cargo test -p proptests --test suite losses:: -- $SHOW"
+part vault-days 20 "test result" "VAULT_SEEDS=500 cargo test -p vault --test vault late_files"
 part stage 20 "equal screens|longest takeover|^SEEDS" \
   "STAGE_SEEDS=20000 cargo test --release -p proptests --test suite stage:: -- $SHOW"
 part exhaustive 120 "parts, .* beginnings" \

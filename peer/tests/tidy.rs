@@ -9,7 +9,11 @@ const LINES_MAX: usize = 800;
 const ENTRIES_MAX: usize = 30;
 
 /// What each pure crate may depend on, and nothing else.
-const WALLS: [(&str, &[&str]); 7] = [
+const WALLS: [(&str, &[&str]); 8] = [
+    (
+        "crates/vault",
+        &["base64", "blake3", "chacha20poly1305", "crdt", "crypto_box", "rand", "serde", "serde_json"],
+    ),
     (
         "crdt",
         &[

@@ -1,0 +1,182 @@
+//! What one device has read of a vault's log, and what it has yet to read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::Album;
+use crdt::id::AlbumId;
+use crdt::keys::KeyPair;
+use crdt::op::Op;
+use serde::{Deserialize, Serialize};
+
+use crate::{Key, Log, Name, Unreadable};
+
+/// Most bytes of log files that a catalog takes. 50,000 photos make about 30 MB.
+const CATALOG_BYTES_MAX: u64 = 512 << 20;
+
+/// A log file that was opened or written. The shell stores these, so that a start need not read the vault anew.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogFile {
+    /// Its name.
+    pub name: Name,
+    /// Its length.
+    pub bytes: u64,
+    pub(crate) key: Key,
+    /// What it says.
+    pub log: Log,
+}
+
+impl LogFile {
+    /// Checks and opens the file of this name.
+    pub fn open(
+        name: Name,
+        file: &[u8],
+        key: Option<Key>,
+        readers: &[KeyPair],
+    ) -> Result<(LogFile, Vec<Op>), Unreadable> {
+        if Name::of(file) != name {
+            return Err(Unreadable::Incomplete);
+        }
+        let (key, log, ops) = Log::open(file, key, readers)?;
+        Ok((LogFile { name, bytes: file.len() as u64, key, log }, ops))
+    }
+}
+
+/// One device's knowledge of a log.
+#[derive(Debug, Clone)]
+pub struct Catalog {
+    album: AlbumId,
+    /// The last listing, with the lengths that it gave.
+    listed: BTreeMap<Name, Option<u64>>,
+    /// Also those that have vanished: only they may have the keys of some packs.
+    pub(crate) files: BTreeMap<Name, Arc<LogFile>>,
+    keys: BTreeMap<Name, Key>,
+    unreadable: BTreeMap<Name, Unreadable>,
+    /// How many ops the album had when a file was last read.
+    read_at: BTreeMap<Name, usize>,
+}
+
+impl Catalog {
+    /// Begins with what an earlier run has stored.
+    pub fn new(album: AlbumId, stored: impl IntoIterator<Item = LogFile>) -> Catalog {
+        let (listed, files, keys, unreadable, read_at) = Default::default();
+        let mut catalog = Catalog { album, listed, files, keys, unreadable, read_at };
+        stored.into_iter().for_each(|file| catalog.insert(file));
+        catalog
+    }
+
+    /// The files that a listing lacks although nothing replaces them. Listings may be stale, so the shell asks for each.
+    pub fn missed_in(&self, listing: &BTreeMap<Name, Option<u64>>) -> Vec<(Name, u64)> {
+        let replaced = self.said_replaced();
+        let missed =
+            self.present().filter(|it| !listing.contains_key(&it.name) && !replaced.contains(&it.name));
+        missed.map(|file| (file.name, file.bytes)).collect()
+    }
+
+    /// Takes in a listing of `log/`. Returns whether it differs from the last.
+    pub fn note_listing(&mut self, listing: BTreeMap<Name, Option<u64>>) -> bool {
+        self.unreadable.retain(|name, _| listing.get(name) == self.listed.get(name));
+        self.read_at.retain(|name, _| listing.contains_key(name));
+        std::mem::replace(&mut self.listed, listing) != self.listed
+    }
+
+    /// Has the files read again that were incomplete, or whose ops the album did not take.
+    pub fn try_again(&mut self) {
+        // One that has rotted since it was read must not count again unread.
+        self.unreadable.retain(|name, why| *why != Unreadable::Incomplete || self.files.contains_key(name));
+        self.read_at.clear();
+    }
+
+    /// The files to read now. A file is done only when the album knows all its ops.
+    pub fn to_read(&self, album: &Album) -> Vec<Name> {
+        let is_due = |name: &&Name| match self.files.get(name) {
+            _ if self.unreadable.contains_key(name) => false,
+            None => true,
+            Some(file) => {
+                self.read_at.get(name) != Some(&album.op_count())
+                    && !file.log.ops.iter().all(|op| album.knows(op))
+                    && self.takes_ops(name, album)
+            }
+        };
+        self.listed.keys().filter(is_due).copied().collect()
+    }
+
+    /// Whether the album is to get a file's ops: not from a former member. An unknown writer's admission may be among them.
+    pub fn takes_ops(&self, name: &Name, album: &Album) -> bool {
+        self.files.get(name).is_some_and(|file| {
+            let (writer, user) = (&file.log.visit.by, file.log.visit.by.user());
+            crate::is_member(album, writer) || !album.members().any(|member| member.user == user)
+        })
+    }
+
+    /// A file's key, if another has named it.
+    pub fn key_of(&self, name: &Name) -> Option<Key> {
+        self.keys.get(name).copied()
+    }
+
+    /// Notes what came of reading a file while the album had `op_count` ops.
+    pub fn note_read(&mut self, name: Name, read: Result<LogFile, Unreadable>, op_count: usize) {
+        self.read_at.insert(name, op_count);
+        match read {
+            Ok(file) if file.log.album == self.album => self.insert(file),
+            other => drop(self.unreadable.insert(name, other.err().unwrap_or(Unreadable::Malformed))),
+        }
+    }
+
+    /// Notes a file that is in the vault.
+    pub fn insert(&mut self, file: LogFile) {
+        for (name, key) in &file.log.keys {
+            let is_new = !self.files.contains_key(name) && self.keys.insert(*name, *key) != Some(*key);
+            if is_new && self.unreadable.get(name) == Some(&Unreadable::Closed) {
+                self.unreadable.remove(name);
+            }
+        }
+        self.keys.insert(file.name, file.key);
+        self.listed.insert(file.name, Some(file.bytes));
+        self.files.insert(file.name, Arc::new(file));
+    }
+
+    /// Notes that this device has deleted a file.
+    pub fn note_deleted(&mut self, name: &Name) {
+        self.listed.remove(name);
+    }
+
+    /// Forgets the files that are gone, once all that is needed of them has been written again.
+    pub fn forget_vanished(&mut self) {
+        let present: BTreeSet<Name> = self.present().map(|file| file.name).collect();
+        self.files.retain(|name, _| present.contains(name));
+        self.keys = self.files.values().flat_map(|file| file.log.keys.clone()).collect();
+        self.keys.extend(self.files.values().map(|file| (file.name, file.key)));
+    }
+
+    /// All that the shell is to store.
+    pub fn files(&self) -> &BTreeMap<Name, Arc<LogFile>> {
+        &self.files
+    }
+
+    /// Whether no further file may be read.
+    pub fn is_full(&self) -> bool {
+        self.present().map(|file| file.bytes).sum::<u64>() >= CATALOG_BYTES_MAX
+    }
+
+    /// The files that could not be read, and that nothing replaces.
+    pub fn unreadable(&self) -> impl Iterator<Item = (Name, Unreadable)> {
+        let replaced = self.said_replaced();
+        self.unreadable
+            .iter()
+            .filter(move |(name, _)| !replaced.contains(name))
+            .map(|(name, why)| (*name, *why))
+    }
+
+    /// The opened files that are in the vault now.
+    pub fn present(&self) -> impl Iterator<Item = &Arc<LogFile>> {
+        self.files.values().filter(|file| {
+            self.listed.get(&file.name).is_some_and(|bytes| bytes.is_none_or(|bytes| bytes == file.bytes))
+                && !self.unreadable.contains_key(&file.name)
+        })
+    }
+
+    fn said_replaced(&self) -> BTreeSet<Name> {
+        self.present().flat_map(|file| &file.log.replaces).copied().collect()
+    }
+}
