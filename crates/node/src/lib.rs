@@ -17,6 +17,7 @@
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | keeping less than everything | [`keep`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
+//! | albums as ciphertext in a folder, a bucket or a share | [`vaults`] |
 //! | deleting images for good | [`purge`] |
 //! | importing and listing images | `images`: [`import`], [`library`], [`view`] |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
@@ -53,6 +54,7 @@ mod storage;
 pub mod swarm;
 pub mod timeline;
 pub mod together;
+pub mod vaults;
 mod verify;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.

@@ -126,6 +126,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let albums = tokio::spawn(crate::albums::run(handle.clone()));
     let parts = tokio::spawn(blobs::find_parts(handle.clone()));
     let keep = tokio::spawn(crate::keep::run(handle.clone()));
+    let vaults = tokio::spawn(crate::vaults::start(handle.clone()).await?);
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
@@ -150,7 +151,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         needed_tasks: [central, beating],
         input_tasks: [
             serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
-            albums, find, previews,
+            albums, find, previews, vaults,
         ],
         loop_beat,
         _watchdog: watchdog,
@@ -193,7 +194,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 13],
+    input_tasks: [JoinHandle<()>; 14],
     /// By this the node's loop shows the watchdog that it does not hang.
     loop_beat: Heartbeat,
     _watchdog: Watchdog,

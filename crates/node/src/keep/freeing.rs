@@ -107,7 +107,10 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
     let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, node.keep.limits.copies.into());
-    let freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
+    let mut freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
+    for vault in handle.vaults.all() {
+        Box::pin(vault.prove(&mut freeing)).await;
+    }
     let end = move |node: &mut Node| {
         let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing));
         if let Some(error) = deleted.error {

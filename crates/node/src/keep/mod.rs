@@ -118,12 +118,14 @@ pub fn waits_for_disk(node: &Node, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
 }
 
-/// Whether a device that has a file is linked, or may be in a moment because the node has just started.
+/// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
 pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
     let engine = &node.engine;
     let mut holders =
         engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
-    holders.any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))
+    engine.is_vault_near(blob)
+        || holders
+            .any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))
 }
 
 /// Whether links with members who are online may still be missing.

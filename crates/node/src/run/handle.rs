@@ -41,6 +41,7 @@ pub struct Handle {
     pub blob_traffic: BlobTraffic,
     pub running_commands: RunningCommands,
     pub(crate) finding: Arc<Finding>,
+    pub vaults: crate::vaults::Vaults,
 }
 
 impl Handle {

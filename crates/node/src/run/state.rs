@@ -190,6 +190,7 @@ impl Node {
             blob_traffic: BlobTraffic::default(),
             running_commands: RunningCommands::default(),
             finding: Arc::new(Finding::new(&home)),
+            vaults: crate::vaults::Vaults::load(&db),
         };
         let engine_config =
             engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };

@@ -45,7 +45,7 @@ impl<'a> Losses<'a> {
     pub fn is_lost(&self, view: &ImageView) -> bool {
         let (engine, file) = (self.engine, &view.image.hash);
         // An entry without a shape was added without a file.
-        if engine.is_here(file) || view.image.shape.is_none() {
+        if engine.is_here(file) || view.image.shape.is_none() || engine.may_be_in_vault(file) {
             return false;
         }
         let copies =

@@ -24,7 +24,7 @@ use store::{BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, Part, PartError};
 use crate::run::{Handle, Input, Node};
 
 pub use blocking_pool::blocking;
-pub(crate) use parts::{ChunkOrder, OpenParts, fetch_chunks, find_parts};
+pub(crate) use parts::{ChunkOrder, OpenParts, chunks_here, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_part};
 pub use serving::{discard_if_damaged, read_chunk, serve_chunk_list, serve_chunks};

@@ -20,7 +20,7 @@ const OPEN_MAX: usize = 128;
 pub(crate) struct OpenParts(Arc<Mutex<VecDeque<Part>>>);
 
 impl OpenParts {
-    async fn open(&self, blobs: &Blobs, blob: BlobHash, size: u64) -> Result<Part, PartError> {
+    pub(crate) async fn open(&self, blobs: &Blobs, blob: BlobHash, size: u64) -> Result<Part, PartError> {
         let blobs = blobs.clone();
         let opened = blocking(move || blobs.part_begin(&blob.0, size)).await;
         self.close(blob);
@@ -111,7 +111,7 @@ async fn fill(source: &BlobSource<'_>, part: &Part, order: &ChunkOrder) -> Resul
     if missing().is_empty() { Ok(()) } else { Err(Outcome::Broken) }
 }
 
-fn chunks_here(part: &Part) -> Bits {
+pub(crate) fn chunks_here(part: &Part) -> Bits {
     let (mut here, mut start) = (Bits::default(), 0);
     for gap in part.missing() {
         here.insert_range(start..gap.start);

@@ -1,0 +1,194 @@
+//! Downloads the files that the engine wants and no linked peer has. A long one fills the same part as peers do, so it resumes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Instant;
+
+use crdt::id::BlobHash;
+use decoder::explain::ExplainedError as _;
+use engine::Event;
+use messages::{Code, Failure};
+use store::{Part, PartError};
+use vault::{Name, Pack, Piece};
+
+use super::sending::ROUND_PACKS;
+use super::visiting::{ROUND, Work, move_packs};
+use super::{Result, TICK, Vault};
+use crate::blobs::{blocking, chunks_here};
+
+/// Blobs that are stored with one sync. Each takes a file descriptor until then.
+const STORED_AT_ONCE: usize = 48;
+
+/// Whole blobs of one pack, or all pieces of one long blob.
+type Job = Vec<(Piece, Arc<Pack>)>;
+
+impl Vault {
+    pub(super) async fn keep_fetching(&self) {
+        loop {
+            let failed_before = self.failed_packs();
+            let fetched = self.fetch_round().await;
+            if let Err(failure) = &fetched {
+                self.state().progress.fetch_failure = Some(failure.clone());
+            }
+            if fetched.is_err() || failed_before != self.failed_packs() {
+                // It fails only when the node ends.
+                let _ = self.offer().await;
+            }
+            if !fetched.unwrap_or(false) {
+                let _ = tokio::time::timeout(TICK, self.new_offers.notified()).await;
+            }
+        }
+    }
+
+    /// Returns whether there was anything to fetch.
+    async fn fetch_round(&self) -> Result<bool> {
+        let (album, id) = (self.album, self.id);
+        let (wanted, rate) = self
+            .handle
+            .with(move |node| (node.engine.wanted_from_vault(album, id), node.rate_limits.download))
+            .await?;
+        let (survey, failed) = (self.survey(), self.failed_packs());
+        let (mut jobs, mut job_of_pack) = (Vec::<Job>::new(), BTreeMap::new());
+        for pieces in
+            wanted.into_iter().filter_map(|blob| survey.locate(blob, &|pack| !failed.contains(pack)))
+        {
+            let at = match &pieces[..] {
+                [(_, pack)] => *job_of_pack.entry(pack.name).or_insert(jobs.len()),
+                _ => jobs.len(),
+            };
+            jobs.resize_with(jobs.len().max(at + 1), Vec::new);
+            jobs[at].extend(pieces);
+        }
+        let jobs: Vec<_> = jobs
+            .into_iter()
+            .take(ROUND_PACKS)
+            .map(|job| Box::pin(self.fetch(job)) as Work<'_, u64>)
+            .collect();
+        let has_any = !jobs.is_empty();
+        move_packs(jobs, rate).await.map(|()| has_any)
+    }
+
+    async fn fetch(&self, mut job: Job) -> Result<u64> {
+        let booked = self.handle.with(move |node| {
+            job.retain(|(piece, _)| node.engine.book(piece.blob));
+            job
+        });
+        let job = booked.await?;
+        let Some((first, pack)) = job.first().cloned() else { return Ok(0) };
+        if !first.is_whole() {
+            return self.fetch_long(first, job).await;
+        }
+        let (blobs, bytes) = (self.handle.blobs.clone(), job.iter().map(|(piece, _)| piece.size).sum());
+        let store = move |pieces: Vec<(Piece, &[u8])>| {
+            let (small, large): (Vec<&[u8]>, Vec<&[u8]>) =
+                pieces.into_iter().map(|it| it.1).partition(|it| it.len() <= store::CHUNK_BYTES);
+            // A group needs copies of the bytes, which pays only for small files.
+            let groups = small
+                .chunks(STORED_AT_ONCE)
+                .flat_map(|group| blobs.import_many(group.iter().map(|it| it.to_vec()).collect()));
+            groups.chain(large.into_iter().map(|bytes| blobs.import(bytes))).collect::<Vec<_>>()
+        };
+        let stored = self
+            .read_pieces(pack, job.into_iter().map(|it| it.0).collect(), store)
+            .await?
+            .unwrap_or_default();
+        self.note_fetched(stored.iter().flatten().map(|blob| BlobHash(blob.hash)).collect()).await?;
+        stored.into_iter().find_map(Result::err).map_or(Ok(bytes), |error| Err(error.failure()))
+    }
+
+    async fn fetch_long(&self, Piece { blob, size, .. }: Piece, job: Job) -> Result<u64> {
+        let part = match self.handle.parts.open(&self.handle.blobs, blob, size).await {
+            Err(PartError::Here { .. }) => return self.note_fetched(vec![blob]).await.map(|()| 0),
+            other => other.map_err(part_failure)?,
+        };
+        let (began, mut bytes) = (Instant::now(), 0);
+        for (piece, pack) in job {
+            if !part.needs_list() && piece.chunks().all(|index| part.has_chunk(index)) {
+                continue;
+            }
+            let (name, filled, told) = (pack.name, part.clone(), part.clone());
+            let fill = move |pieces: Vec<(Piece, &[u8])>| {
+                pieces.iter().try_for_each(|(piece, bytes)| fill(&filled, piece, bytes))
+            };
+            match self.read_pieces(pack, [piece].into(), fill).await? {
+                Some(Ok(())) => bytes += piece.bytes() as u64,
+                Some(Err(error @ (PartError::DiskFull { .. } | PartError::Io { .. }))) => {
+                    return Err(part_failure(error));
+                }
+                None | Some(Err(PartError::Ended { .. })) => break,
+                Some(Err(_)) => {
+                    self.note_damaged(name);
+                    self.handle.parts.close(blob);
+                    break;
+                }
+            }
+            self.handle
+                .enqueue(move |node| node.feed(Event::ChunksHere { blob, chunks: chunks_here(&told) }));
+            if began.elapsed() >= ROUND {
+                break;
+            }
+        }
+        if part.progress().is_complete() {
+            let finished = blocking(move || part.finish()).await;
+            self.handle.parts.close(blob);
+            // A peer's fetch may have finished it.
+            if !self.handle.blobs.has(&blob.0) {
+                finished.map_err(part_failure)?;
+            }
+            self.note_fetched(vec![blob]).await?;
+        }
+        Ok(bytes)
+    }
+
+    async fn note_fetched(&self, blobs: Vec<BlobHash>) -> Result<()> {
+        let album = self.album;
+        self.handle.with(move |node| node.engine.note_fetched(node.now(), album, blobs)).await
+    }
+
+    /// Reads pieces of a pack by one request. `None` if it is missing or damaged, which is noted.
+    pub(super) async fn read_pieces<T: Send + 'static>(
+        &self,
+        pack: Arc<Pack>,
+        pieces: BTreeSet<Piece>,
+        take: impl FnOnce(Vec<(Piece, &[u8])>) -> T + Send + 'static,
+    ) -> Result<Option<T>> {
+        let (name, range) = (pack.name, pack.range_of(|it| pieces.contains(it)));
+        let opened = match self.store()?.get_range(&name.pack_path(), range).await {
+            Ok(Some(sealed)) => {
+                blocking(move || pack.open(sealed.into(), |it| pieces.contains(it), take)).await
+            }
+            // Another program may be bringing it, and one placeholder must not hold up the other packs.
+            Ok(None) | Err(Failure { code: Code::Unreachable, .. }) if self.place().is_folder() => {
+                self.state().progress.missing.insert(name);
+                return Ok(None);
+            }
+            Ok(None) => self.marked_store().await.map(|_| None)?,
+            Err(failure) => return Err(failure),
+        };
+        if opened.is_none() {
+            self.note_damaged(name);
+        }
+        Ok(opened)
+    }
+
+    pub(super) fn note_damaged(&self, pack: Name) {
+        let mut state = self.state();
+        state.progress.damaged.insert(pack);
+        state.news.lost.insert(pack);
+    }
+}
+
+fn fill(part: &Part, piece: &Piece, bytes: &[u8]) -> Result<(), PartError> {
+    if piece.part == 0 {
+        return part.set_list(bytes.as_chunks().0);
+    }
+    piece
+        .chunks()
+        .zip(bytes.chunks(store::CHUNK_BYTES))
+        .try_for_each(|(index, chunk)| part.write_chunk(index, chunk).map(drop))
+}
+
+fn part_failure(error: PartError) -> Failure {
+    let code = if matches!(error, PartError::DiskFull { .. }) { Code::DiskFull } else { Code::Damaged };
+    Failure::new(code, error.to_string(), "see /storage; it is tried again")
+}

@@ -1,0 +1,106 @@
+//! Uploads the files that a vault lacks, previews first.
+
+use rand::rngs::OsRng;
+use store::Blobs;
+use vault::{Pack, Piece};
+
+use super::visiting::{Work, move_packs};
+use super::{Result, Vault};
+use crate::blobs::{blocking, discard_if_damaged};
+use crate::run::clock_ms;
+
+/// Most packs that one round plans.
+pub(super) const ROUND_PACKS: usize = 256;
+
+/// Appends the verified bytes of a piece.
+pub(super) fn read_piece(blobs: &Blobs, piece: &Piece, to: &mut Vec<u8>) -> Option<()> {
+    let hash = &piece.blob.0;
+    let mut append = |bytes: &[u8]| {
+        to.extend_from_slice(bytes);
+        Ok(())
+    };
+    match piece.part {
+        _ if blobs.size(hash) != Some(piece.size) => None,
+        0 if piece.is_whole() => blobs.read_in_pieces(hash, &mut append).ok(),
+        0 => append(blobs.chunk_list(hash).ok()?.as_flattened()).ok(),
+        _ => piece.chunks().try_for_each(|index| append(&blobs.read_chunk(hash, index)?)).ok(),
+    }
+}
+
+impl Vault {
+    /// Sends for one round; with `fills_gaps` also what others are about to send. Returns whether there was anything.
+    pub(super) async fn send_packs(&self, fills_gaps: bool) -> Result<bool> {
+        let (device, survey, now) = (self.me().await?.author.certificate.device, self.survey(), clock_ms());
+        let mut files = {
+            let state = self.state();
+            let lacking = state.lacking.iter().filter(|file| !state.progress.unsendable.contains(&file.blob));
+            lacking.filter(|file| fills_gaps || survey.is_due(file, device, now)).copied().collect::<Vec<_>>()
+        };
+        let here = self.handle.with(move |node| {
+            files.retain(|file| node.engine.is_here(&file.blob));
+            (files, node.rate_limits.upload)
+        });
+        let ((files, rate), blobs) = (here.await?, self.handle.blobs.clone());
+        let packs: Vec<Vec<Piece>> = blocking(move || {
+            let kinds = files.chunk_by(|one, next| one.is_preview == next.is_preview).flat_map(|files| {
+                // An album may state any size.
+                Pack::fill(
+                    files
+                        .iter()
+                        .flat_map(|it| survey.lacking(it.blob, blobs.size(&it.blob.0).unwrap_or(it.size))),
+                )
+            });
+            kinds.collect()
+        })
+        .await;
+        self.state().progress.to_send_bytes = packs.iter().flatten().map(|piece| piece.bytes() as u64).sum();
+        self.stay_awake(!packs.is_empty());
+        let jobs: Vec<_> = packs
+            .into_iter()
+            .take(ROUND_PACKS)
+            .map(|it| Box::pin(self.send_pack(it)) as Work<'_, u64>)
+            .collect();
+        let has_any = !jobs.is_empty();
+        move_packs(jobs, rate).await.map(|()| has_any)
+    }
+
+    /// The guard lasts from round to round: a machine that is overdue would fall asleep in the gap.
+    pub(super) fn stay_awake(&self, is_sending: bool) {
+        let awake = &mut self.state().progress.awake;
+        if awake.is_some() != is_sending {
+            *awake = is_sending.then(|| platform::machine::StayAwake::new("sending photos to a vault"));
+        }
+    }
+
+    async fn send_pack(&self, pieces: Vec<Piece>) -> Result<u64> {
+        let (blobs, bytes) = (self.handle.blobs.clone(), pieces.iter().map(|it| it.bytes() as u64).sum());
+        let (sealed, unread) = blocking(move || {
+            let mut unread = Vec::new();
+            let read = |piece: &Piece, to: &mut Vec<u8>| {
+                let read = read_piece(&blobs, piece, to);
+                if read.is_none() {
+                    unread.push(piece.blob);
+                }
+                read
+            };
+            (Pack::seal(pieces, read, &mut OsRng), unread)
+        })
+        .await;
+        for blob in unread {
+            self.state().progress.unsendable.insert(blob);
+            discard_if_damaged(&self.handle, blob).await;
+        }
+        if let Some((pack, file)) = sealed {
+            self.put_pack(pack, file).await?;
+        }
+        let left = &mut self.state().progress.to_send_bytes;
+        *left = left.saturating_sub(bytes);
+        Ok(bytes)
+    }
+
+    pub(super) async fn put_pack(&self, pack: Pack, file: Vec<u8>) -> Result<()> {
+        self.marked_store().await?.put(&pack.name.pack_path(), file.into()).await?;
+        self.state().news.added.push(pack);
+        Ok(())
+    }
+}

@@ -1,0 +1,130 @@
+//! Which vaults this machine uses, and where they are. By itself it goes only to public addresses: a curator must not be able to
+//! have it write into a folder, or ask a machine in its own network.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::Album;
+use crdt::id::{Digest, VaultId};
+use remote::{Address, Credentials, Options, Store};
+use serde::{Deserialize, Serialize};
+
+use super::{Key, Result};
+
+/// Most vaults of an album that are used without being asked for.
+const UNASKED_MAX: usize = 8;
+/// Short, as each command of a machine that is offline waits this long. The next visit tries again.
+const RETRY_FOR: std::time::Duration = std::time::Duration::from_secs(5);
+
+/// Where a vault is, and how to get in.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Place {
+    pub address: Address,
+    pub credentials: Credentials,
+    /// Whether a person at this machine has named the address.
+    #[serde(default)]
+    pub is_chosen: bool,
+}
+
+impl Place {
+    /// From a fact or a link. `None` for a folder.
+    pub fn stated(address: &str, credentials: &[String]) -> Option<Place> {
+        let address = Address::parse(address, None, |_| None).ok()?;
+        let mut words = credentials.iter().cloned();
+        let (user, secret) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+        let place = Place {
+            address,
+            credentials: Credentials { user, secret, token: words.next() },
+            is_chosen: false,
+        };
+        (!place.is_folder()).then_some(place)
+    }
+
+    /// Address and credentials for a fact. A folder's path stays here.
+    pub fn to_state(&self) -> (String, Vec<String>) {
+        let Credentials { user, secret, token } = self.credentials.clone();
+        match self.is_folder() {
+            true => Default::default(),
+            false => (self.address.to_string(), [user, secret].into_iter().chain(token).collect()),
+        }
+    }
+
+    pub fn is_folder(&self) -> bool {
+        matches!(self.address, Address::Folder(_))
+    }
+
+    pub(super) fn open(&self) -> Result<Store> {
+        Store::open(
+            &self.address,
+            &self.credentials,
+            Options { public_only: !self.is_chosen, retry_for: RETRY_FOR, ..Options::default() },
+        )
+    }
+}
+
+/// What this home remembers of a vault.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Choices {
+    pub place: Option<Place>,
+    /// These two count where the album has no fact.
+    pub name: String,
+    pub previews_only: bool,
+    /// Whether it is used although a curator has removed it from the album.
+    pub outlives_fact: bool,
+    pub is_off: bool,
+    /// Trust is in a place, and does not move with the vault.
+    pub trusted: Option<Address>,
+    /// The seed of the link by which the user came.
+    pub link: Option<Digest>,
+    /// Both in ms since 1970.
+    pub(super) read: Option<u64>,
+    pub(super) checked: Option<u64>,
+    /// Since when each file has been of no use, by this machine's clock: that of a share may be anything.
+    pub(super) unnamed: BTreeMap<String, u64>,
+}
+
+/// The vaults that an album has for all its members.
+pub fn shared_vaults(album: &Album) -> BTreeMap<VaultId, crdt::vault::Vault> {
+    album.vaults().into_iter().filter(|it| it.is_live).map(|it| (it.fact.id, it.fact)).collect()
+}
+
+#[derive(Clone, PartialEq)]
+pub(super) struct Settings {
+    pub name: String,
+    pub place: Place,
+    /// The album's credentials, if the user gave others. Either may be the newer ones.
+    pub other_credentials: Option<Credentials>,
+    pub previews_only: bool,
+    pub is_trusted: bool,
+    pub link: Option<Digest>,
+}
+
+impl Settings {
+    pub fn all(album: &Album, choices: &BTreeMap<Key, Choices>) -> Vec<(Key, Settings)> {
+        let (shared, nothing) = (shared_vaults(album), Choices::default());
+        let chosen = choices.keys().filter(|key| key.0 == album.id()).map(|key| key.1);
+        let ids: BTreeSet<VaultId> = shared.keys().copied().take(UNASKED_MAX).chain(chosen).collect();
+        let settings = ids.into_iter().filter_map(|id| {
+            let (fact, chosen) = (shared.get(&id), choices.get(&(album.id(), id)).unwrap_or(&nothing));
+            let is_removed = fact.is_none() && album.vaults().iter().any(|it| it.fact.id == id);
+            if chosen.is_off || (is_removed && !chosen.outlives_fact) {
+                return None;
+            }
+            let stated = fact.and_then(|fact| Place::stated(&fact.address, &fact.credentials));
+            let public = stated.clone().filter(|it| it.address.is_public());
+            let place = chosen.place.clone().filter(|it| it.is_chosen || public.is_none()).or(public)?;
+            let other =
+                stated.filter(|it| it.address == place.address && it.credentials != place.credentials);
+            let settings = Settings {
+                name: crdt::name::clean_for_display(fact.map_or(&chosen.name, |fact| &fact.name)),
+                other_credentials: other.map(|it| it.credentials),
+                previews_only: fact.map_or(chosen.previews_only, |fact| fact.previews_only),
+                is_trusted: chosen.trusted.as_ref() == Some(&place.address),
+                link: chosen.link,
+                place,
+            };
+            Some(((album.id(), id), settings))
+        });
+        settings.collect()
+    }
+}

@@ -1,0 +1,206 @@
+//! How each vault of an album stands, for `/vaults`, `/status`, `/sync` and `/holders`. Nothing here asks the storage.
+
+use crdt::Album;
+use crdt::id::{BlobHash, VaultId};
+use engine::Engine;
+use messages::Failure;
+use serde::{Deserialize, Serialize};
+use vault::Unreadable;
+
+use super::visiting::State;
+use super::{Place, Vault, Vaults, shared_vaults};
+use crate::run::rfc3339;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum VaultState {
+    /// This machine has nothing to send or fetch.
+    Ok,
+    Sending,
+    Fetching,
+    /// The user has come by a link, and no curator has let them in yet.
+    Waiting,
+    /// It was not read since the start.
+    Unread,
+    Failed,
+    /// The album has it, but this machine needs `/addVault` first.
+    #[default]
+    Unused,
+}
+
+/// Files are originals and previews, also those of the trash.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct VaultStatus {
+    pub name: String,
+    /// `folder`, `s3` or `webdav`.
+    pub kind: String,
+    pub place: Option<String>,
+    pub state: VaultState,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<Failure>,
+    pub previews_only: bool,
+    pub trusted: bool,
+    /// The room that it takes.
+    pub bytes: u64,
+    pub files: u64,
+    pub lacking_files: u64,
+    pub lacking_bytes: u64,
+    /// As much of that as is up to this machine.
+    pub to_send_bytes: u64,
+    pub to_fetch_files: u64,
+    /// Log files that are incomplete, or not for this machine.
+    pub unreadable: u64,
+    /// Purged files that it still has.
+    pub purges_pending: u64,
+    /// Since the start.
+    pub requests: u64,
+    pub read: Option<String>,
+    pub checked: Option<String>,
+    pub readers: Vec<VaultReader>,
+    /// Number of missing or damaged files of the vault that `--check` has found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damaged: Option<u64>,
+    /// Number of those that `--tidy` has deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tidied: Option<u64>,
+}
+
+/// What another machine has last said in the vault. It may have read more in the hour after that.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct VaultReader {
+    pub user: String,
+    pub device: String,
+    pub read: String,
+    pub up_to_date: bool,
+    /// Whether it knew the album's present credentials.
+    pub has_credentials: bool,
+}
+
+impl Vaults {
+    /// All vaults of an album, by name.
+    pub fn statuses(&self, engine: &Engine, album: &Album) -> Vec<(VaultId, VaultStatus)> {
+        let mut all: Vec<_> =
+            self.of(album.id()).iter().map(|it| (it.id, it.status(engine, album))).collect();
+        for (id, fact) in shared_vaults(album) {
+            if all.iter().all(|(used, _)| *used != id) {
+                let address = Place::stated(&fact.address, &[]).map(|place| place.address);
+                let status = VaultStatus {
+                    name: crdt::name::clean_for_display(&fact.name),
+                    kind: address.as_ref().map_or("folder", |it| it.kind()).to_owned(),
+                    place: address.map(|it| it.to_string()),
+                    previews_only: fact.previews_only,
+                    ..VaultStatus::default()
+                };
+                all.push((id, status));
+            }
+        }
+        // Two curators may have chosen one name.
+        let names: Vec<String> = all.iter().map(|(_, it)| it.name.clone()).collect();
+        for (id, status) in &mut all {
+            if status.name.is_empty() || names.iter().filter(|name| **name == status.name).count() > 1 {
+                status.name += &format!("~{}", &id.hex()[..6]);
+            }
+        }
+        all.sort_by(|one, other| one.1.name.cmp(&other.1.name));
+        all
+    }
+
+    /// Whether the log of some vault says that it has a file.
+    pub fn hold(&self, blob: &BlobHash) -> bool {
+        self.all().iter().any(|vault| vault.holds(blob))
+    }
+
+    /// The same, without folders that the user does not trust: those may never leave this machine.
+    pub fn hold_away(&self, blob: &BlobHash) -> bool {
+        let is_away = |state: &State| state.settings.is_trusted || !state.settings.place.is_folder();
+        self.all().iter().any(|vault| vault.holds(blob) && is_away(&vault.state()))
+    }
+}
+
+impl Vault {
+    pub fn holds(&self, blob: &BlobHash) -> bool {
+        self.survey().holds(*blob)
+    }
+
+    /// The album's originals that it may have, and this machine has not.
+    pub fn originals_not_here(&self, engine: &Engine) -> Vec<BlobHash> {
+        let state = self.state();
+        let absent = state.files.iter().filter(|file| !file.is_preview && !engine.is_here(&file.blob));
+        absent.map(|file| file.blob).filter(|blob| state.survey.locate(*blob, &|_| true).is_some()).collect()
+    }
+
+    fn status(&self, engine: &Engine, album: &Album) -> VaultStatus {
+        let (choices, guard) = (self.handle.vaults.choices((self.album, self.id)), self.state());
+        let State { settings, catalog, survey, files, lacking, progress, .. } = &*guard;
+        let me = engine.me().map(|me| &me.author.certificate);
+        let is_newer = catalog.unreadable().any(|(_, why)| why == Unreadable::Newer);
+        let error = progress
+            .failure
+            .clone()
+            .or(progress.fetch_failure.clone())
+            .or(is_newer.then(super::opening::newer_format));
+        let may_come = |blob: &BlobHash| {
+            survey
+                .locate(*blob, &|pack| {
+                    !progress.damaged.contains(pack)
+                        && (survey.is_sound(pack) || !progress.missing.contains(pack))
+                })
+                .is_some()
+        };
+        let to_fetch_files = engine.wanted_blobs(self.album).into_iter().filter(may_come).count() as u64;
+        let has_unsent = || {
+            let is_due = |file: &vault::AlbumFile| {
+                me.is_some_and(|me| survey.is_due(file, me.device, crate::run::clock_ms()))
+            };
+            survey.lacks_ops(album)
+                || guard.op_count != album.op_count()
+                || lacking.iter().any(|file| {
+                    is_due(file) && engine.is_here(&file.blob) && !progress.unsendable.contains(&file.blob)
+                })
+        };
+        let state = match me {
+            _ if error.is_some() => VaultState::Failed,
+            _ if progress.read_at.is_none() => VaultState::Unread,
+            Some(me) if vault::is_member(album, me) && has_unsent() => VaultState::Sending,
+            _ if to_fetch_files > 0 => VaultState::Fetching,
+            Some(me) if guard.awaited_link(album, &me.user()).is_some() => VaultState::Waiting,
+            _ => VaultState::Ok,
+        };
+        let (heads, last_fact) = (album.heads_root(), album.vaults().last().map(|it| it.id.header));
+        let readers = survey.visits.values().filter(|visit| Some(&visit.by) != me).map(|visit| VaultReader {
+            user: album.name_of(&visit.by.user()).unwrap_or_default(),
+            device: visit.by.device.hex(),
+            read: rfc3339(visit.at),
+            up_to_date: visit.heads == heads,
+            has_credentials: visit.settings == last_fact,
+        });
+        let packs = survey.packs().filter(|pack| survey.is_sound(&pack.name)).map(|pack| pack.file_bytes());
+        let purged = vault::purged_blobs(album, &album.purges());
+        VaultStatus {
+            name: settings.name.clone(),
+            kind: settings.place.address.kind().to_owned(),
+            place: Some(settings.place.address.to_string()),
+            state,
+            error,
+            previews_only: settings.previews_only,
+            trusted: settings.is_trusted,
+            bytes: catalog.present().map(|file| file.bytes).chain(packs).sum(),
+            files: (files.len() - lacking.len()) as u64,
+            lacking_files: lacking.len() as u64,
+            lacking_bytes: lacking.iter().fold(0, |sum, file| sum.saturating_add(file.size)),
+            to_send_bytes: progress.to_send_bytes,
+            to_fetch_files,
+            unreadable: catalog.unreadable().count() as u64,
+            purges_pending: purged
+                .into_iter()
+                .filter(|blob| survey.locate(*blob, &|_| true).is_some())
+                .count() as u64,
+            requests: progress.store.as_ref().map_or(0, remote::Store::requests),
+            read: progress.read_at.or(choices.read).map(rfc3339),
+            checked: choices.checked.map(rfc3339),
+            readers: readers.collect(),
+            damaged: None,
+            tidied: None,
+        }
+    }
+}
