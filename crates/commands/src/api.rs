@@ -12,6 +12,7 @@ pub use node::import::FailedFile;
 pub use node::reach::Network;
 pub use node::refused::RefusedFrom;
 pub use node::traffic_counters::Published;
+pub use node::vaults::{VaultReader, VaultState, VaultStatus};
 pub use node::version_audit::VersionCounts;
 pub use node::view::{CommentEntry, ImageEntry, Rating};
 

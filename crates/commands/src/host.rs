@@ -21,6 +21,8 @@ const LOCK_TRY: Duration = Duration::from_millis(100);
 const CONFIRM_MS: u64 = 300;
 /// How long the prompt and the gallery wait at their end for members to get the user's files, in milliseconds.
 const LEAVE_MS: u64 = 2_000;
+/// How long a command waits for a vault without saying so.
+const SILENT_WAIT: Duration = Duration::from_secs(3);
 
 /// A connection to the node.
 pub struct Host {
@@ -77,10 +79,21 @@ impl Host {
     pub async fn pass_on_change(&self, sync: Option<Request>, ui: &Ui, ctrl_c: impl Future<Output = ()>) {
         let mut timeout_ms = 0;
         if let Some(sync) = sync.filter(|_| self.is_own()) {
+            let (began, mut has_told) = (Instant::now(), false);
+            let tell_of_wait = |progress: &messages::Progress| {
+                if progress.doing.ends_with("vault")
+                    && began.elapsed() > SILENT_WAIT
+                    && !std::mem::replace(&mut has_told, true)
+                {
+                    ui.print_message("waiting for the vault; after Ctrl-C the rest goes the next time that calotype runs\n");
+                }
+            };
             tokio::select! {
                 // The change is stored here whatever comes of this, and others get it the next time that they meet.
-                // `ask_at_once` waits for the answer too; it only shows no progress.
-                _ = self.control.ask_at_once(sync) => timeout_ms = CONFIRM_MS,
+                reply = self.control.ask(sync, tell_of_wait) => {
+                    timeout_ms = CONFIRM_MS;
+                    warn_of_vaults(reply, ui);
+                }
                 () = ctrl_c => {}
             }
         }
@@ -105,6 +118,14 @@ impl Host {
     pub async fn close(self) {
         if let Some(running) = self.own_node {
             running.stop().await;
+        }
+    }
+}
+
+fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
+    if let Ok(crate::api::Reply::Synced(report)) = synced {
+        for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
+            ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
         }
     }
 }

@@ -46,6 +46,7 @@ pub mod settings;
 pub mod sharing;
 mod system;
 pub mod ui;
+mod vaults;
 mod web;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
@@ -83,6 +84,7 @@ use system::{
     watch,
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
+use vaults::{add_vault, invite_link, list_vaults, remove_vault, trust_vault};
 pub use web::gallery;
 use web::{add_uploads, browse, gallery_acts, page_command, page_find, stored_files};
 
@@ -108,4 +110,9 @@ pub fn did_you_mean(typed: &str, known_names: &[String], otherwise: &str) -> Str
 /// Errors: `usage` or `too_large`, with what is wrong with the name.
 pub fn new_user_name(text: &str) -> Result<String> {
     check::new_user_name(text)
+}
+
+/// Whether a text has an invitation link in it, which is a secret.
+pub fn has_link(text: &str) -> bool {
+    vault::Link::is_meant(text)
 }

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use super::password;
 use super::perform::{CommandError, ask_with_progress};
 use commands::Newcomer;
-use commands::api::{Code, Failure, Join, NewAccount, Reply, Session};
+use commands::api::{Code, Failure, NewAccount, Reply, Session};
 use commands::control::{self, Control};
 use commands::ui::Ui;
 
@@ -24,7 +24,7 @@ pub(super) async fn join_with_new_account(
     let Some(session) = make_account(&mut newcomer, control, ui, stop).await? else { return Ok(()) };
     // A failure to print does not keep the person out of the album, so it is returned only afterwards.
     let account_printed = if ui.json { Ok(()) } else { ui.print_reply(&new_account(&session)) };
-    let join = Join { code: newcomer.begin.code, host: None, account: None, timeout_ms: newcomer.timeout_ms };
+    let join = newcomer.begin.into_join(newcomer.timeout_ms);
     let join_result = tokio::select! {
         biased;
         () = stop.cancelled() => None,

@@ -95,6 +95,10 @@ fn vary(value: &mut Value) {
     if value.get("other_bytes").is_some() {
         value["bytes"] = "…".into();
     }
+    // A new vault is being filled while it is shown.
+    if let Some(Value::Object(vault)) = value.get_mut("vault") {
+        vault.values_mut().for_each(|it| *it = "…".into());
+    }
     match value {
         Value::Object(map) => map.iter_mut().for_each(|(key, value)| {
             if VARYING.contains(&key.as_str()) || (key == "at" && value.is_number()) {

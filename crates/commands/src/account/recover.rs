@@ -13,6 +13,7 @@ use crate::account::CENTRAL_WAIT;
 use crate::account::new_device::adopt_account;
 use crate::account::returning::search_albums;
 use crate::prelude::*;
+use crate::vaults::{PlaceFlags, arriving};
 
 /// Bring your account back on this machine by its 24 recovery words
 ///
@@ -20,10 +21,13 @@ use crate::prelude::*;
 /// for a new password, which replaces the old one. /devices shows the lost machine, /revokeDevice shuts it out. With
 /// --yes the account is made anew if the central server has lost it, or was on the lost machine. The albums then come from their
 /// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
+///
+/// With --vault the album comes from its vault, and no member or central server is needed. Repeat it for each album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype recover alice
   calotype recover alice --words-file words --password-file pw
+  calotype recover alice --vault /media/stick/trip
   /recover alice")]
 pub struct Arguments {
     /// Account name
@@ -31,6 +35,11 @@ pub struct Arguments {
     /// Read the recovery words from FILE (without a terminal: from standard input)
     #[arg(long, value_name = "FILE")]
     pub words_file: Option<PathBuf>,
+    /// Get the album from its vault: a folder, s3://BUCKET/FOLDER, or the address of a share
+    #[arg(long = "vault", value_name = "PLACE")]
+    pub place: Option<String>,
+    #[command(flatten)]
+    pub flags: PlaceFlags,
 }
 
 impl Arguments {
@@ -46,9 +55,11 @@ impl Arguments {
             }
             None => RecoveryWordsSource::Stdin,
         };
+        let vault =
+            self.place.map(|place| self.flags.place(&place, false, context).map(Box::new)).transpose()?;
         let from = context.password_source("/recover", &user)?;
         Ok(DoorTask::NeedsPassword {
-            command: PasswordCommand::Recover { user, words, anew: context.flags.yes },
+            command: PasswordCommand::Recover { user, words, anew: context.flags.yes, vault },
             from,
         })
     }
@@ -63,52 +74,78 @@ pub struct Recover {
     /// Whether to make the account again if the central has lost it.
     #[serde(default)]
     pub anew: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vault: Option<Box<node::vaults::Place>>,
 }
 
 impl Command for Recover {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { user, words, password, anew } = self;
-        let seed = recovery::seed_of(&words.0)?;
-        let root = KeyPair::from_seed(&seed);
-        refuse_if_home_has_account(node, &root).await?;
-        let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
-        let (task_user, task_root, task_password) = (user.clone(), root.clone(), password.clone());
-        let account =
-            blocking(move || Account::create_for_root(&task_user, &task_root, &task_password.0)).await?;
-        // The central checks the words when it takes the new password, and only then learns of a new device. So nothing
-        // is left behind there if they are the words of another account.
-        let error_of_central = match client.set_password(&user, &password.0, &root).await {
-            Ok(()) => None,
-            // The central does not know this account with these words.
-            Err(error) if anew && error.code() == Some(::central::proto::Code::Auth) => {
-                let (certificate, device) = (&account.certificate, account.device());
-                client
-                    .resume_or_reclaim(&user, certificate, &device)
-                    .await
-                    .map_err(central::client_failure)?;
-                client.set_password(&user, &password.0, &root).await.err()
-            }
-            Err(error) => Some(error),
+        let Self { user, words, password, anew, vault } = self;
+        let root = KeyPair::from_seed(&*recovery::seed_of(&words.0)?);
+        let make_account = async {
+            refuse_if_home_has_account(node, &root).await?;
+            let (root, password) = (root.clone(), password.clone());
+            blocking(move || Account::create_for_root(&user, &root, &password.0)).await
         };
-        if let Some(error) = error_of_central {
-            let mut failure = central::client_failure(error);
-            if failure.code == Code::Auth {
-                failure.message = format!("no account {user:?} with these words on the central server");
-                failure.hint = "check the name, the words and the server (--central HOST:PORT); \
-                                --yes makes the account anew on a server that has lost it"
-                    .to_owned();
+        if let Some(place) = vault {
+            let site = arriving::find_by_words(*place, &root).await?;
+            let signed_in = node.with(|node| node.engine.me().map(|me| me.author.certificate.root)).await?;
+            if signed_in != Some(root.public()) {
+                let account = make_account.await?;
+                // The vault has shown that the words are right, and needs no central.
+                match tell_central(node, &account, &password, &root, true).await {
+                    Err(failure) if failure.code != Code::Unreachable => return Err(failure),
+                    _ => node.with(move |node| node.keep_account(account)).await??,
+                }
+                node::sign_in(node).await?;
             }
-            return Err(failure);
+            return Box::pin(arriving::recover(node, site, root.clone(), progress_sender)).await;
         }
-        client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
+        let account = make_account.await?;
+        tell_central(node, &account, &password, &root, anew).await?;
         let mut reply = adopt_account(node, account).await?;
         if let Reply::Recovered(account) = &mut reply {
             search_albums(node, account, progress_sender).await?;
         }
         Ok(reply)
     }
+}
+
+/// Sets the new password at the central, and makes this device known there.
+async fn tell_central(
+    node: &Handle,
+    account: &Account,
+    password: &Secret,
+    root: &KeyPair,
+    anew: bool,
+) -> Result<()> {
+    let (user, client) = (&account.name, central::wait_for_client(node, CENTRAL_WAIT).await?);
+    // The central checks the words when it takes the new password, and only then learns of a new device. So nothing
+    // is left behind there if they are the words of another account.
+    let error_of_central = match client.set_password(user, &password.0, root).await {
+        Ok(()) => None,
+        // The central does not know this account with these words.
+        Err(error) if anew && error.code() == Some(::central::proto::Code::Auth) => {
+            let (certificate, device) = (&account.certificate, account.device());
+            client.resume_or_reclaim(user, certificate, &device).await.map_err(central::client_failure)?;
+            client.set_password(user, &password.0, root).await.err()
+        }
+        Err(error) => Some(error),
+    };
+    if let Some(error) = error_of_central {
+        let mut failure = central::client_failure(error);
+        if failure.code == Code::Auth {
+            failure.message = format!("no account {user:?} with these words on the central server");
+            failure.hint = "check the name, the words and the server (--central HOST:PORT); \
+                                --yes makes the account anew on a server that has lost it"
+                .to_owned();
+        }
+        return Err(failure);
+    }
+    client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
+    Ok(())
 }
 
 /// Checks that this home has no account yet. `root` is the key of the account to recover, for the hint.

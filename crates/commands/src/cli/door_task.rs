@@ -86,6 +86,7 @@ pub enum PasswordCommand {
         words: RecoveryWordsSource,
         /// Whether to make the account again if the central server has lost it.
         anew: bool,
+        vault: Option<Box<node::vaults::Place>>,
     },
     /// Makes an account, and enters an album with a code.
     Join {

@@ -64,6 +64,26 @@ pub struct ImageHolders {
     pub pinned: bool,
     /// The other machines, the one that confirmed last first.
     pub holders: Vec<Holder>,
+    /// The vaults whose logs say that they have it. They are not among the `copies`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vaults: Vec<HoldingVault>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct HoldingVault {
+    pub name: String,
+    /// When this machine last checked it, RFC 3339 UTC.
+    pub checked: Option<String>,
+    pub trusted: bool,
+}
+
+impl HoldingVault {
+    fn text(&self) -> String {
+        let when = self.checked.as_ref().map_or("never checked".to_owned(), |it| {
+            format!("checked {}", terminal::time::date_and_time(it))
+        });
+        format!("vault {} ({when})", shorten(&self.name, USER_NAME_COLUMNS))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -114,6 +134,9 @@ fn holders_in(node: &Node, album: &Album, blob: &BlobHash) -> Vec<Holder> {
 pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
     let albums = node.engine.albums().filter(|album| album.names_blob(blob));
     match &albums.flat_map(|album| holders_in(node, album, blob)).collect::<Vec<_>>()[..] {
+        [] if node.handle.vaults.hold(blob) => {
+            "a vault has it; /vaults shows whether that is within reach".to_owned()
+        }
         [] if is_lost(node, blob) => format!("it is lost: {LOST_HINT}"),
         [] => "/sync fetches what online members have".to_owned(),
         holders if holders[0].online => {
@@ -153,6 +176,7 @@ impl Command for Holders {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        node.vaults.loaded().await?;
         let read = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let selected = match self.names.is_empty() {
@@ -164,10 +188,21 @@ impl Command for Holders {
                 )?,
             };
             let losses = Losses::new(&node.engine, &node.known_devices, album);
+            let (vaults, statuses) =
+                (node.handle.vaults.of(album.id()), node.handle.vaults.statuses(&node.engine, album));
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let (holders, local) = (holders_in(node, album, &blob), node.engine.is_here(&blob));
+                let holding =
+                    statuses.iter().filter(|(id, _)| vaults.iter().any(|it| it.id == *id && it.holds(&blob)));
                 ImageHolders {
+                    vaults: holding
+                        .map(|(_, it)| HoldingVault {
+                            name: it.name.clone(),
+                            checked: it.checked.clone(),
+                            trusted: it.trusted,
+                        })
+                        .collect(),
                     lost: losses.is_lost(&view),
                     name: view.name,
                     hash: blob.hex(),
@@ -194,7 +229,11 @@ impl Show for HolderList {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let row = |image: &ImageHolders| {
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
-            let places = list(here.into_iter().chain(image.holders.iter().map(Holder::text)));
+            let places = list(
+                here.into_iter()
+                    .chain(image.vaults.iter().map(HoldingVault::text))
+                    .chain(image.holders.iter().map(Holder::text)),
+            );
             let is_safe = image.copies > 1;
             vec![
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),

@@ -17,6 +17,7 @@ const MEMBERS_SHOWN: usize = 6;
 /// "limit 20GB" (or none) is for all albums together: beyond it only previews are kept, and old originals that other machines have
 /// make room. "keep previews" keeps no originals of this album here, except pinned ones; "keep all" is the default. "copies 2" has
 /// an original freed only if two other machines have it. Originals are fetched when you need them, and a last copy always stays.
+/// "trust NAME" lets a vault of this album count as one of those copies; "distrust NAME" ends that.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype storage --json
@@ -25,9 +26,9 @@ const MEMBERS_SHOWN: usize = 6;
   /storage copies 2")]
 pub struct Arguments {
     /// What to set
-    #[arg(value_name = "limit|keep|copies", requires = "value", ignore_case = true)]
+    #[arg(value_name = "limit|keep|copies|trust", requires = "value", ignore_case = true)]
     pub setting: Option<StorageSetting>,
-    /// A size or none; all or previews; a number
+    /// A size or none; all or previews; a number; a vault
     #[arg(value_name = "VALUE", allow_negative_numbers = true)]
     pub value: Vec<String>,
 }
@@ -40,6 +41,10 @@ pub enum StorageSetting {
     Keep,
     /// How many other machines must have what is freed
     Copies,
+    /// A vault that counts as a copy
+    Trust,
+    /// A vault that no longer does
+    Distrust,
 }
 
 impl Arguments {
@@ -48,6 +53,12 @@ impl Arguments {
         let refuse = |why: &str, hint| Failure::new(Code::Usage, format!("{value:?} {why}"), hint);
         let set = match (self.setting, value.to_lowercase().as_str()) {
             (None, _) => None,
+            (Some(setting @ (StorageSetting::Trust | StorageSetting::Distrust)), _) => {
+                let trusted = setting == StorageSetting::Trust;
+                return Ok(DoorTask::Ask(
+                    crate::api::TrustVault { album: context.album(), name: value, trusted }.into(),
+                ));
+            }
             (Some(StorageSetting::Limit), text) => Some(StorageChange::Limit(
                 parse_limit(text).map_err(|why| refuse(why, "for example 20GB, 500MB or none"))?,
             )),

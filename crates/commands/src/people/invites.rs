@@ -84,7 +84,7 @@ impl Command for Invites {
                     users,
                 }
             });
-            let invites = entries.collect();
+            let invites = entries.chain(crate::invite_link::entries(node)).collect();
             Reply::Invites(InviteList { invites })
         };
         node.with(build_reply).await

@@ -79,6 +79,7 @@ impl LastCopy {
     ) -> Vec<Self> {
         let copies = node.engine.copies_in(album);
         let is_last = |view: &ImageView| match copies.count(&view.image.hash) {
+            _ if node.handle.vaults.hold(&view.image.hash) => false,
             // An entry can come by way of a third member, without any word from the machine that has its file.
             0 => was_added_there(view),
             _ => {

@@ -45,6 +45,9 @@ pub struct Membership {
     /// After a removal: the names of the images, also in the trash, that no other member's machine is known to have.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_copies: Option<Vec<String>>,
+    /// After a removal: the vaults that the user may still be able to delete.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vaults: Vec<String>,
 }
 
 /// A change of somebody's role that was written into the album.
@@ -99,6 +102,14 @@ impl RoleChange {
             was: self.was.to_string(),
             announced,
             last_copies: self.last_copies,
+            vaults: node
+                .engine
+                .album(&self.album)
+                .filter(|_| self.role == Role::None)
+                .into_iter()
+                .flat_map(node::vaults::shared_vaults)
+                .map(|(_, it)| it.name)
+                .collect(),
         };
         Ok(Reply::Membership(node.with(build_reply).await?))
     }
@@ -111,6 +122,13 @@ pub async fn change_role(
     name: String,
     role: Role,
 ) -> Result<Reply> {
+    // What the member has left in a vault counts only if it is here before the change.
+    let label = album_label.clone();
+    let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
+    for vault in node.vaults.of(id) {
+        // A vault that is away must not keep anybody in the album.
+        let _ = vault.look().await;
+    }
     let write_change = move |node: &mut Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Curator)?;
@@ -180,6 +198,12 @@ impl Show for Membership {
             };
             page.notes =
                 format!("what you have from {user} stays; {later_changes} do not count (/held lists them)\n");
+        }
+        if !self.vaults.is_empty() {
+            page.notes += &format!(
+                "{user} reads nothing new in the vault {}, but may still delete it: take their access away, or give /addVault new credentials\n",
+                human::list_names(&self.vaults, 3)
+            );
         }
         if !self.announced {
             page.notes

@@ -148,7 +148,10 @@ impl Purge {
         let fingerprint = fingerprint.finalize().to_hex().to_string();
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
         let copies = node.engine.copies_in(album);
-        let last_copies = plans.iter().filter(|plan| copies.count_elsewhere(&plan.file) == 0).count() as u64;
+        let last_copies = plans
+            .iter()
+            .filter(|plan| copies.count_elsewhere(&plan.file) == 0 && !node.handle.vaults.hold(&plan.file))
+            .count() as u64;
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {
             Consent::Ask if !plans.is_empty() => {

@@ -150,6 +150,13 @@ commands! {
     free_space: in_album FreeSpace asks FreeSpace answers Freed(FreedSpace);
     delete_set_aside: typed DeleteSetAside(Arguments) asks DeleteSetAside answers SetAsideDeleted(DeletedSetAside);
 
+    // Vaults.
+    add_vault: typed AddVault(Arguments) changes AddVault answers VaultAdded(AddedVault);
+    list_vaults: in_album Vaults asks Vaults answers Vaults(VaultList);
+    remove_vault: in_album RemoveVault changes RemoveVault;
+    trust_vault: asks TrustVault;
+    invite_link: changes InviteLink answers InviteLink(MadeLink);
+
     // Members and chat.
     add_user: typed AddUser(AddUser) changes AddUser;
     set_role: in_album SetRole changes SetRole;

@@ -6,6 +6,7 @@ use node::strategy_name;
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
+use crate::api::{VaultState, VaultStatus};
 use crate::images::twins::LaterTwins;
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::keep::holders::LOST_HINT;
@@ -50,6 +51,9 @@ pub struct NodeState {
     /// image was added since the node started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to_send: Option<Amount>,
+    /// Those of the current album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vaults: Vec<VaultStatus>,
     pub disk_bytes: u64,
     /// What the disk has no room for: `images` or `changes`. Left out while it is not full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -134,6 +138,8 @@ impl Command for Status {
             // An error is ignored: the state of the central is part of the answer.
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
         }
+        let current = node.with(|node| node.current_album).await?;
+        let vaults = crate::vaults::waiting::first_look(node, current).await?;
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
@@ -164,6 +170,7 @@ impl Command for Status {
                     match copies.count(&image.hash) {
                         // An entry that was added without a file.
                         0 if image.shape.is_none() => continue,
+                        0 if node.handle.vaults.hold(&image.hash) => unsafe_images += 1,
                         0 => {
                             unsafe_images += 1;
                             if let Some(view) = album.image(&id).filter(|view| losses.is_lost(view)) {
@@ -198,6 +205,7 @@ impl Command for Status {
                 download_rate,
                 seconds_left: download_rate.map(|rate| coming.bytes.div_ceil(rate)),
                 to_send: (has_new_images || unsent.bytes > 0).then_some(unsent),
+                vaults,
                 disk_bytes,
                 disk_full: no_room_for(node, room),
                 only_copies: only_copies.count() as u64,
@@ -229,6 +237,14 @@ impl Show for NodeState {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
         let album = match (&self.album, self.role.as_deref()) {
+            (Some(album), Some("none"))
+                if self
+                    .vaults
+                    .iter()
+                    .any(|it| matches!(it.state, VaultState::Waiting | VaultState::Fetching)) =>
+            {
+                format!("{album}, not a member")
+            }
             (Some(album), Some("none")) => format!("{album}, no longer a member"),
             (Some(album), Some(role)) => format!("{album}, {role}"),
             _ => or_word(&self.album, "none"),
@@ -268,6 +284,9 @@ impl Show for NodeState {
         let copies = match (self.safe_images, self.unsafe_images.saturating_sub(without_copy)) {
             (safe, 0) if safe == 0 || without_copy > 0 => String::new(),
             (_, 0) => "all images are safe on at least 2 machines".to_owned(),
+            (_, n) if !self.vaults.is_empty() => {
+                format!("no second machine is known to have {}; see /holders", images(n))
+            }
             (_, n) => format!("no second copy known of {}; see /holders --copies 1", images(n)),
         };
         let previews_only = match self.previews_only {
@@ -294,6 +313,11 @@ impl Show for NodeState {
             ("home", self.home.clone()),
             ("process", self.pid.to_string()),
         ];
+        let before_disk = lines.iter().take_while(|(label, _)| *label != "on disk").count();
+        lines.splice(
+            before_disk..before_disk,
+            self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
+        );
         if !self.lost.is_empty() {
             let lost = self.lost.iter().map(|lost| ("LOST", lost.text()));
             lines = lost.chain([("", LOST_HINT.to_owned())]).chain(lines).collect();

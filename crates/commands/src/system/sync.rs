@@ -13,6 +13,7 @@ use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::status::to_send_text;
 use crate::transfers::{Amount, Transfers, is_pending};
+use crate::vaults::waiting::{self, Until};
 use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
@@ -23,12 +24,15 @@ const COMPARE_AGAIN: Duration = Duration::from_secs(2);
 /// How long the command goes on after the last file has moved. Its node may end with it, and a `sync` on the other side has
 /// still to ask whether the file has arrived.
 const LINGER: Duration = Duration::from_millis(500);
+/// How long members have to answer before a vault alone decides.
+const LINK_WAIT: Duration = Duration::from_secs(1);
 
 /// Wait until all members who are online have the same album and all its images
 ///
 /// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
 /// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online. In an album of
-/// more than 13 it waits for the few members that this machine is connected with, who pass all on.
+/// more than 13 it waits for the few members that this machine is connected with, who pass all on. It also waits for the album's
+/// vaults; with one of those, nobody needs to be online.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype sync --timeout 10s
@@ -77,6 +81,8 @@ pub struct SyncReport {
     /// Names of the members who are online and lack films, because their program is too old for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vaults: Vec<crate::api::VaultStatus>,
 }
 
 /// A member's device that has `images` out of the `of` images here.
@@ -117,6 +123,11 @@ impl Command for Sync {
             Err(_) if quiet => return reply_done("nothing to sync"),
             Err(failure) => return Err(failure),
         };
+        let links_due = deadline.min(Instant::now() + LINK_WAIT);
+        let until = if quiet { Until::Sent } else { Until::Time(deadline) };
+        let vaults = Box::pin(waiting::exchange(node, id, until, progress_sender)).await?;
+        let has_vault = vaults.iter().any(|it| waiting::is_settled(it) || waiting::is_busy(it));
+        let vault_failure = vaults.iter().find_map(|it| it.error.clone()).filter(|_| !has_vault && !quiet);
         let filter: ImageFilter = if quiet { delivery::is_new } else { |_, _| true };
         let mut delivery = Delivery::new(node, id, filter);
         // The most that had to come and to go, and the most bytes that the others lacked.
@@ -142,7 +153,16 @@ impl Command for Sync {
                 state.report.to_send = Some(if unsent.bytes > 0 { unsent } else { state.only_here });
             }
             let is_late = Instant::now() >= deadline;
-            let is_nobody_online = state.has_other_members && !state.is_anybody_online;
+            state.report.vaults = vaults.clone();
+            state.report.synced &= quiet || !vaults.iter().any(waiting::is_busy);
+            let is_alone =
+                !state.is_anybody_online && (!state.is_anybody_reachable || Instant::now() >= links_due);
+            if let Some(failure) = vault_failure.clone().filter(|_| is_alone) {
+                let report = SyncReport { synced: false, ..state.report };
+                return Err(Failure { reply: Reply::Synced(report).for_failure(), ..failure });
+            }
+            let is_nobody_online =
+                state.has_other_members && !state.is_anybody_online && !(has_vault && is_alone);
             let is_done = state.report.synced && !is_nobody_online && !(one_copy && lacks_copy);
             let gives_up_quietly = quiet && (is_late || !state.is_anybody_reachable);
             if is_done && !quiet && most_coming.bytes.max(most_behind) > 0 {
@@ -247,7 +267,10 @@ fn refuse_lost(node: &Node, id: AlbumId) -> Result<()> {
 fn only_here(node: &Node, album: &Album) -> Amount {
     let (copies, me, mut amount) = (node.engine.copies_in(album), node.user(), Amount::default());
     for image in album.images().filter(|view| Some(view.user) == me).map(|view| view.image) {
-        if node.engine.is_here(&image.hash) && copies.count_elsewhere(&image.hash) == 0 {
+        if node.engine.is_here(&image.hash)
+            && copies.count_elsewhere(&image.hash) == 0
+            && !node.handle.vaults.hold_away(&image.hash)
+        {
             let bytes = node.engine.bytes_only_here(&album.id(), &image.hash, image.size);
             amount.images += u64::from(bytes > 0);
             amount.bytes = amount.bytes.saturating_add(bytes);
@@ -304,6 +327,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         behind: Vec::new(),
         to_send: None,
         outdated: Vec::new(),
+        vaults: Vec::new(),
     };
     let is_anybody_online = !standing.is_empty();
     let has_address = node.known_devices.values().any(|known| !known.addresses_to_try().is_empty());
@@ -322,6 +346,9 @@ impl Show for SyncReport {
         let album = clean(&self.album);
         let list_names = |members: &[String]| human::list_names(members, 8);
         let out = match (&self.awaited[..], &self.compared[..]) {
+            ([], []) if self.synced && self.vaults.iter().any(waiting::is_settled) => {
+                format!("{album}: in sync with its vault")
+            }
             ([], []) if self.synced => format!("{album}: you are the only member"),
             // Nobody is online.
             ([], []) => format!("{album}: not in sync with anybody yet"),
@@ -343,7 +370,9 @@ impl Show for SyncReport {
                 list_names(names)
             ),
         };
-        format!("{out}{images}\n{behind}{to_send}{outdated}").into()
+        let vaults: String =
+            self.vaults.iter().map(|it| format!("vault {}\n", crate::vaults::state_line(it))).collect();
+        format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}").into()
     }
 
     fn shortfall(&self) -> Option<Failure> {

@@ -62,7 +62,9 @@ impl Transfers {
                 user.is_some_and(|user| album.role_of(&user) > Role::None)
             };
             // A copy at a member who has gone is enough only as long as nobody else waits for it.
-            let unsent_bytes = |blob, size| match !is_anybody_linked && engine.copies(&blob).any(is_members) {
+            let unsent_bytes = |blob, size| match node.handle.vaults.hold_away(&blob)
+                || (!is_anybody_linked && engine.copies(&blob).any(is_members))
+            {
                 true => 0,
                 false => engine.bytes_only_here(&album.id(), &blob, size),
             };
@@ -145,6 +147,7 @@ pub(crate) async fn download(
     name: &str,
     progress_sender: &ProgressSender,
 ) -> Result<bool> {
+    node.vaults.loaded().await?;
     let has_room = Box::pin(keep::borrow(node, blobs.clone())).await?;
     let (began, mut last_change) = (Instant::now(), None);
     // The missing bytes, if any of them may come.

@@ -76,7 +76,9 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
     Ok(DoorTask::Ask(match command {
         PasswordCommand::Register(user) => Register { user, password }.into(),
         PasswordCommand::Login(user) => Login { user, password }.into(),
-        PasswordCommand::Recover { user, anew, .. } => Recover { user, words, password, anew }.into(),
+        PasswordCommand::Recover { user, anew, vault, .. } => {
+            Recover { user, words, password, anew, vault }.into()
+        }
         PasswordCommand::Join { code, host, user, timeout_ms } => {
             let account = Register { user: user.unwrap_or_default(), password };
             return Ok(DoorTask::Join(Newcomer {

@@ -12,6 +12,9 @@ pub const LINES_MAX: usize = 5_000;
 /// and the history gets both lines that may have been meant: `/getImages` and `/say getImages`.
 pub fn lines_to_keep(line: &str) -> Vec<String> {
     let line = line.trim();
+    if commands::has_link(line) {
+        return Vec::new();
+    }
     // A paste of several lines is kept as it is.
     if !line.starts_with('/')
         && !line.contains('\n')

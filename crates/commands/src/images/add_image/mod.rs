@@ -30,6 +30,7 @@ use crate::images::adding::{
     IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_with_words,
 };
 use crate::prelude::*;
+use crate::vaults::arriving::will_contribute;
 
 /// Add photos and videos to the album: files, folders, patterns
 ///
@@ -131,7 +132,14 @@ impl AddImage {
         hashes: &mut BTreeMap<String, String>,
     ) -> Result<(AddedImages, Option<CommandId>)> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
-        let id = require_right_to_add(node, self.album).await?;
+        let label = self.album.clone();
+        let awaited = move |node: &mut Node| {
+            node.album(label.as_deref()).ok().filter(|it| will_contribute(node, it)).map(Album::id)
+        };
+        let id = match node.with(awaited).await? {
+            Some(id) => id,
+            None => require_right_to_add(node, self.album).await?,
+        };
         let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
         let frames = previews::sent_frames(sent.as_ref());
         let home = node.with(|node| node.home.path().to_owned()).await?;
@@ -262,6 +270,29 @@ impl AddedImages {
         NewImage { path, image: file.image, micros: file.micros }
     }
 
+    /// As [`Self::add`], for a guest who is not let in yet.
+    async fn keep_waiting(
+        mut self,
+        node: &Handle,
+        id: AlbumId,
+        images: Vec<(String, Image)>,
+        told_files: Vec<ToldFile>,
+    ) -> Result<Self> {
+        let make_facts = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            let (words, lost) = Telling::new(node, album, &images).into_facts(&told_files);
+            (self.album, self.waiting) =
+                (album.name().to_owned(), Some(images.len() as u64).filter(|count| *count > 0));
+            self.words_left_out.extend(lost);
+            let blobs =
+                images.iter().flat_map(|(_, it)| it.preview.map(|it| it.hash).into_iter().chain([it.hash]));
+            node.feed(engine::Event::BlobsHere { blobs: blobs.collect() });
+            Ok::<_, Failure>((self, images.into_iter().map(|(_, it)| Fact::Image(it)).chain(words).collect()))
+        };
+        let (report, facts) = node.with(make_facts).await??;
+        node::vaults::keep_until_admitted(node, id, facts).await.map(|()| report)
+    }
+
     /// Adds the images and the words to the album, and returns the report and the id of the command. Each image comes with the path of its file.
     async fn add(
         mut self,
@@ -271,6 +302,9 @@ impl AddedImages {
         told_files: Vec<ToldFile>,
         if_known: IfKnown,
     ) -> Result<(AddedImages, Option<CommandId>)> {
+        if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
+            return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
+        }
         let start_adding = move |node: &mut Node| {
             let (facts, lost) = Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
             let counts = WordCounts::of(&facts);

@@ -52,6 +52,9 @@ pub struct AddedImages {
     /// Those of the skipped files that may say something about photos, but belong to none or are of a kind that is not read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub side_files_unread: Vec<String>,
+    /// Number of images that go in when the user, who came by a link, is let in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u64>,
 }
 
 /// Files in folders, all of one kind that is not supported.
@@ -94,7 +97,8 @@ impl From<KnownFile> for KnownImage {
 impl AddedImages {
     /// The command's result. If some files could not be added, it is a failure that also carries what was added.
     pub(crate) fn into_result(self) -> Result<Reply> {
-        let (failed_count, done_count) = (self.failed.len(), self.added.len() + self.already.len());
+        let (failed_count, done_count) =
+            (self.failed.len(), self.added.len() + self.already.len() + self.waiting.unwrap_or(0) as usize);
         let mut failure = match self.failed.first() {
             None if self.left_out.is_empty() => return Ok(Reply::Added(self)),
             None => {
@@ -263,8 +267,18 @@ impl AddedImages {
 
 impl Show for AddedImages {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let all_failed = self.added.is_empty() && self.already.is_empty() && !self.failed.is_empty();
+        let all_failed = self.added.is_empty()
+            && self.already.is_empty()
+            && self.waiting.is_none()
+            && !self.failed.is_empty();
         let mut out = if all_failed { String::new() } else { format!("{}\n", self.summary()) };
+        if let Some(count) = self.waiting {
+            out = format!(
+                "{} will go into {} when a curator has let you in\n",
+                human::count(count, "image", "images"),
+                clean(&self.album)
+            );
+        }
         out.push_str(&self.details(paint));
         let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
         let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();

@@ -39,11 +39,14 @@ const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
 ///
 /// A member who has lost their machine, and has recovered their account on a new one, gets their albums back by a code made
 /// with --back. Any member can make that one; it lets nobody else in.
+///
+/// If the album has a vault, --link makes a link instead. It works for 14 days, also while all members are off.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype invite trip
   calotype invite trip --role viewer
   calotype invite club --uses 12
+  calotype invite trip --link
   calotype invite --back alice
   /invite --cancel 7")]
 pub struct Arguments {
@@ -62,6 +65,9 @@ pub struct Arguments {
     /// Give this member their albums back on a new machine instead
     #[arg(long, value_name = "NAME", conflicts_with_all = ["into", "role", "uses", "cancel"])]
     pub back: Option<String>,
+    /// Make a link that goes through the album's vault
+    #[arg(long, conflicts_with_all = ["cancel", "back"])]
+    pub link: bool,
 }
 
 impl Arguments {
@@ -74,6 +80,9 @@ impl Arguments {
         }
         let album = crate::albums::named_album(&self.into, context)?;
         let (role, uses) = (self.role, self.uses);
+        if self.link {
+            return Ok(DoorTask::Ask(crate::api::InviteLink { album, role, uses }.into()));
+        }
         Ok(DoorTask::Ask(Invite { album, role, uses }.into()))
     }
 }
@@ -206,7 +215,7 @@ async fn open_code_for_several(
 }
 
 /// Finds the album, and checks that this user may give somebody this role there.
-fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Result<AlbumId> {
+pub(crate) fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Result<AlbumId> {
     if !node.signed_in {
         return Err(edit_failure(EditError::NoUser));
     }
@@ -307,6 +316,9 @@ impl Command for CancelInvite {
             own_codes::all(node).into_iter().rfind(|own_code| own_code.number == self.number)
         });
         let Some(mut own_code) = find_code.await? else {
+            if let Some(done) = crate::invite_link::cancel(node, self.number).await? {
+                return reply_done(done);
+            }
             let message = format!("you made no code {}", self.number);
             let hint = "/invites lists your codes with their numbers";
             return Err(Failure::new(Code::NotFound, message, hint));

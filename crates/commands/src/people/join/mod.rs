@@ -21,6 +21,7 @@ use node::code::invite_words::SpokenCode;
 use node::code::nearby::{self, CodeHost};
 use node::code::visiting::{self, JoinError};
 use tokio::time::Instant;
+use vault::Link;
 
 use self::at_central::join_at_central;
 use self::failures::{host_went_away, no_connection, refusal, wrong_words};
@@ -33,6 +34,7 @@ use crate::api::Progress;
 use crate::people::codes;
 use crate::prelude::*;
 use crate::register::{Register, stopped_before_account};
+use crate::vaults::{arriving, typed_address};
 use crate::when;
 
 /// Time between two checks whether the device that has answered is linked.
@@ -43,13 +45,16 @@ const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// If you have no account yet, it is made first. The code also makes sure that you come into the album of the person
 /// who told it to you, and nobody else's. If your machine does not find the central server by itself, write the address
 /// behind the code: CODE@HOST.
+///
+/// A link (it begins with calotype:) works while all members are off. You see the album at once; photos that you add go in when a curator has
+/// been online.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype join 7-carpet-monkey-lamp
   calotype join 7-carpet-monkey-lamp@server:7440 --user bob
   /join 7 carpet monkey lamp")]
 pub struct Arguments {
-    /// The code: a number and three words; four letters of a word will do
+    /// The code: a number and three words; four letters of a word will do. Or a link
     #[arg(required = true, value_name = "CODE[@HOST[:PORT]]")]
     pub code: Vec<String>,
     /// Name of the account to make (asked for otherwise)
@@ -58,18 +63,28 @@ pub struct Arguments {
     /// How long to look for the code, and to wait for an answer
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = when::parse_duration)]
     pub timeout: Duration,
+    /// Where a link's vault is, if it is a folder or has no public https address
+    #[arg(long, value_name = "PLACE")]
+    pub vault: Option<String>,
 }
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let (code, host) = codes::parse_code_and_central(&self.code)?;
+        let typed = self.code.concat();
+        let (code, host) = if Link::is_meant(&typed) || self.vault.is_some() {
+            let place =
+                self.vault.map(|it| typed_address(&it, None, context)).transpose()?.map(|it| it.to_string());
+            (arriving::read_link(&typed, place.as_deref())?.0.text(), place)
+        } else {
+            codes::parse_code_and_central(&self.code)?
+        };
         let timeout_ms = u64::try_from(self.timeout.as_millis()).unwrap_or(u64::MAX);
         if node::has_account(&context.settings.home.value) {
             let join = Join { code, host, account: None, timeout_ms };
             return Ok(DoorTask::Ask(join.into()));
         }
         let user = self.user.as_deref().map(check::new_user_name).transpose()?;
-        let line = format!("/join {code} --user");
+        let line = format!("/join {} --user", if Link::is_meant(&code) { "LINK" } else { &code });
         let from = context.password_source(&line, user.as_deref().unwrap_or("NAME"))?;
         if user.is_none() && !context.can_ask() {
             let message = "you have no account yet, and nobody can be asked for a name here";
@@ -93,10 +108,22 @@ pub struct Begin {
     pub timeout_ms: u64,
 }
 
+impl Begin {
+    /// The request that follows it. A central is in use by then, but a vault has to be named again.
+    pub fn into_join(self, timeout_ms: u64) -> Join {
+        Join {
+            host: self.host.filter(|_| Link::is_meant(&self.code)),
+            code: self.code,
+            account: None,
+            timeout_ms,
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Join {
     pub code: String,
-    /// The central that this node uses from now on; `None`: it is looked for.
+    /// The central that this node uses from now on; `None`: it is looked for. With a link: where its vault is.
     #[serde(default)]
     pub host: Option<String>,
     /// The account to make, if there is none yet.
@@ -130,6 +157,10 @@ impl Command for Begin {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        if Link::is_meant(&self.code) {
+            arriving::find_by_link(&self.code, self.host.as_deref()).await?;
+            return self.account.run(node, progress_sender).await;
+        }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         let inviter_host = tokio::select! {
@@ -152,6 +183,14 @@ impl Command for Join {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        if Link::is_meant(&self.code) {
+            let found = arriving::find_by_link(&self.code, self.host.as_deref()).await?;
+            let session = sign_in(node, self.account, progress_sender).await?;
+            return with_account(
+                Box::pin(arriving::join(node, found, session.clone(), progress_sender)).await,
+                session,
+            );
+        }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         // Before the code is used up. Its album is not known yet.
@@ -186,12 +225,16 @@ impl Command for Join {
             Ok(offer) => enter_offered_album(node, offer, session.clone()).await,
             Err(failure) => Err(failure),
         };
-        // A new account stays even if joining failed. So the failure carries it, with its recovery words.
-        joined.map_err(|failure| match session {
-            Some(session) => Failure { reply: Reply::Begun(NewAccount { session }).for_failure(), ..failure },
-            None => failure,
-        })
+        with_account(joined, session)
     }
+}
+
+/// A new account stays even if joining failed. So the failure carries it, with its recovery words.
+fn with_account(joined: Result<Reply>, session: Option<Session>) -> Result<Reply> {
+    joined.map_err(|failure| match session {
+        Some(session) => Failure { reply: Reply::Begun(NewAccount { session }).for_failure(), ..failure },
+        None => failure,
+    })
 }
 
 /// Finds where a code is open: `None` means at a central. Across the internet it looks until `deadline`, as the inviter's entry in
@@ -324,11 +367,15 @@ impl Show for JoinedAlbum {
         let session_page = self.session.as_ref().map(|it| it.page(paint, columns));
         let (album, by) = (clean(&self.album), clean(&self.by));
         let may = match self.role.as_str() {
+            "none" => {
+                "you may look; adding begins when a curator has been online, and photos wait here until then"
+            }
             "viewer" => "you may look, rate and chat",
             "contributor" => "you may add images, filter, rate and chat",
             _ => "you may add images and remove those of others, and let people in",
         };
-        let (owner, role) = (clean(&self.owner), clean(&self.role));
+        let (owner, role) =
+            (clean(&self.owner), clean(if self.role == "none" { "a guest" } else { &self.role }));
         let images = human::count(self.images, "image", "images");
         let members = human::count(self.members, "member", "members");
         let out = format!(

@@ -11,6 +11,7 @@ fn holder(user: &str, label: Option<&str>, online: bool) -> Holder {
 fn image(name: &str, local: bool, holders: Vec<Holder>) -> ImageHolders {
     let copies = holders.len() as u32 + u32::from(local);
     ImageHolders {
+        vaults: Vec::new(),
         name: name.into(),
         hash: HASH.into(),
         size: 3_200_000,

@@ -20,6 +20,7 @@ mod people;
 mod purge;
 mod sharing;
 mod stage;
+mod vaults;
 
 /// Stands for hashes, ids and keys of all kinds.
 const HASH: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
@@ -133,6 +134,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             hint: "it takes JPEG, PNG, GIF, WebP, BMP and TIFF".into(),
         };
         Reply::Added(AddedImages {
+            waiting: None,
             album: album(),
             added: images().into_iter().take(n).collect(),
             already: vec![KnownImage {
@@ -235,6 +237,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let behind =
             |user: &&str| MemberBehind { user: (*user).into(), images: 3, of: 40, missing_bytes: 12_500_000 };
         Reply::Synced(SyncReport {
+            vaults: Vec::new(),
             album: album(),
             synced: ok,
             digest: HASH.into(),
@@ -621,6 +624,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());
+    all.extend(vaults::replies());
     all.extend(notes::replies());
     all.extend(purge::replies());
     all.extend(sharing::replies());

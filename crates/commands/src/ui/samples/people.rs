@@ -7,6 +7,7 @@ use crate::api::{
 
 fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
     Reply::Membership(Membership {
+        vaults: Vec::new(),
         album: "trip".into(),
         user: user.into(),
         role: role.into(),

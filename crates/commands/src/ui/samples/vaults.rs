@@ -1,0 +1,63 @@
+//! Replies of the commands about vaults.
+
+use super::{HASH, HOSTILE_TEXT};
+use crate::api::*;
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let time = || "2026-11-21T08:30:00Z".to_owned();
+    let reader = VaultReader {
+        user: HOSTILE_TEXT.into(),
+        device: HASH.into(),
+        read: time(),
+        up_to_date: false,
+        has_credentials: false,
+    };
+    let bucket = VaultStatus {
+        name: "attic".into(),
+        kind: "s3".into(),
+        place: Some("s3://family/trip".into()),
+        state: VaultState::Sending,
+        bytes: 120_000_000,
+        files: 80,
+        lacking_files: 2,
+        lacking_bytes: 6_000_000,
+        to_send_bytes: 3_000_000,
+        read: Some(time()),
+        readers: vec![reader],
+        ..VaultStatus::default()
+    };
+    let unused = VaultStatus {
+        name: HOSTILE_TEXT.into(),
+        kind: "webdav".into(),
+        place: Some(HOSTILE_TEXT.into()),
+        ..VaultStatus::default()
+    };
+    let failed = VaultStatus {
+        state: VaultState::Failed,
+        error: Some(Failure::new(Code::Denied, HOSTILE_TEXT, HOSTILE_TEXT)),
+        ..unused.clone()
+    };
+    let link = MadeLink {
+        link: Secret("calotype:AQID".into()),
+        number: 1_234_567,
+        album: HOSTILE_TEXT.into(),
+        role: "viewer".into(),
+        uses: 2,
+        expires: time(),
+        vault: HOSTILE_TEXT.into(),
+        needs_place: true,
+    };
+    vec![
+        (
+            "vault added",
+            Reply::VaultAdded(AddedVault {
+                album: HOSTILE_TEXT.into(),
+                vault: Box::new(bucket.clone()),
+                created: true,
+                shared: true,
+            }),
+        ),
+        ("vaults", Reply::Vaults(VaultList { album: "trip".into(), vaults: vec![bucket, unused, failed] })),
+        ("invitation link", Reply::InviteLink(link)),
+    ]
+}
