@@ -17,3 +17,4 @@ mod peers;
 mod quitting;
 mod roles;
 mod swarm;
+mod vaults;
