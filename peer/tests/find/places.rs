@@ -129,3 +129,36 @@ fn a_home_without_an_index_has_places_at_the_first_question() {
     forget();
     assert_eq!(listed(&alice, &["search", "Rome"]), ["arena.jpg"]);
 }
+
+#[test]
+fn borders_give_the_country_and_regions_are_found() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let (_peers, alice) = (world.trip(&["alice"]), world.home("alice"));
+    for (name, latitude, longitude) in [
+        ("geyser.jpg", 44.4605, -110.8281),
+        ("falls.jpg", 43.079, -79.0783),
+        ("bridge.jpg", 37.8199, -122.4783),
+        ("castle.jpg", 55.9486, -3.1999),
+        ("mozart.jpg", 47.8, 13.0435),
+        ("lake.jpg", 47.3235, 12.7967),
+    ] {
+        photo(&world, name, &[&format!("-GPSLatitude*={latitude}"), &format!("-GPSLongitude*={longitude}")]);
+    }
+    alice.ok(&["add-image", "*.jpg"]);
+    assert_eq!(place_of(&alice, "geyser.jpg"), json!({"town": "Wyoming", "country": "United States"}));
+    assert_eq!(place_of(&alice, "falls.jpg"), json!({"town": "Niagara Falls", "country": "Canada"}));
+    assert!(alice.ok(&["places"]).contains("Wyoming"));
+    for (place, name) in [
+        ("California", "bridge.jpg"),
+        ("Scotland", "castle.jpg"),
+        ("Wyoming, United States", "geyser.jpg"),
+        ("Niagara Falls, Ontario", "falls.jpg"),
+    ] {
+        assert_eq!([at(&alice, place), listed(&alice, &["search", place])], [[name]; 2], "{place}");
+    }
+    assert_eq!(at(&alice, "Salzburg"), ["mozart.jpg"]);
+    assert!(at(&alice, "Tuscany").is_empty());
+}

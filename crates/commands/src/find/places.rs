@@ -11,7 +11,9 @@ use crate::prelude::*;
 /// List the towns where photos were taken
 ///
 /// From the positions in the files, without a network. Photos that were added with --strip-gps have none. A photo with its
-/// RAW, its film and its versions counts once. The names are from GeoNames (CC BY 4.0).
+/// RAW, its film and its versions counts once. Far from any town the region is named.
+///
+/// The data is from GeoNames (CC BY 4.0), Natural Earth and the OpenStreetMap contributors (ODbL).
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype places --json

@@ -70,12 +70,11 @@ impl Names {
     }
 }
 
-/// The towns and countries of the photos whose positions have been read so far: Tab does not wait for the others.
+/// The towns, regions and countries of the photos whose positions have been read so far: Tab does not wait for the others.
 async fn place_names(node: &Handle, label: Option<String>) -> Result<Vec<String>> {
     let album = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
     let atlas = node::find::places::atlas(node, album).await?;
-    let places = blocking(move || atlas.places()).await;
-    Ok(places.into_iter().flat_map(|it| [it.place.town, it.place.country]).collect())
+    Ok(blocking(move || atlas.names()).await)
 }
 
 /// Sorts names and removes duplicates. Of more than `count_max` names it keeps the first ones and the last one: all

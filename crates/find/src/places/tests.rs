@@ -47,6 +47,13 @@ fn borders_decide_the_country_and_the_town_is_on_the_same_side() {
         (41.9031, 12.4663, "Rome, Italy"),
         (47.6973, 8.6910, "Germany"),
         (78.2300, 15.6000, "Longyearbyen, Svalbard and Jan Mayen"),
+        // From reports against programs that take the nearest town.
+        (42.2085, -83.0981, "Canada"),
+        (33.0000, -115.0000, "United States"),
+        (48.8597, -113.4360, "United States"),
+        (46.6013, 10.4229, "Switzerland"),
+        (48.4870, 13.4380, "Germany"),
+        (40.8580, -73.7010, "United States"),
         (44.9500, 34.1000, "Simferopol, Ukraine"),
     ]);
 }

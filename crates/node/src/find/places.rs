@@ -1,4 +1,4 @@
-//! Where the photos of an album were taken. The index has the files' positions, and `find::places` the towns. An [`Atlas`] joins the
+//! Where the photos of an album were taken. The index has the files' positions, and `find::places` the names. An [`Atlas`] joins the
 //! two for one album; it is made when it is asked for, and kept while it is used.
 
 use std::cmp::Reverse;
@@ -9,8 +9,8 @@ use std::sync::{Arc, LazyLock};
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use crdt::story::Undos;
+use find::places::{Address, Gazetteer, Level, Names, Town};
 pub use find::places::{Area, Position};
-use find::places::{Names, Town, TownId, Towns, Whereabouts};
 use find::words::fold;
 use messages::{Code, Failure};
 use rayon::prelude::*;
@@ -24,13 +24,15 @@ use crate::stacks;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Place {
+    /// Far from any town it is the region, or else the country.
     pub town: String,
     pub country: String,
 }
 
 impl Place {
-    fn of(town: Town<'_>) -> Self {
-        Self { town: town.names.shown().to_owned(), country: town.country.shown().to_owned() }
+    fn of(gazetteer: &Gazetteer, address: &Address) -> Self {
+        let (town, country) = gazetteer.shown(address);
+        Self { town: town.to_owned(), country: country.to_owned() }
     }
 }
 
@@ -45,7 +47,7 @@ impl fmt::Display for Place {
 #[derive(Debug, Clone, PartialEq)]
 pub struct PlaceCount {
     pub place: Place,
-    /// Of the town.
+    /// Of the town; without one, of the photo.
     pub position: Position,
     /// A stack counts once.
     pub images: usize,
@@ -60,8 +62,8 @@ pub struct TownLabel {
     pub position: Position,
 }
 
-/// The table is unpacked at its first use, so an album without positions never pays for it.
-type LazyTowns = LazyLock<Towns>;
+/// The tables are unpacked at their first use, so an album without positions never pays for them.
+type LazyTowns = LazyLock<Gazetteer>;
 
 #[derive(Default)]
 pub(crate) struct KeptPlaces {
@@ -73,19 +75,19 @@ pub(crate) struct KeptPlaces {
 fn towns(handle: &Handle) -> Arc<LazyTowns> {
     let kept = &handle.finding.caches.places.towns;
     kept.get(&()).unwrap_or_else(|| {
-        let towns = Arc::new(LazyTowns::new(Towns::load));
+        let towns = Arc::new(LazyTowns::new(Gazetteer::load));
         kept.set((), towns.clone());
         towns
     })
 }
 
-/// The place of each position; `None` far from any town.
+/// The place of each position; `None` on the open sea.
 pub async fn places_at(handle: &Handle, positions: Vec<Option<Position>>) -> Vec<Option<Place>> {
     let towns = towns(handle);
     blocking(move || {
         let place = |position: Option<Position>| {
             let position = position?;
-            Some(Place::of(towns.get(towns.at(position)?.town)))
+            Some(Place::of(&towns, &towns.at(position)?))
         };
         positions.into_iter().map(place).collect()
     })
@@ -165,7 +167,7 @@ pub struct Atlas {
 struct Located {
     file: BlobHash,
     position: Position,
-    whereabouts: Option<Whereabouts>,
+    address: Option<Address>,
     /// Whether it stands for its stack in lists and on the map.
     is_shown: bool,
 }
@@ -191,7 +193,7 @@ impl Atlas {
             let of_top = top.and_then(|top| noted.position([top; 2], in_file));
             let position = noted.position([file, top.unwrap_or(file)], in_file)?;
             let is_shown = standing != Standing::Removed && of_top.is_none();
-            Some(Located { file, position, whereabouts: towns.at(position), is_shown })
+            Some(Located { file, position, address: towns.at(position), is_shown })
         };
         let located: Vec<Located> = files.par_iter().filter_map(locate).collect();
         let numbers = located.iter().map(|located| located.file).zip(0..).collect();
@@ -199,8 +201,7 @@ impl Atlas {
     }
 
     pub fn place_of(&self, file: &BlobHash) -> Option<Place> {
-        let whereabouts = self.located[*self.numbers.get(file)?].whereabouts?;
-        Some(Place::of(self.towns.get(whereabouts.town)))
+        Some(Place::of(&self.towns, self.located[*self.numbers.get(file)?].address.as_ref()?))
     }
 
     /// The photos that have a position, the newest first.
@@ -212,40 +213,53 @@ impl Atlas {
     pub fn places(&self) -> Vec<PlaceCount> {
         let mut by_names = BTreeMap::new();
         for located in self.located.iter().filter(|located| located.is_shown) {
-            let Some(town) = located.whereabouts.map(|it| self.towns.get(it.town)) else { continue };
+            let Some(address) = &located.address else { continue };
             let none_yet = || PlaceCount {
-                place: Place::of(town),
-                position: town.position,
+                place: Place::of(&self.towns, address),
+                position: self.towns.town_position(address).unwrap_or(located.position),
                 images: 0,
                 photo: located.file,
             };
-            by_names.entry((town.names.shown(), town.country.shown())).or_insert_with(none_yet).images += 1;
+            by_names.entry(self.towns.shown(address)).or_insert_with(none_yet).images += 1;
         }
         let mut places: Vec<PlaceCount> = by_names.into_values().collect();
         places.sort_by_key(|place| Reverse(place.images));
         places
     }
 
-    /// The files of a town, of a country, or of both, as in `Rome, Italy`, by any of their names. Removed files are among them.
-    /// Fails: `not_found` if no town and no country of the world has this name.
-    pub fn files_at(&self, typed: &str) -> Result<BTreeSet<BlobHash>, Failure> {
-        let (folded, by_whereabouts) = (fold(typed), self.files_by_whereabouts());
-        let files_where = |is_meant: &dyn Fn(TownId, TownId) -> bool| -> BTreeSet<BlobHash> {
-            let meant = by_whereabouts.iter().filter(|(it, _)| is_meant(it.town, it.nearest));
-            meant.flat_map(|(_, files)| files).copied().collect()
-        };
-        // A place of the list gives just the photos that are counted there.
-        let mut files = files_where(&|town, _| fold(&Place::of(self.towns.get(town)).to_string()) == folded);
-        if files.is_empty() {
-            let towns: BTreeSet<TownId> =
-                by_whereabouts.keys().flat_map(|it| [it.town, it.nearest]).collect();
-            let meant: BTreeSet<TownId> =
-                towns.into_iter().filter(|town| self.towns.get(*town).is_called(&folded)).collect();
-            files = files_where(&|town, nearest| meant.contains(&town) || meant.contains(&nearest));
+    /// The names of all towns, regions and countries that have photos.
+    pub fn names(&self) -> Vec<String> {
+        let addresses: BTreeSet<_> =
+            self.located.iter().filter(|it| it.is_shown).flat_map(|it| &it.address).collect();
+        let mut names = BTreeSet::new();
+        for address in addresses {
+            let around = self.towns.parts(address).into_iter().filter(|(level, _)| *level != Level::Town);
+            names.extend(around.map(|(_, names)| names.shown()).chain([self.towns.shown(address).0]));
         }
-        if files.is_empty() && !typed.splitn(2, ',').all(|name| self.towns.has_name(name)) {
-            let names: Vec<String> =
-                self.places().into_iter().flat_map(|it| [it.place.town, it.place.country]).collect();
+        names.into_iter().map(str::to_owned).collect()
+    }
+
+    /// The files of a town, a region or a country, by any of its names; those of what it lies in may follow, as in `Paris, Texas`.
+    /// Removed files are among them.
+    /// Fails: `not_found` if no place of the world has this name.
+    pub fn files_at(&self, typed: &str) -> Result<BTreeSet<BlobHash>, Failure> {
+        let (folded, by_address) = (fold(typed), self.files_by_address());
+        let files_where = |is_meant: &dyn Fn(&Address) -> bool| {
+            let meant = by_address.iter().filter(|(address, _)| is_meant(address));
+            Some(meant.flat_map(|(_, files)| files).copied().collect::<BTreeSet<_>>())
+                .filter(|files| !files.is_empty())
+        };
+        let is_called = |address: &Address, levels: &[Level]| {
+            let parts = self.towns.parts(address).into_iter().filter(|(level, _)| levels.contains(level));
+            parts.flat_map(|(_, names)| names.rests(&folded)).any(|rest| self.towns.lies_in(address, rest))
+        };
+        // A place of the list gives just the photos that are counted there, and Salzburg is the town before it is the state.
+        let files = files_where(&|address| fold(&Place::of(&self.towns, address).to_string()) == folded)
+            .or_else(|| files_where(&|address| is_called(address, &[Level::Town, Level::Country])))
+            .or_else(|| files_where(&|address| is_called(address, &[Level::Region])))
+            .unwrap_or_default();
+        if files.is_empty() && !typed.splitn(3, ',').all(|name| self.towns.has_name(name)) {
+            let names = self.names();
             let hint = terminal::did_you_mean(typed, &names, "/places lists where the photos were taken");
             return Err(Failure::new(Code::NotFound, format!("no town or country {typed:?}"), hint));
         }
@@ -256,19 +270,22 @@ impl Atlas {
     pub fn towns_in(&self, area: Area, limit: usize) -> Vec<TownLabel> {
         let label =
             |town: Town<'_>| TownLabel { name: town.names.shown().to_owned(), position: town.position };
-        self.towns.largest_in(area, limit).into_iter().map(label).collect()
+        self.towns.towns().largest_in(area, limit).into_iter().map(label).collect()
     }
 
-    /// The names of each town and each country that has files, with these files.
+    /// The names of each town, region and country that has files, with these files.
     pub(super) fn files_by_names(&self) -> BTreeMap<Names<'_>, Vec<BlobHash>> {
         let mut by_names = BTreeMap::<_, Vec<_>>::new();
-        for (whereabouts, files) in self.files_by_whereabouts() {
-            let (town, nearest) = (self.towns.get(whereabouts.town), self.towns.get(whereabouts.nearest));
-            for names in BTreeSet::from([town.names, nearest.names, town.country]) {
+        for (address, files) in self.files_by_address() {
+            for (_, names) in self.towns.parts(address) {
                 by_names.entry(names).or_default().extend(&files);
             }
         }
         by_names
+    }
+
+    pub(super) fn southern_files(&self) -> Vec<BlobHash> {
+        self.located.iter().filter(|it| it.position.latitude() < 0.0).map(|it| it.file).collect()
     }
 
     /// It has the files of other albums too.
@@ -276,13 +293,13 @@ impl Atlas {
         &self.files_by_camera
     }
 
-    fn files_by_whereabouts(&self) -> BTreeMap<Whereabouts, Vec<BlobHash>> {
-        let mut by_whereabouts = BTreeMap::<_, Vec<_>>::new();
+    fn files_by_address(&self) -> BTreeMap<&Address, Vec<BlobHash>> {
+        let mut by_address = BTreeMap::<_, Vec<_>>::new();
         for located in &self.located {
-            if let Some(whereabouts) = located.whereabouts {
-                by_whereabouts.entry(whereabouts).or_default().push(located.file);
+            if let Some(address) = &located.address {
+                by_address.entry(address).or_default().push(located.file);
             }
         }
-        by_whereabouts
+        by_address
     }
 }

@@ -57,7 +57,7 @@ export class PhotoMap {
     ];
     this.element.append(
       h("div", { class: "map-controls" }, controls.map((control) => button({ ...control, kind: "plain", iconOnly: true }))),
-      h("small", { class: "map-credit" }, "Natural Earth · GeoNames (CC BY 4.0)"),
+      h("small", { class: "map-credit" }, "Natural Earth · GeoNames (CC BY 4.0) · © OpenStreetMap"),
     );
     followInput(this.surface, this.camera, showAll);
     const observer = new ResizeObserver(() => {
