@@ -5,8 +5,12 @@
 
 use std::collections::HashMap;
 
-use super::Field;
+use super::field::{Field, Fit};
 use super::fold::{fold, fold_into};
+use super::forms::is_part;
+
+/// How far the ends of a word are looked for, so that a text of one endless word costs no more than any other.
+const WORD_BYTES_MAX: usize = 100;
 
 /// Texts of pictures, one after the other in one string.
 #[derive(Default)]
@@ -28,6 +32,16 @@ impl Texts {
         self.pieces.push(Piece { end: self.text.len(), picture, field });
     }
 
+    fn matches(&self, wanted: &str) -> impl Iterator<Item = (usize, &Piece)> {
+        let mut piece = 0;
+        self.text.match_indices(wanted).map(move |(start, _)| {
+            while self.pieces[piece].end <= start {
+                piece += 1;
+            }
+            (start, &self.pieces[piece])
+        })
+    }
+
     /// Each text ends with a line break, so that nothing is found across two.
     fn folded(mut self) -> Self {
         let (mut folded, mut start) = (String::with_capacity(self.text.len() + 2 * self.pieces.len()), 0);
@@ -43,6 +57,7 @@ impl Texts {
 /// What many pictures have in common: a member, a place or a camera.
 pub(super) struct Label {
     pub(super) field: Field,
+    pub(super) shown: String,
     folded: String,
     pub(super) pictures: Vec<u32>,
 }
@@ -51,6 +66,8 @@ pub(super) struct Label {
 pub struct Catalog {
     /// For each picture when it was taken, as the number `YYYYMMDDHHMMSS`; 0 if that is not known.
     pub(super) times: Vec<u64>,
+    /// For each picture whether it was taken south of the equator, where July is in winter.
+    pub(super) southern: Vec<bool>,
     texts: Texts,
     labels: Vec<Label>,
     /// The numbers of the labels that have a folded name.
@@ -60,7 +77,18 @@ pub struct Catalog {
 impl Catalog {
     /// `times` has for each picture when it was taken, as the number `YYYYMMDDHHMMSS`, or 0.
     pub fn new(times: Vec<u64>, texts: Texts) -> Self {
-        Self { times, texts: texts.folded(), labels: Vec::new(), labels_by_name: HashMap::new() }
+        Self {
+            southern: vec![false; times.len()],
+            times,
+            texts: texts.folded(),
+            labels: Vec::new(),
+            labels_by_name: HashMap::new(),
+        }
+    }
+
+    /// Says which pictures were taken south of the equator.
+    pub fn set_southern(&mut self, pictures: &[u32]) {
+        pictures.iter().for_each(|picture| self.southern[*picture as usize] = true);
     }
 
     /// Adds a member, a place or a camera. The first of its names is searched like any text. The others count only if they are typed
@@ -74,9 +102,11 @@ impl Catalog {
         if pictures.is_empty() {
             return;
         }
-        let names: Vec<String> = names.into_iter().map(fold).collect();
+        let mut names = names.into_iter().peekable();
+        let shown = names.peek().copied().unwrap_or_default().to_owned();
+        let names: Vec<String> = names.map(fold).collect();
         let (number, folded) = (self.labels.len(), names.first().cloned().unwrap_or_default());
-        self.labels.push(Label { field, folded, pictures });
+        self.labels.push(Label { field, shown, folded, pictures });
         for name in names {
             self.labels_by_name.entry(name).or_default().push(number);
         }
@@ -89,22 +119,40 @@ impl Catalog {
         labels.filter(|label| label.field != Field::Camera).collect()
     }
 
-    /// Calls `found` wherever a word begins with the folded text: with the picture, the field, and whether the word also ends there.
-    pub(super) fn find(&self, folded: &str, mut found: impl FnMut(u32, Field, bool)) {
-        let ends_word = |text: &str, start: usize| {
-            text.as_bytes().get(start + folded.len()).is_none_or(u8::is_ascii_whitespace)
+    /// Calls `found` wherever a word begins with the folded text.
+    pub(super) fn find(&self, folded: &str, mut found: impl FnMut(u32, Field, Fit)) {
+        let fit = |text: &str, start: usize| match text.as_bytes().get(start + folded.len()) {
+            None | Some(b' ' | b'\n') => Fit::Whole,
+            Some(_) => Fit::Beginning,
         };
-        let (Texts { text, pieces }, mut piece) = (&self.texts, 0);
-        for (start, _) in text.match_indices(folded) {
-            while pieces[piece].end <= start {
-                piece += 1;
-            }
-            found(pieces[piece].picture, pieces[piece].field, ends_word(text, start));
+        for (start, piece) in self.texts.matches(folded) {
+            found(piece.picture, piece.field, fit(&self.texts.text, start));
         }
         for label in &self.labels {
             for (start, _) in label.folded.match_indices(folded) {
-                let is_whole_word = ends_word(&label.folded, start);
-                label.pictures.iter().for_each(|picture| found(*picture, label.field, is_whole_word));
+                let fit = fit(&label.folded, start);
+                label.pictures.iter().for_each(|picture| found(*picture, label.field, fit));
+            }
+        }
+    }
+
+    /// Calls `found` wherever a form is a word or a part of one, also with that word. Labels are names, which have no forms.
+    pub(super) fn find_form<'a>(&'a self, form: &str, mut found: impl FnMut(u32, Field, Fit, &'a str)) {
+        // Single letters are everywhere, and count nowhere.
+        if form.len() < 3 {
+            return;
+        }
+        let text = &self.texts.text;
+        for (start, piece) in self.texts.matches(form) {
+            let end = start + form.len();
+            let before = text[..start].bytes().rev().take(WORD_BYTES_MAX).position(|byte| byte == b' ');
+            let after = text[end..].bytes().take(WORD_BYTES_MAX).position(|byte| byte.is_ascii_whitespace());
+            let Some((before, after)) = before.zip(after) else { continue };
+            let word = &text[start - before..end + after];
+            if word == form {
+                found(piece.picture, piece.field, Fit::Form, word);
+            } else if before > 0 && is_part(&word[..before], form, &text[end..end + after]) {
+                found(piece.picture, piece.field, Fit::Part, word);
             }
         }
     }

@@ -2,11 +2,24 @@
 
 use std::ops::RangeInclusive;
 
-const MONTHS: [&str; 12] = [
-    "january", "february", "march", "april", "may", "june", "july", "august", "september", "october",
-    "november", "december",
+use super::vocabulary::is_among;
+
+/// Each month, and what it is called in English, German, Spanish, French and Portuguese.
+pub(super) const MONTHS: [(&str, &str); 12] = [
+    ("January", "january|jan|januar|janner|enero|janvier|janv|janeiro"),
+    ("February", "february|feb|februar|febrero|fevrier|fevr|fevereiro"),
+    ("March", "march|mar|marz|maerz|marzo|mars|marco"),
+    ("April", "april|apr|abril|avril"),
+    ("May", "may|mai|mayo|maio"),
+    ("June", "june|jun|juni|junio|juin|junho"),
+    ("July", "july|jul|juli|julio|juillet|julho"),
+    ("August", "august|aug|agosto|aout"),
+    ("September", "september|sep|sept|septiembre|setiembre|septembre|setembro"),
+    ("October", "october|oct|oktober|okt|octubre|octobre|outubro"),
+    ("November", "november|nov|noviembre|novembre|novembro"),
+    ("December", "december|dec|dezember|dez|diciembre|dic|decembre|dezembro"),
 ];
-const YEARS: RangeInclusive<u32> = 1800..=2099;
+pub(super) const YEARS: RangeInclusive<u32> = 1800..=2099;
 
 /// A part that is `None` may be any.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -28,8 +41,8 @@ impl Date {
         use Part::{Month, Number};
         let words: Vec<&str> = folded.split(' ').skip(1).collect();
         let is_filler = |at: usize| match words[at] {
-            "st" | "nd" | "rd" | "th" => at > 0,
-            "of" => at > 0 && at + 1 < words.len(),
+            "st" | "nd" | "rd" | "th" | "er" | "o" => at > 0,
+            "of" | "de" | "del" => at > 0 && at + 1 < words.len(),
             _ => false,
         };
         let parts = (0..words.len()).filter(|at| !is_filler(*at)).map(|at| Part::read(words[at]));
@@ -58,10 +71,21 @@ impl Date {
         }
     }
 
+    pub(super) fn year(folded: &str) -> Option<Self> {
+        Self::new(Some(folded.trim_start().parse().ok()?), None, None)
+    }
+
     fn new(year: Option<u32>, month: Option<u32>, day: Option<u32>) -> Option<Self> {
         let parts = [(year, YEARS), (month, 1..=12), (day, 1..=31)];
         let is_in_range = parts.iter().all(|(part, range)| part.is_none_or(|part| range.contains(&part)));
         is_in_range.then_some(Self { year, month, day })
+    }
+
+    /// `in July 2024`, `on 14 July`.
+    pub(super) fn text(self) -> String {
+        let start = self.day.map_or_else(|| "in".to_owned(), |day| format!("on {day}"));
+        let month = self.month.map(|month| format!(" {}", MONTHS[month as usize - 1].0));
+        [start].into_iter().chain(month).chain(self.year.map(|year| format!(" {year}"))).collect()
     }
 
     /// Whether a day, given as the number `YYYYMMDD`, is of this date.
@@ -74,15 +98,16 @@ impl Date {
 
 /// Whether a folded date is as likely a plain word or a name: "may", "march", "Jan".
 pub(super) fn is_plain_word_too(folded: &str) -> bool {
-    folded == " march" || folded.len() == " may".len()
+    is_among(folded.trim_start(), "march|mars|marco|mayo|julio") || folded.len() == " may".len()
+}
+
+pub(super) fn month_named(word: &str) -> Option<u32> {
+    MONTHS.iter().position(|(_, names)| is_among(word, names)).map(|before| before as u32 + 1)
 }
 
 impl Part {
     fn read(word: &str) -> Option<Self> {
-        let is_named =
-            |month: &&str| *month == word || month[..3] == *word || (*month, word) == ("september", "sept");
-        let month = MONTHS.iter().position(is_named).map(|before| Part::Month(before as u32 + 1));
-        month.or_else(|| word.parse().ok().map(Part::Number))
+        month_named(word).map(Part::Month).or_else(|| word.parse().ok().map(Part::Number))
     }
 }
 
@@ -100,7 +125,8 @@ mod tests {
     fn dates_are_read_in_the_usual_forms() {
         for text in [
             "2024-07-14", "14.7.2024", "7/14/2024", "20240714", "14 July 2024", "July 14th, 2024",
-            "14th of jul 2024",
+            "14th of jul 2024", "14. Juli 2024", "14 de julio de 2024", "14 juillet 2024",
+            "14 de julho de 2024",
         ] {
             assert_eq!(read(text), Some([2024, 7, 14]), "{text}");
         }
@@ -109,6 +135,7 @@ mod tests {
         }
         assert_eq!(read("3.4.2024"), Some([2024, 4, 3]));
         assert_eq!(read("14 july"), Some([0, 7, 14]));
+        assert_eq!([read("1er août"), read("1º de março")], [Some([0, 8, 1]), Some([0, 3, 1])]);
         assert_eq!(read("Sept"), Some([0, 9, 0]));
         assert_eq!(read("2019"), Some([2019, 0, 0]));
         for text in

@@ -13,16 +13,31 @@ pub enum Field {
     Comment,
     /// Who added it.
     Member,
-    /// The town or country where it was taken.
+    /// The town, region or country where it was taken.
     Place,
     /// The make and model of its camera.
     Camera,
     /// When it was taken.
     Date,
+    /// Whether it is a film or a RAW file.
+    Kind,
+    /// Its rating.
+    Stars,
+}
+
+/// How well a typed word fits one of a text.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Fit {
+    Whole,
+    Beginning,
+    /// The text has another form of it: `dog` for `dogs`.
+    Form,
+    /// It is inside a longer word.
+    Part,
 }
 
 impl Field {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 10] = [
         Self::Name,
         Self::Caption,
         Self::Tag,
@@ -31,6 +46,8 @@ impl Field {
         Self::Place,
         Self::Camera,
         Self::Date,
+        Self::Kind,
+        Self::Stars,
     ];
 
     /// What replies call it.
@@ -44,26 +61,33 @@ impl Field {
             Self::Place => "place",
             Self::Camera => "camera",
             Self::Date => "date",
+            Self::Kind => "kind",
+            Self::Stars => "stars",
         }
     }
 
-    /// What a word counts that is found here. What somebody chose to say of the picture counts most, and any whole word more than
-    /// any beginning of one.
-    pub(super) fn points(self, is_whole_word: bool) -> u8 {
+    /// What a word counts that is found here. What somebody chose to say of the picture counts most, and any better fit more than
+    /// any worse one.
+    pub(super) fn points(self, fit: Fit) -> u16 {
         let points = match self {
             Self::Tag => 6,
-            Self::Caption | Self::Place | Self::Date => 5,
+            Self::Caption | Self::Place | Self::Date | Self::Kind | Self::Stars => 5,
             Self::Name => 4,
             Self::Member => 3,
             Self::Comment | Self::Camera => 2,
         };
-        if is_whole_word { 4 * points } else { points }
+        match fit {
+            Fit::Whole => 64 * points,
+            Fit::Beginning => 16 * points,
+            Fit::Form => 4 * points,
+            Fit::Part => points,
+        }
     }
 }
 
 /// A set of fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Fields(u8);
+pub struct Fields(u16);
 
 impl Fields {
     /// Its fields, in the order of their definition.

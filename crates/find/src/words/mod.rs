@@ -1,16 +1,22 @@
 //! Finding pictures by words: a [`Catalog`] of what is known of them is searched for a [`Query`].
 
+mod calendar;
 mod catalog;
 mod dates;
 mod field;
 mod fold;
+mod forms;
+mod meaning;
+mod periods;
 mod query;
 mod search;
 #[cfg(test)]
 mod tests;
+mod vocabulary;
 
 pub use catalog::{Catalog, Texts};
 pub use field::{Field, Fields};
 pub use fold::fold;
+pub use meaning::Quality;
 pub use query::{CHARACTERS_MAX, Query, QueryError, WORDS_MAX};
-pub use search::{Found, Hit};
+pub use search::{Explanation, Found, Hit, Reading};

@@ -1,9 +1,12 @@
 //! What a person searches for, as words.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::dates::Date;
-use super::fold;
+use super::dates::YEARS;
+use super::meaning::{Meaning, Quality};
+use super::vocabulary::is_among;
+use super::{calendar, fold};
 
 /// Most words of a query.
 pub const WORDS_MAX: usize = 64;
@@ -11,10 +14,10 @@ pub const WORDS_MAX: usize = 64;
 pub const CHARACTERS_MAX: usize = 2000;
 
 /// Words that people put between those that they mean: "photos of Rome in 2019".
-const FILLERS: [&str; 16] = [
-    "a", "an", "and", "at", "by", "from", "in", "of", "on", "the", "to", "with", "photo", "photos",
-    "picture", "pictures",
-];
+const FILLERS: &str = "a|an|and|at|by|from|in|of|on|the|to|with|photo|photos|picture|pictures|\
+    am|im|aus|der|die|das|mit|und|vom|von|foto|fotos|bilder|con|de|del|el|en|la|y|au|avec|du|et|le|les|com|da|do|em|na|no";
+/// Most typed words that mean a time together: `14 de julio de 2024`.
+const MEANING_WORDS_MAX: usize = 6;
 
 /// Why a text cannot be searched for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -31,6 +34,7 @@ pub enum QueryError {
 #[derive(Debug, Clone)]
 pub struct Query {
     pub(super) words: Vec<Word>,
+    today: Option<u32>,
 }
 
 /// What was typed between spaces or commas. Folded, it may be several words, which must then follow each other: `IMG_2041`.
@@ -50,7 +54,7 @@ impl Query {
         }
         let word = |typed: &str| {
             let folded = fold(typed);
-            let is_filler = FILLERS.contains(&folded.get(1..)?);
+            let is_filler = is_among(folded.get(1..)?, FILLERS);
             Some(Word { typed: typed.to_owned(), folded, is_filler })
         };
         let is_gap = |character: char| character.is_whitespace() || ",，、".contains(character);
@@ -60,9 +64,26 @@ impl Query {
         }
         match words.len() {
             0 => Err(QueryError::Empty),
-            1..=WORDS_MAX => Ok(Self { words }),
+            1..=WORDS_MAX => Ok(Self { words, today: None }),
             _ => Err(QueryError::TooLong),
         }
+    }
+
+    /// Says on which day it is asked, as the number `YYYYMMDD`. Without that, `last year` is two plain words.
+    pub fn asked_on(self, today: u32) -> Self {
+        Self { today: YEARS.contains(&calendar::parts(today).0).then_some(today), ..self }
+    }
+
+    /// What [`super::Catalog::search_with`] will ask about.
+    pub fn qualities(&self) -> BTreeSet<Quality> {
+        let quality =
+            |words| if let Meaning::Quality(quality) = self.meaning(words)? { Some(quality) } else { None };
+        self.runs(quality).into_iter().map(|(_, quality)| quality).collect()
+    }
+
+    /// Some of the words as they were typed.
+    pub(super) fn typed(&self, words: impl IntoIterator<Item = usize>) -> String {
+        words.into_iter().map(|at| self.words[at].typed.as_str()).collect::<Vec<_>>().join(" ")
     }
 
     /// Some of the words as one folded text.
@@ -82,8 +103,11 @@ impl Query {
         runs
     }
 
-    pub(super) fn dates(&self) -> Vec<(Range<usize>, Date)> {
-        self.runs(|words| Date::read(&self.folded(words.clone()), words.len() == 1))
+    pub(super) fn meaning(&self, words: Range<usize>) -> Option<Meaning> {
+        match words.len() {
+            count @ ..=MEANING_WORDS_MAX => Meaning::read(&self.folded(words), count == 1, self.today),
+            _ => None,
+        }
     }
 }
 

@@ -102,3 +102,95 @@ fn circumstances_are_told_from_what_is_to_be_seen() {
         assert_eq!(split(text), (text.into(), None));
     }
 }
+
+/// Searches pictures with these days and captions. The first is a film from Sydney, and each has as many stars as its number.
+fn search_among(pictures: &[(u64, &str)], text: &str) -> (Found, Explanation) {
+    let mut texts = Texts::default();
+    pictures.iter().zip(0..).for_each(|((_, caption), picture)| texts.add(picture, Field::Caption, caption));
+    let mut catalog = Catalog::new(pictures.iter().map(|(day, _)| day * 1_000_000).collect(), texts);
+    catalog.set_southern(&[0]);
+    catalog.add_label(Field::Place, ["Sydney", "Sídney"], vec![0]);
+    let has = |picture, quality| match quality {
+        Quality::Stars(stars) => picture >= u32::from(stars),
+        kind => (picture, kind) == (0, Quality::Film),
+    };
+    catalog.search_with(&Query::parse(text).unwrap().asked_on(20210301), &has)
+}
+
+#[test]
+fn other_forms_and_parts_of_words_come_after_better_hits() {
+    for (text, caption) in [
+        ("بحر", "غروب على البحر"),
+        ("البحر", "بحر هادئ"),
+        ("ירושלים", "טיול בירושלים"),
+        ("בירושלים", "נסיעה לירושלים"),
+        ("여행", "제주도가족여행"),
+        ("바다에서", "바다"),
+        ("geburtstag", "Kindergeburtstagstorte"),
+        ("Hunde", "Schäferhund"),
+        ("see", "Bodensee"),
+        ("Häuser", "Haus"),
+        ("Fruehstueck", "Frühstück"),
+        ("dogs", "our dog at the beach"),
+        ("Anna's", "Anna"),
+        ("puppy", "puppies"),
+        ("babies", "baby"),
+        ("leaves", "a leaf"),
+        ("children", "a child"),
+        ("chevaux", "un cheval"),
+        ("flores", "una flor"),
+        ("cães", "o cão"),
+        ("собаки", "с собакой"),
+    ] {
+        assert_eq!(numbers(&search_among(&[(20200101, caption), (0, text)], text).0.hits), [1, 0], "{text}");
+    }
+    let endless = "x".repeat(200) + "geburtstag";
+    for (text, caption) in [
+        ("rain", "train"),
+        ("cat", "vacation"),
+        ("care", "car"),
+        ("cars", "carpet"),
+        ("2041", "1992041"),
+        ("حر", "سحر"),
+        ("geburtstag", &endless),
+    ] {
+        assert!(search_among(&[(0, caption)], text).0.hits.is_empty(), "{text}");
+    }
+}
+
+const YEARS: [(u64, &str); 6] = [
+    (20190110, ""),
+    (20190714, "dog"),
+    (20191225, ""),
+    (20190920, "End of summer"),
+    (20200714, ""),
+    (0, "Christmas tree"),
+];
+
+#[test]
+fn seasons_feasts_kinds_and_stars_are_understood() {
+    for (text, expected) in [
+        ("summer 2019", &[3, 1, 0][..]),
+        ("winter", &[2]),
+        ("last year", &[4]),
+        ("christmas", &[2, 5]),
+        ("Fotos vom Juli 2019", &[1]),
+        ("videos", &[0]),
+        ("5 stars", &[5]),
+        ("3+ Sterne im Juli", &[4]),
+        ("6 stars", &[]),
+    ] {
+        assert_eq!(numbers(&search_among(&YEARS, text).0.hits), expected, "{text}");
+    }
+    assert_eq!(search_among(&YEARS, "video of a christmas tree last year").0.rest, "of a christmas tree");
+}
+
+#[test]
+fn a_search_says_how_it_read_the_words_and_which_matched_nothing() {
+    let (_, Explanation { read, unmatched }) =
+        search_among(&YEARS, "dogs in sidney, unicorn summer Juli 1999");
+    let read: Vec<_> = read.iter().map(|it| format!("{}: {}", it.words, it.meaning)).collect();
+    let summer = "summer: taken June to August (south of the equator December to February)";
+    assert_eq!(read, ["dogs: also dog", "sidney: the place Sydney", summer, "Juli 1999: taken in July 1999"]);
+    assert_eq!(unmatched, ["unicorn", "Juli 1999"]);
+}
