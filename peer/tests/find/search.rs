@@ -151,7 +151,11 @@ fn without_the_model_words_are_found_and_odd_queries_get_an_answer() {
     let run = alice.run(&["search", "red"], "");
     assert!(run.out.starts_with("d.jpg") && run.out.lines().count() == 1, "{run:?}");
     assert_eq!(run.err, "to find by what the pictures show too, run calotype index\n");
-    for line in ["search red --words-only", "search Rome 2019", "search a.jpg"] {
+    assert_eq!(
+        alice.run(&words("search Rome 2019"), "").err,
+        "\"Rome\": the place Rome\n\"2019\": taken in 2019\n"
+    );
+    for line in ["search red --words-only", "search a.jpg"] {
         assert_eq!(alice.run(&words(line), "").err, "", "{line}");
     }
     assert!(error(&alice, &["similar", "a.jpg"])["hint"].as_str().unwrap().contains("calotype index"));

@@ -85,3 +85,41 @@ fn the_best_come_first_and_each_change_shows_at_once() {
     alice.ok(&["create-album", "other"]);
     assert!(listed(&alice, &["search", "bmp", "--album", "other"]).is_empty());
 }
+
+#[test]
+fn times_kinds_and_stars_are_understood_and_the_reading_is_told() {
+    if !are_installed(&["exiftool", "ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let (_peers, alice) = (world.trip(&["alice"]), world.home("alice"));
+    photo(&world, "north.jpg", &["-DateTimeOriginal=2019:01:10 10:00:00"]);
+    photo(
+        &world,
+        "south.jpg",
+        &["-DateTimeOriginal=2019:01:10 11:00:00", "-GPSLatitude*=-33.86", "-GPSLongitude*=151.21"],
+    );
+    let film = ["-v", "error", "-f", "lavfi", "-i", "testsrc2=s=32x32:d=0.2"];
+    crate::readers::output_of(std::process::Command::new("ffmpeg").args(film).arg(world.path("waves.mp4")));
+    alice.ok(&["add-image", "north.jpg", "south.jpg", "waves.mp4"]);
+    alice.ok(&["caption", "north.jpg", "our dog"]);
+    alice.ok(&["rate-image", "north.jpg", "5"]);
+    alice.ok(&["rate-image", "south.jpg", "4"]);
+    let year: u32 = node::run::rfc3339(node::run::clock_ms())[..4].parse().unwrap();
+    alice.ok(&["set-date", "waves.mp4", "--to", &format!("{}-06-01", year - 1)]);
+    for (text, name) in [
+        ("summer 2019", "south.jpg"),
+        ("5 stars", "north.jpg"),
+        ("video", "waves.mp4"),
+        ("last year", "waves.mp4"),
+    ] {
+        assert_eq!(search(&alice, text), [name], "{text}");
+    }
+    let found = alice.json(&["search", "dogs", "unicorn"]);
+    assert_eq!(
+        [&found["read"], &found["unmatched"]],
+        [&json!([{"words": "dogs", "meaning": "also dog"}]), &json!(["unicorn"])]
+    );
+    let told = alice.run(&["search", "enero de 2019 unicorn"], "").err;
+    assert!(told.contains("\"enero de 2019\": taken in January 2019\nnothing has: unicorn"), "{told}");
+}

@@ -1,5 +1,7 @@
 //! The reply of `search` and `similar`: a page of the hits that the flags select.
 
+use node::find::words::{Explanation, Reading};
+
 use super::ranking::{Hit, Indexed, Ranking};
 use crate::get_images::{Images, image_table_with};
 use crate::images::entries::ListPart;
@@ -21,13 +23,15 @@ pub struct FoundImages {
     /// Why the hits are by words alone, although the model is here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content_failure: Option<String>,
+    #[serde(flatten)]
+    pub explanation: Explanation,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FoundImage {
     #[serde(flatten)]
     pub image: ImageEntry,
-    /// Some of `name`, `caption`, `tag`, `comment`, `member`, `place`, `camera`, `date` and `content`.
+    /// Some of `name`, `caption`, `tag`, `comment`, `member`, `place`, `camera`, `date`, `kind`, `stars` and `content`.
     pub matched: Vec<String>,
     /// How well the content matches, as a cosine; `null` if it does not.
     pub score: Option<f64>,
@@ -40,7 +44,7 @@ pub(super) async fn select_page(
     ranking: Ranking,
     select: SelectFlags,
 ) -> Result<FoundImages> {
-    let Ranking { hits, indexed, weaker_files, content_failure } = ranking;
+    let Ranking { hits, indexed, weaker_files, content_failure, explanation } = ranking;
     let files: Vec<BlobHash> = hits.iter().map(|hit| hit.file).collect();
     let read_page = move |node: &mut Node| {
         let album = album_here(node, album)?;
@@ -64,7 +68,7 @@ pub(super) async fn select_page(
             score: hit.and_then(|hit| hit.score).map(|cosine| (f64::from(cosine) * 1e3).round() / 1e3),
         }
     });
-    Ok(FoundImages { list, like: None, indexed, weaker, content_failure })
+    Ok(FoundImages { list, like: None, indexed, weaker, content_failure, explanation })
 }
 
 /// The flags for the page after this reply.
@@ -101,6 +105,13 @@ impl Show for FoundImages {
         let (mut notes, mut next) = ListPart { album, shown_count, offset, total, in_album }.note_and_next();
         if in_album == 0 {
             return Page { notes, next, ..Page::default() };
+        }
+        let Explanation { read, unmatched } = &self.explanation;
+        for Reading { words, meaning } in read.iter().filter(|_| offset == 0) {
+            notes += &format!("\"{}\": {}\n", shorten(words, 60), shorten(meaning, 200));
+        }
+        if !unmatched.is_empty() {
+            notes += &format!("nothing has: {}\n", human::list_names(unmatched, 10));
         }
         if total == 0 {
             let hint = "try fewer words or flags; /tags, /places and /timeline show what there is";

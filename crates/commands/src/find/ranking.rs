@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use node::find::content;
 pub use node::find::content::Indexed;
 use node::find::index::{self, Kind};
-use node::find::words::{self, Fields};
+use node::find::words::{self, Explanation, Fields};
 
 use crate::prelude::*;
 
@@ -38,6 +38,7 @@ pub struct Ranking {
     pub weaker_files: Vec<BlobHash>,
     /// Why the hits are by words alone, although the model is here.
     pub content_failure: Option<String>,
+    pub explanation: Explanation,
 }
 
 /// Searches an album. Words that name a date, a place or a member say among which photos the model looks for the other words.
@@ -51,9 +52,10 @@ pub async fn search(
     let parsed = words::parse(&query.text)?;
     // The other words are found even if places and cameras cannot be stored, as on a full disk.
     let _ = index::update(node, album, Kind::Camera, progress_sender).await;
-    let words::Found { hits, rest, within } = words::search(node, album, parsed).await?;
+    let words::Found { hits, rest, within, explanation } = words::search(node, album, parsed).await?;
     let hit_by_words = |hit: &words::Hit| Hit { file: hit.file, fields: hit.matched, score: None };
-    let mut ranking = Ranking { hits: hits.iter().map(hit_by_words).collect(), ..Ranking::default() };
+    let mut ranking =
+        Ranking { hits: hits.iter().map(hit_by_words).collect(), explanation, ..Ranking::default() };
     if query.words_only || !may_be_content(&rest) {
         return Ok(ranking);
     }
@@ -75,6 +77,10 @@ pub async fn search(
         Some(Hit { score: Some(cosine), ..hit_by_words(&within[position]) })
     };
     let cut_off = if query.more { content::CUT_OFF_MORE } else { content::CUT_OFF };
+    // Words that the model has seen in a picture have matched.
+    if matches.hits.iter().any(|(_, cosine)| *cosine >= cut_off) {
+        ranking.explanation.unmatched.retain(|words| !format!(" {rest} ").contains(&format!(" {words} ")));
+    }
     ranking.add_guesses(matches.hits.into_iter().filter_map(guess), cut_off);
     Ok(Ranking { indexed: Some(matches.indexed), ..ranking })
 }

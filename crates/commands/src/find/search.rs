@@ -10,12 +10,16 @@ use crate::select::{SelectFlags, StackFlags};
 /// Looks at names, captions, tags, comments, members, places, cameras and dates, whatever the letter case and accents. An
 /// image has to match all words. The best come first; at the prompt /more shows the next page.
 ///
+/// It also finds plurals and parts of compounds, and understands "summer 2019", "last year", "christmas", "video" and
+/// "5 stars", in English, German, Spanish, French and Portuguese. It says how it read the words.
+///
 /// After /index it also finds what is in the pictures, best by English words. These guesses follow the hits by words.
 /// A date, a place or a member among the words says where to look: "dog Rome 2019".
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype search dog on a beach --json
   /search Rome 2019
+  /search videos California last summer
   /search july 2024 --by bob --min-rating 4
   /search bicycle --more")]
 #[serde(default)]

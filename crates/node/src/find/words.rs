@@ -2,19 +2,20 @@
 //!
 //! The loop only copies the album's texts. They are folded and searched beside it, and kept until the album or the camera facts change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use crdt::id::{AlbumId, BlobHash};
 use crdt::{Album, note};
-use find::words::{Catalog, QueryError, Texts};
-pub use find::words::{Field, Fields, Query};
+use find::words::{Catalog, Quality, QueryError, Texts};
+pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
 
 use super::places::{self, Atlas};
 use super::{Kept, index};
 use crate::blobs::blocking;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, clock_ms, rfc3339};
+use crate::stacks::{self, Stacks};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Hit {
@@ -31,6 +32,7 @@ pub struct Found {
     pub rest: String,
     /// The files of these dates, places and members, by their hashes; `None` if the query names none.
     pub within: Option<Vec<Hit>>,
+    pub explanation: Explanation,
 }
 
 /// The words of the album that was searched last, with that album, the number of its ops and the mark of the camera facts.
@@ -39,7 +41,8 @@ pub(crate) type KeptWords = Kept<(AlbumId, u64, u64), AlbumWords>;
 /// Reads what a person typed.
 /// Fails: `usage` if it has no word; `too_large`.
 pub fn parse(text: &str) -> Result<Query, Failure> {
-    Query::parse(text).map_err(|error| {
+    let today = time_number(&terminal::time::date(&rfc3339(clock_ms()))) as u32;
+    Query::parse(text).map(|query| query.asked_on(today)).map_err(|error| {
         let (code, hint) = match error {
             QueryError::Empty => (Code::Usage, "for example: /search beach july 2024"),
             QueryError::TooLong => {
@@ -65,7 +68,33 @@ pub async fn search(handle: &Handle, album: AlbumId, query: Query) -> Result<Fou
             words
         }
     };
-    Ok(blocking(move || words.search(&query)).await)
+    let mut qualities = BTreeMap::new();
+    for quality in query.qualities() {
+        let files = super::read_album(handle, album, move |node, album| {
+            files_with(quality, album, &stacks::current(node, album))
+        });
+        qualities.insert(quality, files.await?);
+    }
+    Ok(blocking(move || words.search(&query, &qualities)).await)
+}
+
+/// That reads every entry, so it is done only for a query that asks.
+fn files_with(quality: Quality, album: &Album, stacks: &Stacks) -> HashSet<BlobHash> {
+    let images_where = |has: &dyn Fn(&crdt::fact::Image) -> bool| {
+        album.entries().filter(|(image, _)| has(image)).map(|(image, _)| image.hash).collect()
+    };
+    match quality {
+        Quality::Film => images_where(&|image| {
+            image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("video/"))
+                && stacks.photo_of_pair(&image.hash).is_none()
+        }),
+        Quality::Raw => images_where(&stacks::is_raw),
+        Quality::Stars(stars) => {
+            let has_stars =
+                |file: &BlobHash| album.rating(file).and_then(|it| it.mean()) >= Some(stars.into());
+            album.glances().map(|glance| glance.file).filter(has_stars).collect()
+        }
+    }
 }
 
 /// An album's files, sorted. A file's number is its place among them.
@@ -153,7 +182,9 @@ pub(crate) struct AlbumWords {
 impl AlbumWords {
     fn new(Copied { files, times, texts, members }: Copied, atlas: &Atlas) -> Self {
         let mut catalog = Catalog::new(times, texts);
-        let numbers_of = |some: &[BlobHash]| some.iter().filter_map(|file| files.number_of(file)).collect();
+        let numbers_of =
+            |some: &[BlobHash]| Vec::from_iter(some.iter().filter_map(|file| files.number_of(file)));
+        catalog.set_southern(&numbers_of(&atlas.southern_files()));
         for (name, numbers) in members {
             catalog.add_label(Field::Member, [name.as_str()], numbers);
         }
@@ -166,11 +197,14 @@ impl AlbumWords {
         Self { files: files.hashes, catalog }
     }
 
-    fn search(&self, query: &Query) -> Found {
-        let find::words::Found { hits, rest, within } = self.catalog.search(query);
+    fn search(&self, query: &Query, qualities: &BTreeMap<Quality, HashSet<BlobHash>>) -> Found {
+        let has = |picture: u32, quality| {
+            qualities.get(&quality).is_some_and(|files| files.contains(&self.files[picture as usize]))
+        };
+        let (find::words::Found { hits, rest, within }, explanation) = self.catalog.search_with(query, &has);
         let with_file =
             |hit: find::words::Hit| Hit { file: self.files[hit.picture as usize], matched: hit.matched };
         let with_files = |hits: Vec<_>| hits.into_iter().map(with_file).collect();
-        Found { hits: with_files(hits), rest, within: within.map(with_files) }
+        Found { hits: with_files(hits), rest, within: within.map(with_files), explanation }
     }
 }

@@ -37,6 +37,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             indexed: Some(Indexed { model, images: if model { 800 } else { 0 }, of: 1_204 }),
             weaker: 0,
             content_failure: None,
+            explanation: Default::default(),
         }
     };
     let hits = vec![

@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use crdt::DatedFile;
 use node::find::content::{self, Indexed};
 use node::find::places::Atlas;
+use node::find::words::Explanation;
 use node::timeline;
 
 use super::clusters::{MapBox, Point, clusters};
@@ -75,6 +76,8 @@ pub struct HitList {
     /// What is to be downloaded for the model.
     pub model_bytes: u64,
     pub content_failure: Option<String>,
+    #[serde(flatten)]
+    pub explanation: Explanation,
 }
 
 struct Found {
@@ -156,9 +159,9 @@ fn sorted(node: &Node, album: &Album, tops: &[DatedFile], sort: Sort) -> Result<
 }
 
 fn ranked(node: &Handle, ranking: Ranking) -> Found {
-    let Ranking { hits, indexed, weaker_files, content_failure } = ranking;
+    let Ranking { hits, indexed, weaker_files, content_failure, explanation } = ranking;
     let model_bytes = content::download_bytes(node);
-    let list = HitList { indexed, model_bytes, content_failure, ..HitList::default() };
+    let list = HitList { indexed, model_bytes, content_failure, explanation, ..HitList::default() };
     Found { files: hits.into_iter().map(|hit| hit.file).collect(), weaker_files, list }
 }
 
