@@ -13,6 +13,17 @@ const expectTiles = (page, ...names) =>
 /** @param {Page} page @param {string} name */
 const buttonOf = (page, name) => page.getByRole("button", { name, exact: true });
 
+test("the search knows regions and plurals, and says how it read the words and which matched nothing", async ({ page, open }) => {
+  const album = await journeys();
+  await open(album.owner, `#/album/${album.id}/search/churches+latium+2018-2020`);
+  await expectTiles(page, "pantheon");
+  for (const note of ["“churches”: also church", "“latium”: the place Lazio", "taken 2018-01-01 to 2020-12-31"]) await expect(page.getByText(note)).toBeVisible();
+  await page.getByRole("searchbox", { name: "Search" }).fill("rome <i>unicorn</i>");
+  await expect(page.getByText(/^No photo has “/)).toHaveText("No photo has “<i>unicorn</i>”");
+  await checkAccessible(page);
+  await shot(page, "search-unmatched");
+});
+
 test("the search finds by place, date and words, its hits open in the viewer, and the details lead to a place", async ({ page, open }) => {
   const album = await journeys();
   const hashes = await album.hashes();

@@ -16,6 +16,8 @@ import { tileOf } from "../viewer/image.js";
  * @property {Indexed | null} indexed
  * @property {number} model_bytes
  * @property {string | null} content_failure
+ * @property {{words: string, meaning: string}[]} [read] What words were taken for.
+ * @property {string[]} [unmatched] The words that no photo has.
  */
 
 const IMAGES_MAX = 200; // in one answer of `api/images`

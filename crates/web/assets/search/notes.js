@@ -50,3 +50,13 @@ export function coverage(api, { indexed, content_failure: failure }) {
   const text = `${indexed.images.toLocaleString("en")} of ${count(indexed.of, "photo")} indexed so far`;
   return [h("p", null, text), !isIndexing() && action("Index now", () => index(api, false))];
 }
+
+/** How the words were read, and which of them no photo has. @param {import("./listings.js").Hits} hits */
+export const explanation = ({ read = [], unmatched = [] }) =>
+  read.length + unmatched.length > 0 &&
+  h(
+    "div",
+    { class: "search-line" },
+    read.map(({ words, meaning }) => h("p", null, "“", h("bdi", null, words), `”: ${meaning}`)),
+    unmatched.map((words) => h("p", { class: "problem" }, "No photo has “", h("bdi", null, words), "”")),
+  );

@@ -9,7 +9,7 @@ import { count, sentence } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { indexing, isIndexing, runReading } from "./indexing.js";
 import { listInOrder, listOfFiles } from "./listings.js";
-import { action, coverage, offer, suggestions } from "./notes.js";
+import { action, coverage, explanation, offer, suggestions } from "./notes.js";
 import { listAddress, wantedAt } from "./wanted.js";
 
 await useStyle(import.meta.url, "search.css");
@@ -229,7 +229,7 @@ export class Search {
     this.#subject.hidden = !wanted || Boolean(wanted.words);
     const title = h("bdi", null, wanted?.similar ? `Similar to ${hits?.title ?? "a photo"}` : (hits?.title ?? wanted?.place));
     if (!this.#subject.hidden) fill(this.#subject, wanted?.similar ? thumbnail(api, { hash: wanted.similar }) : icon("place"), title);
-    fill(this.#notes, hits ? this.#notesOn(hits, isDeclined && !wanted?.similar) : !wanted && suggestions(base, this.#places));
+    fill(this.#notes, hits && explanation(hits), hits ? this.#notesOn(hits, isDeclined && !wanted?.similar) : !wanted && suggestions(base, this.#places));
     fill(this.#status, hits && `${count(hits.total, "photo")} found`);
     if (hadFocus && matchMedia("(hover: hover)").matches) field.focus();
   }
