@@ -13,6 +13,7 @@ pub mod machine;
 pub mod names;
 pub mod private;
 pub mod process;
+pub mod sandbox;
 pub mod service;
 pub mod signals;
 pub mod tcp;
