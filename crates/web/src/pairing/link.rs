@@ -1,6 +1,7 @@
 //! Makes the one-time link that pairs a browser, shows it, and opens it for a person at this machine.
 
-use std::io::IsTerminal as _;
+use std::io::{IsTerminal as _, Write as _};
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use crate::entrances::certificate_of;
@@ -82,7 +83,18 @@ fn start_browser(folder: &GalleryFolder, url: &str) {
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta http-equiv=\"refresh\" content=\"0;url={url}\">\
          <title>calotype</title><p><a href=\"{url}\">The gallery</a></html>\n"
     );
-    if folder.write(FILE, page.as_bytes()).is_ok() {
+    if let Some(file) = write_for_snap(&page) {
+        start_showing_file(&file);
+    } else if folder.write(FILE, page.as_bytes()).is_ok() {
         start_showing_file(&folder.path(FILE));
     }
+}
+
+/// `None` unless the browser is a snap, which cannot read the home.
+fn write_for_snap(page: &str) -> Option<PathBuf> {
+    let folder = platform::sandbox::folder_of_snap_browser()?;
+    platform::private::folder().recursive(true).create(&folder).ok()?;
+    let (mut temp, file) = (platform::disk::temp_file(&folder).ok()?, folder.join("calotype.html"));
+    temp.write_all(page.as_bytes()).ok()?;
+    platform::disk::persist(temp, &file).ok().map(|()| file)
 }

@@ -221,7 +221,7 @@ fn the_prompt_serves_the_gallery_and_opens_it_without_showing_the_link_to_others
     }
     let mut command = alice.command(&[]);
     let path = format!("{}:{}", world.path("bin").display(), std::env::var("PATH").unwrap());
-    command.env("PATH", path).env("DISPLAY", ":99");
+    command.env("PATH", path).env("DISPLAY", ":99").env("HOME", world.path("user"));
     let mut person = Person::start(&command, 120, 40);
     person.line("");
     person.does("/gallery --json", "\"url\"");
@@ -233,6 +233,19 @@ fn the_prompt_serves_the_gallery_and_opens_it_without_showing_the_link_to_others
     Curl::new(&world, "firefox", FIREFOX)
         .pair(forward.split_once("url=").unwrap().1.split_once('"').unwrap().0);
     person.does("/browsers", "Firefox on Linux");
+    if cfg!(target_os = "linux") {
+        // As on Ubuntu, where the browser cannot read hidden folders.
+        std::fs::write(world.path("bin/xdg-mime"), "#!/bin/sh\necho firefox_firefox.desktop\n").unwrap();
+        std::fs::set_permissions(world.path("bin/xdg-mime"), std::fs::Permissions::from_mode(0o755)).unwrap();
+        std::fs::create_dir_all(world.path("user/snap/firefox")).unwrap();
+        person.does("/gallery", "pairs one browser");
+        let file = world.path("user/snap/firefox/common/calotype.html");
+        wait_for("the snap", || {
+            std::fs::read_to_string(&opened).ok().filter(|it| it.contains(file.to_str().unwrap()))
+        });
+        assert!(std::fs::read_to_string(&file).unwrap().contains("?token="));
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o077, 0);
+    }
     person.does("/browsers --end all", "ended the pairing");
     person.types("\x04");
     assert_eq!(person.ends(), 0);
