@@ -9,7 +9,7 @@ use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
 use super::{Reply, Request};
-use crate::api::Result;
+use crate::api::{Failure, Result};
 use crate::edits;
 
 /// Starts a node that has these commands.
@@ -51,6 +51,17 @@ impl Requests for Request {
         if self.changes() && node.with(|node| node.is_revoked()).await? {
             return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
         }
-        self.run(&node, &progress_sender).await
+        self.run(&node, &progress_sender).await.map_err(with_privacy_hint)
     }
+}
+
+/// A node that runs as a service may be kept from files that the user's terminal can read, whichever command names them.
+fn with_privacy_hint(mut failure: Failure) -> Failure {
+    let of_files = failure.reply.iter().filter_map(|reply| serde_json::to_string(reply).ok());
+    if let Some(hint) =
+        of_files.chain([failure.message.clone()]).find_map(|text| platform::sandbox::privacy_hint(&text))
+    {
+        hint.clone_into(&mut failure.hint);
+    }
+    failure
 }
