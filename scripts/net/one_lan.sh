@@ -94,5 +94,13 @@ case "$after" in
   *) fail "her central is at $after" ;;
 esac
 held "he found her and her central, now at $after, after $found ms"
+
+say "her address changes again, while a guest link is open"
+is_served() { on alice guest-links | grep -q "\"served\":$1"; }
+works alice guest-link >/dev/null
+until_true 20 "the link is served" is_served true
+moves alice 192.168.7.98
+is_served false || fail "the dead link is listed as served"
+held "the list says that the link is not served"
 ends alice
 ends bob

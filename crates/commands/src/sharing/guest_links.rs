@@ -106,6 +106,9 @@ impl Show for GuestLinkList {
         }
         let unserved = self.links.iter().filter(|link| !link.served);
         let mut notes: String = unserved.map(|link| unserved_note(&link.id)).collect();
+        if self.links.iter().any(|link| !link.served && link.reach == "lan") {
+            notes += "if this machine has a new address, guests need a new link\n";
+        }
         if self.links.is_empty() {
             notes += "no guest link is open\n";
         }

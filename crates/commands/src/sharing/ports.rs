@@ -5,7 +5,7 @@
 
 use std::fs::{File, TryLockError};
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 use std::time::Instant;
 
@@ -129,7 +129,10 @@ impl GalleryFolder {
 
     /// Whether a process of this home listens on an address.
     pub fn is_served(&self, address: SocketAddr) -> bool {
-        self.is_held(&lock_name(address))
+        // Linux keeps a socket whose address the machine has lost.
+        let is_lost = UdpSocket::bind((address.ip(), 0))
+            .is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable);
+        !is_lost && self.is_held(&lock_name(address))
     }
 
     /// Waits until a process of this home listens on an address. Returns `false` if none does in time, and at once if none runs.
