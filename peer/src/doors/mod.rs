@@ -36,6 +36,7 @@ mod cut_off;
 mod demo;
 mod encoding;
 mod folder;
+mod follow;
 mod fsck;
 mod gallery;
 mod image_file;

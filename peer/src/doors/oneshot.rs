@@ -103,7 +103,7 @@ pub fn exit_code_of_command(result: Result<(), CommandError>, ui: &Ui) -> u8 {
 pub fn exit_code_of_ended_task(task: &DoorTask, node_result: Result<()>, ui: &Ui) -> u8 {
     match task {
         // These wait for no answer: they run until somebody stops them.
-        DoorTask::Watch | DoorTask::WatchFolder(_) | DoorTask::Repeat { .. } => {
+        DoorTask::Watch | DoorTask::WatchFolder(_) | DoorTask::Follow(_) | DoorTask::Repeat { .. } => {
             exit_code_of_early_end(node_result, ui)
         }
         _ => exit_code_without_answer(node_result, ui),

@@ -164,6 +164,7 @@ async fn run_door_task(
             }
         }
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,
+        DoorTask::Follow(export) => super::follow::run(export, control, ui, stop).await?,
         DoorTask::Repeat { every, line, request, json } => {
             let ui = Ui { json: json || ui.json, ..*ui };
             repeat::run(every, &line, &request, control, &ui).await?;

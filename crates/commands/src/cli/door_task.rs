@@ -7,7 +7,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::api::{Begin, Code, CutOff, Failure, Request, Result, WatchedFolder};
+use crate::api::{Begin, Code, CutOff, Export, Failure, Request, Result, WatchedFolder};
 use crate::settings::{Setting, Settings};
 
 /// What a door has to do for a typed command. The requests in `Open`, `Show`, `Preview` and `Compare` ask the node for
@@ -27,6 +27,8 @@ pub enum DoorTask {
     Watch,
     /// Add what appears in a folder until stopped.
     WatchFolder(WatchedFolder),
+    /// Keep an export current until stopped.
+    Follow(Export),
     /// Repeat a request until stopped, and show each answer in place of the last one.
     Repeat {
         every: std::time::Duration,

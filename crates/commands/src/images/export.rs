@@ -4,8 +4,11 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
+use crate::export_follow::Followed;
 use crate::export_web::{ExportWeb, WebPage};
-use crate::images::writing::{ArchiveWriter, FolderWriter, ImageWriter, images_to_write, write_images};
+use crate::images::writing::{
+    ArchiveWriter, FolderWriter, ImageToWrite, ImageWriter, images_to_write, write_images,
+};
 use crate::prelude::*;
 use crate::select::{SelectFlags, StackFlags};
 
@@ -20,6 +23,9 @@ use crate::select::{SelectFlags, StackFlags};
 /// programs read these files, and add-image gives it all back. Lightroom and Capture One look for x.xmp: add --lightroom.
 /// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
 ///
+/// --follow keeps the folder current until you stop it: new images appear, renamed ones move, removed ones go. A file that
+/// somebody has changed or put there is never overwritten or deleted, and nothing in the folder changes the album.
+///
 /// --web writes a page that any browser shows, from a stick or a web space: smaller pictures with their captions, and films
 /// if ffmpeg is installed. No file of it tells where it was taken. Another export into the same folder brings it up to date.
 ///
@@ -31,6 +37,7 @@ use crate::select::{SelectFlags, StackFlags};
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/library --sidecars --by-date
+  calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/stick/trip --taken 2024
   /export ~/trip-backup")]
 pub struct Arguments {
@@ -43,6 +50,9 @@ pub struct Arguments {
     /// Write a page for browsers into this folder instead
     #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "lightroom", "by_date"])]
     pub web: Option<OsString>,
+    /// Keep the folder current, until stopped
+    #[arg(long, conflicts_with_all = ["zip", "web"])]
+    pub follow: bool,
     /// What is written, and where.
     #[command(flatten)]
     pub layout: ExportLayout,
@@ -84,16 +94,18 @@ impl Arguments {
         let (album, select) =
             (context.album(), SelectFlags { stacks: self.stacks.in_action(context), ..self.select });
         let layout = self.layout;
-        Ok(DoorTask::Ask(match self.zip {
-            Some(zip) => ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout }.into(),
-            None => Export {
-                album,
-                dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
-                select,
-                layout,
-            }
-            .into(),
-        }))
+        if let Some(zip) = self.zip {
+            return Ok(DoorTask::Ask(
+                ExportZip { album, zip: paths::resolve_path(&zip, context)?, select, layout }.into(),
+            ));
+        }
+        let export = Export {
+            album,
+            dir: paths::resolve_path(&self.dir.unwrap_or_default(), context)?,
+            select,
+            layout,
+        };
+        Ok(if self.follow { DoorTask::Follow(export) } else { DoorTask::Ask(export.into()) })
     }
 }
 
@@ -139,6 +151,9 @@ pub struct ExportReport {
     /// Only for `--web`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub web: Option<Box<WebPage>>,
+    /// Only for `--follow`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow: Option<Box<Followed>>,
 }
 
 impl Command for Export {
@@ -178,14 +193,24 @@ async fn export<W: ImageWriter>(
 ) -> Result<Reply> {
     let find_images = move |node: &mut Node| {
         let album = node.album(label.as_deref())?;
-        let found = select.find(node, album)?;
-        let mut images = images_to_write(album, select.add_stacked(node, album, found.views, Reach::Beneath));
-        images.iter_mut().for_each(|image| image.lay_out(node, album, layout));
+        let images = chosen_images(node, album, &select, layout)?;
         Ok::<_, Failure>((album.name().to_owned(), images))
     };
     let (album, images) = node.with(find_images).await??;
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
     write_images(node, progress_sender, images, open, report).await
+}
+
+pub(crate) fn chosen_images(
+    node: &Node,
+    album: &Album,
+    select: &SelectFlags,
+    layout: ExportLayout,
+) -> Result<Vec<ImageToWrite>> {
+    let found = select.find(node, album)?;
+    let mut images = images_to_write(album, select.add_stacked(node, album, found.views, Reach::Beneath));
+    images.iter_mut().for_each(|image| image.lay_out(node, album, layout));
+    Ok(images)
 }
 
 impl Show for ExportReport {
@@ -197,17 +222,25 @@ impl Show for ExportReport {
         if self.sidecars > 0 {
             written.push_str(&format!(" and {}", human::count(self.sidecars, "sidecar", "sidecars")));
         }
-        let already_text = match self.already {
-            0 => String::new(),
-            count => format!(", {count} already there"),
-        };
+        let cleared = self.follow.as_ref().map(|it| it.cleared.clone()).unwrap_or_default();
+        let count =
+            |count: u64, what: &str| if count == 0 { String::new() } else { format!(", {count} {what}") };
+        let others = count(self.already, "already there") + &count(cleared.deleted, "deleted");
         let note = |names: &[String], reason: &str| match names.len() {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
         let notes = note(&self.missing, "not downloaded yet, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
+            + &note(
+                &cleared.kept,
+                "no longer exported, but somebody changed it or put it there, so it stays",
+            )
+            + &note(
+                &cleared.waiting,
+                "no longer exported, but it may be the last copy, or cannot be deleted now",
+            )
             + &crate::save::turned_note(self.turned);
-        Page { out: format!("wrote {written} to {}{already_text}\n", clean(&self.dir)), notes, next: None }
+        Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod add_image;
 pub(crate) mod adding;
 pub(crate) mod entries;
 pub(crate) mod export;
+pub(crate) mod export_follow;
 pub(crate) mod export_web;
 pub(crate) mod file_names;
 pub(crate) mod files;

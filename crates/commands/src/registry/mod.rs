@@ -107,6 +107,7 @@ commands! {
     open: typed Open(Locate) asks Locate;
     save: typed Save(Arguments) asks Save asks SaveImages answers Saved(SavedFile);
     export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
+    export_follow: asks ExportRound asks AwaitChange;
     export_web: asks ExportWeb;
 
     // Dates, words and order.

@@ -125,7 +125,9 @@ impl ImageWriter for FolderWriter {
                 continue;
             }
             // That of an earlier export is brought up to date, but not if another program has put its work into it.
-            let replaces = there.is_some_and(|bytes| super::sidecars::is_of_earlier_export(image, &bytes));
+            let replaces = there.is_some_and(|bytes| {
+                super::sidecars::is_of_earlier_export(&image.album, &image.hash, &bytes)
+            });
             let temp = write_unnamed(&path, &sidecar.text).map_err(|error| io_failure(&path, error))?;
             unnamed.push((sidecar.name, path, temp, replaces));
         }
@@ -154,14 +156,14 @@ impl ImageWriter for FolderWriter {
     }
 }
 
-fn io_failure(path: &Path, source: io::Error) -> Failure {
+pub(super) fn io_failure(path: &Path, source: io::Error) -> Failure {
     write_failure(&match source.kind() {
         io::ErrorKind::StorageFull => BlobError::DiskFull { path: path.to_owned(), needed: 4096 },
         _ => BlobError::Io { path: path.to_owned(), source },
     })
 }
 
-fn read_sidecar(path: &Path) -> Option<Vec<u8>> {
+pub(super) fn read_sidecar(path: &Path) -> Option<Vec<u8>> {
     let (file, mut bytes) = (path.is_file().then(|| File::open(path))?.ok()?, Vec::new());
     file.take(metadata::limits::XMP_BYTES_MAX as u64).read_to_end(&mut bytes).ok().map(|_| bytes)
 }

@@ -7,6 +7,7 @@
 
 mod archive;
 mod folder;
+mod followed;
 mod sidecars;
 
 use std::collections::VecDeque;
@@ -17,6 +18,7 @@ use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
 pub use self::folder::{FolderWriter, create_folder};
+pub use self::followed::{Cleared, FollowedFolder, Leftover};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::export::{ExportLayout, ExportReport};
 use crate::holders::holders_hint;

@@ -98,18 +98,21 @@ impl Sidecar {
             _ => file_name,
         };
         let xmp = metadata::write_xmp(&words);
-        Some(Sidecar { name: format!("{stem}.xmp"), text: format!("{xmp}{}", seal(image, xmp.as_bytes())) })
+        Some(Sidecar {
+            name: format!("{stem}.xmp"),
+            text: format!("{xmp}{}", seal(&image.album, &image.hash, xmp.as_bytes())),
+        })
     }
 }
 
 /// The last line of a sidecar: a hash of the text before it, of the album and of the file.
-fn seal(image: &ImageToWrite, xmp: &[u8]) -> String {
-    let hash = blake3::Hasher::new().update(&image.album.0).update(&image.hash.0).update(xmp).finalize();
+fn seal(album: &AlbumId, file: &BlobHash, xmp: &[u8]) -> String {
+    let hash = blake3::Hasher::new().update(&album.0).update(&file.0).update(xmp).finalize();
     format!("<!-- calotype {} -->\n", &hash.to_hex()[..16])
 }
 
-/// Whether an export of the same album wrote this sidecar for this image, and nobody has changed it since.
-pub(super) fn is_of_earlier_export(image: &ImageToWrite, sidecar: &[u8]) -> bool {
-    let (xmp, last_line) = sidecar.split_at(sidecar.len().saturating_sub(seal(image, &[]).len()));
-    last_line == seal(image, xmp).as_bytes()
+/// Whether an export of the same album wrote this sidecar for this file, and nobody has changed it since.
+pub(super) fn is_of_earlier_export(album: &AlbumId, file: &BlobHash, sidecar: &[u8]) -> bool {
+    let (xmp, last_line) = sidecar.split_at(sidecar.len().saturating_sub(seal(album, file, &[]).len()));
+    last_line == seal(album, file, xmp).as_bytes()
 }

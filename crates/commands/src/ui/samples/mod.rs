@@ -459,6 +459,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 clashes: vec!["sunset.jpg".into()],
                 turned: 0,
                 web: None,
+                follow: None,
             }),
         ),
         (

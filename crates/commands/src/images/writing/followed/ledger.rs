@@ -1,0 +1,85 @@
+//! The hidden file in which a followed folder lists what the export has written there. It lies in the folder, so the folder can be moved.
+
+use std::io::{self, Read as _, Write as _};
+use std::path::{Component, Path};
+use std::time::UNIX_EPOCH;
+
+use crate::prelude::*;
+
+pub const LEDGER_NAME: &str = ".calotype-follow";
+/// Enough for a million files.
+const BYTES_MAX: u64 = 256 << 20;
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Ledger {
+    pub album: String,
+    /// Of the command that was started last.
+    pub run: u32,
+    /// By their paths in the folder.
+    pub files: BTreeMap<String, Entry>,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Entry {
+    /// Of the image that belongs at this path.
+    pub hash: String,
+    pub origin: Origin,
+    /// While the file has this, it need not be read again. `None` while it is being written.
+    pub stamp: Option<Stamp>,
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Origin {
+    /// The export wrote it. No other file is ever deleted.
+    Written,
+    /// It has the image's bytes, but was there before.
+    Found,
+    /// It has other bytes.
+    Foreign,
+}
+
+/// Length and time. It only saves reading: a file is deleted by its bytes.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Stamp(u64, u128);
+
+impl Stamp {
+    pub fn of(path: &Path) -> Option<Self> {
+        let about = path.symlink_metadata().ok()?;
+        // Scans have times before 1970.
+        let apart =
+            about.modified().ok()?.duration_since(UNIX_EPOCH).unwrap_or_else(|before| before.duration());
+        Some(Self(about.len(), apart.as_nanos()))
+    }
+}
+
+impl Ledger {
+    /// `None` if the folder has none.
+    pub fn read(dir: &Path) -> Result<Option<Self>> {
+        let path = dir.join(LEDGER_NAME);
+        let read = || -> io::Result<Self> {
+            let file = platform::private::open_untrusted(&path)?;
+            let ledger: Self = serde_json::from_reader(io::BufReader::new(file.take(BYTES_MAX)))?;
+            let mut parts = ledger.files.keys().flat_map(|name| Path::new(name).components());
+            match parts.all(|part| matches!(part, Component::Normal(_))) {
+                true => Ok(ledger),
+                false => Err(io::Error::other("it names a file outside the folder")),
+            }
+        };
+        match read() {
+            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(None),
+            ledger => ledger.map(Some).map_err(|error| {
+                let hint = "delete that file to begin anew; all that is in the folder then counts as yours, and stays";
+                Failure::new(Code::Damaged, format!("cannot read {}: {error}", path.display()), hint)
+            }),
+        }
+    }
+
+    pub fn write(&self, dir: &Path) -> io::Result<()> {
+        let mut temp = platform::private::ordinary_temp_file(dir)?;
+        temp.write_all(&serde_json::to_vec(self)?)?;
+        platform::disk::sync(temp.as_file())?;
+        platform::disk::persist(temp, &dir.join(LEDGER_NAME))?;
+        store::sync_user_dir(dir)
+    }
+}

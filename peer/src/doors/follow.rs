@@ -1,0 +1,52 @@
+//! Runs `export --follow`: a round after each change of the album, and a report whenever a round has something new to say.
+
+use std::time::Duration;
+
+use commands::api::{AwaitChange, Export, ExportReport, ExportRound, Reply};
+use commands::control::Control;
+use commands::ui::Ui;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::perform::{CommandError, ask_with_progress};
+
+/// Files arrive, and get deleted from the folder, without a change of the album. So there is a round after this time anyway.
+const IDLE_SECONDS: u16 = 300;
+const IDLE_SECONDS_WHILE_MISSING: u16 = 10;
+/// After a round it rests as long as that took, up to this, so that an import is not slowed by a round for each photo.
+const REST_MAX: Duration = Duration::from_secs(10);
+
+/// Keeps the folder current until it is stopped, or until the folder cannot be written at all.
+pub async fn run(
+    export: Export,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let (mut round, mut told) = (ExportRound { export, run: rand::random(), is_first: true }, Vec::new());
+    while !stop.is_cancelled() {
+        let start = Instant::now();
+        let mut report: ExportReport =
+            ask_with_progress(round.clone().into(), control, ui, stop).await?.try_into()?;
+        let Some(followed) = report.follow.clone() else { break };
+        let seconds_max = if report.missing.is_empty() { IDLE_SECONDS } else { IDLE_SECONDS_WHILE_MISSING };
+        let troubles = [&report.missing[..], &report.clashes, &followed.cleared.waiting].concat();
+        let changes = report.written + report.sidecars + followed.cleared.deleted;
+        if round.is_first {
+            ui.print_reply(&Reply::Exported(report))?;
+            ui.print_remark("the folder follows the album until you press Ctrl-C");
+        } else if changes > 0 || !followed.cleared.kept.is_empty() || troubles != told {
+            // A person has read that note.
+            report.turned = if ui.json { report.turned } else { 0 };
+            ui.print_reply(&Reply::Exported(report))?;
+        }
+        told = troubles;
+        // The album may be renamed, or another become the current one.
+        (round.export.album, round.is_first) = (Some(followed.album_id.clone()), false);
+        sleep(start.elapsed().min(REST_MAX)).await;
+        control
+            .ask_at_once(AwaitChange { album_id: followed.album_id, ops: followed.ops, seconds_max }.into())
+            .await?;
+    }
+    Ok(())
+}
