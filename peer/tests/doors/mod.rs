@@ -4,6 +4,7 @@ mod cli;
 mod demo;
 mod demo_gallery;
 mod everyday;
+mod follow;
 mod gallery;
 mod prompt;
 mod service;
