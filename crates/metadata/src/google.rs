@@ -22,6 +22,7 @@ pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
     }
     // The first is what Google shows, which the owner may have set; the second what the file had at its upload.
     let places = [&json["geoData"], &json["geoDataExif"]];
+    let is_stated = |place: &Value| !(place["latitude"].is_null() && place["longitude"].is_null());
     let people = json["people"].as_array().into_iter().flatten();
     Ok(Words {
         caption: json["description"].as_str().and_then(written_by_a_person),
@@ -29,7 +30,7 @@ pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
         rating: (json["favorited"] == true).then_some(5.0),
         taken_utc: seconds(&json["photoTakenTime"]),
         position: places.into_iter().filter_map(position).find(is_known),
-        has_bad_position: places.iter().any(|it| !it["latitude"].is_null() && position(it).is_none()),
+        has_bad_position: places.iter().any(|it| is_stated(it) && position(it).is_none()),
         about: json["title"].as_str().map(str::to_owned),
         is_withheld: json["trashed"] == true || json["inLockedFolder"] == true,
         ..Words::default()
