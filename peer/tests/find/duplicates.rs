@@ -101,6 +101,7 @@ fn the_best_gets_the_words_of_all_and_one_undo_takes_it_back() {
         &["tag", "Beach", "sea.bmp"],
         &["caption", "sea-small.bmp", "At dusk"],
         &["set-date", "sea-small.bmp", "--to", "2019-07-14T18:30:00"],
+        &["set-place", "sea-small.bmp", "--to", "41.89,12.49"],
         &["set-cover", "sea-small.bmp"],
     ] {
         alice.ok(words);
@@ -118,7 +119,11 @@ fn the_best_gets_the_words_of_all_and_one_undo_takes_it_back() {
     let before = described(&alice);
 
     let kept = alice.json(&["keep-best", "sea-turned.bmp"]);
-    assert_eq!(kept["groups"][0]["gained"], json!(["stars", "caption", "date", "tags", "comments", "cover"]));
+    assert_eq!(
+        kept["groups"][0]["gained"],
+        json!(["stars", "caption", "date", "place", "tags", "comments", "cover"])
+    );
+    assert_eq!(alice.json(&["info", "sea.bmp"])["position"], json!([41.89, 12.49]));
     world.sync(&["alice", "bob"]);
     let mut after = described(&alice);
     after["sea.bmp"]["comments"].as_array_mut().unwrap().sort_by_key(Value::to_string);
