@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{album, google, known, put, sample, xmp, zip};
+use super::{album, exiftool, google, known, put, sample, xmp, zip};
+use crate::readers::are_installed;
 use crate::world::{World, bmp};
 
 fn file_name(path: &Value) -> &str {
@@ -68,6 +69,7 @@ fn the_photo_comes_and_a_side_file_that_is_not_understood_is_named() {
         ("date", "xmp", xmp("exif:DateTimeOriginal='yesterday'").into(), "its date"),
         ("half", "xmp", xmp("exif:GPSLatitude='41,53N'").into(), "its place"),
         ("far", "json", br#"{"geoData":{"latitude":91,"longitude":1}}"#.into(), "its place"),
+        ("null", "json", br#"{"geoData":{"latitude":null,"longitude":1}}"#.into(), "its place"),
         ("cut", "json", google("a")[..20].into(), "damaged"),
         ("huge", "json", google(&"a".repeat(1 << 18)), "larger"),
         ("foreign", "json", br#"[{"SourceFile":"foreign.bmp"}]"#.into(), "not the JSON"),
@@ -123,6 +125,40 @@ fn info_tells_where_a_date_came_from() {
     assert_eq!(source("xmp.bmp"), "member");
     home.ok(&["set-date", "xmp.bmp", "mended.nef", "--clear"]);
     assert_eq!(["xmp.bmp", "mended.nef"].map(source), ["sidecar", "file"]);
+}
+
+#[test]
+fn the_same_moment_in_another_zone_mends_nothing() {
+    const OWN: &str = "2023-07-14T18:30:00";
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    world.image("a.bmp", 1);
+    home.ok(&["apply", "a.bmp", "a.jpg", "invert"]);
+    exiftool(&world, &["-DateTimeOriginal=2023:07:14 18:30:00", "-OffsetTimeOriginal=-08:00", "a.jpg"]);
+    let cases = [
+        ("2023-07-15T02:30:00Z", OWN),
+        ("2023-07-15T04:30:00.25+02:00", OWN),
+        ("2023:07:15 08:15+0545", OWN),
+        ("2023-07-14T19:30:00-08:00", "2023-07-14T19:30:00"),
+        ("2023-07-14T18:30:20-08:00", "2023-07-14T18:30:20"),
+        ("2023-07-15T02:30:00", "2023-07-15T02:30:00"),
+    ];
+    for (number, (stated, _)) in (1..).zip(cases) {
+        put(
+            &world,
+            &format!("in/{number}.jpg"),
+            [std::fs::read(world.path("a.jpg")).unwrap(), vec![number]].concat(),
+        );
+        put(&world, &format!("in/{number}.xmp"), xmp(&format!("exif:DateTimeOriginal='{stated}'")));
+    }
+    home.ok(&["add-image", "in"]);
+    assert_eq!(
+        Vec::from_iter(known(&home, &["taken"]).into_values()),
+        cases.map(|(_, taken)| json!([taken]))
+    );
 }
 
 /// `7zz a -mm=Deflate64` made the archive, of a generated picture that repeats itself further back than Deflate reaches.

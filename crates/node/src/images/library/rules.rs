@@ -70,6 +70,8 @@ pub struct FileWords {
     /// Whether the time in UTC may be one that its owner has set, and so counts against the file's.
     utc_mends: bool,
     is_film: bool,
+    /// That of the camera's clock, if a sidecar has a date to compare: `+02:00`.
+    zone: Option<String>,
 }
 
 impl FileWords {
@@ -99,6 +101,7 @@ impl FileWords {
             None => words.exported.as_ref().map(|exported| exported.turn),
         };
         FileWords {
+            zone: file.zone.clone().filter(|_| words.taken.is_some()),
             words,
             turn: turn.unwrap_or(0),
             place,
@@ -141,23 +144,34 @@ impl FileWords {
         let text = self.words.taken.as_deref().unwrap_or_default();
         let Some((date, known_len)) = stated_date(text) else {
             let utc = self.words.taken_utc.filter(|_| self.utc_mends)?;
-            let is_same = ZONES.contains(&seconds(taken)?.saturating_sub(utc));
+            let is_same = ZONES.contains(&seconds(taken, "Z")?.saturating_sub(utc));
             return local_time(utc).filter(|_| !is_same).map(|date| (date.second, Source::Google));
         };
-        let may_be_utc = match text
-            .get(16..)
-            .map(|rest| rest.trim_start_matches(|c| matches!(c, '0'..='9' | ':' | '.')))
-        {
-            // Films keep UTC, and programs copy it as it is.
-            Some("") => self.is_film && self.words.exported.is_none(),
-            zone => matches!(zone, Some("Z" | "z" | "+00:00" | "-00:00" | "+0000")),
-        };
-        // A film's two dates may be some seconds apart.
-        let is_zone = |ahead: i64| ZONES.contains(&ahead) && (ahead + 60).rem_euclid(ZONE_STEP) < 120;
         let is_same = taken.get(..known_len) == date.second.get(..known_len)
-            || may_be_utc
-                && seconds(taken).zip(seconds(&date.second)).is_some_and(|(clock, utc)| is_zone(clock - utc));
+            || self.is_same_moment(taken, &date.second, text).unwrap_or(false);
         (!is_same).then_some((date.second, Source::Sidecar))
+    }
+
+    /// Whether the time `stated`, which a sidecar writes as `text`, is the camera's in another zone.
+    fn is_same_moment(&self, taken: &str, stated: &str, text: &str) -> Option<bool> {
+        let zone = match text.get(16..)?.trim_start_matches(|c| matches!(c, '0'..='9' | ':' | '.' | ' ')) {
+            // Films keep UTC, and programs copy it as it is.
+            "" if self.is_film && self.words.exported.is_none() => "Z",
+            zone => zone,
+        };
+        let moment = seconds(stated, zone)?;
+        match self.zone.as_deref() {
+            Some(own) if own == zone => return Some(false),
+            Some(own) if seconds(taken, own).is_some_and(|own| own.abs_diff(moment) < 60) => {
+                return Some(true);
+            }
+            _ => {}
+        }
+        // Whoever mends a photo's clock by hours leaves a time with a zone too. So only UTC is taken for a mere conversion.
+        let is_converted = self.is_film || seconds(stated, "Z")? == moment;
+        let ahead = seconds(taken, "Z")? - moment;
+        // A film's two dates may be some seconds apart.
+        Some(is_converted && ZONES.contains(&ahead) && (ahead + 60).rem_euclid(ZONE_STEP) < 120)
     }
 }
 
@@ -165,8 +179,8 @@ fn first<T>(told: impl IntoIterator<Item = (Option<T>, Source)>) -> Option<(T, S
     told.into_iter().find_map(|(value, source)| Some((value?, source)))
 }
 
-fn seconds(time: &str) -> Option<i64> {
-    format!("{time}Z").parse::<Timestamp>().ok().map(|time| time.as_second())
+fn seconds(time: &str, zone: &str) -> Option<i64> {
+    format!("{time}{zone}").parse::<Timestamp>().ok().map(|time| time.as_second())
 }
 
 /// Reads a date of XMP. Also tells how many bytes of `YYYY-MM-DDTHH:MM:SS` it states.
