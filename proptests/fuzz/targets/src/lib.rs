@@ -22,6 +22,7 @@ pub mod gossip;
 pub mod hello;
 pub mod image;
 pub mod index;
+pub mod library;
 pub mod mutate;
 pub mod op;
 pub mod raw;
@@ -89,6 +90,7 @@ targets! {
     containers 4_000 32,
     film 4_000 16,
     raw 2_000 16,
+    library 1_000 32,
     recipe 20_000 4,
     filters 1_500 24,
     words 8_000 16,

@@ -9,12 +9,15 @@ use crate::{Seed, seed};
 pub fn run(data: &[u8]) {
     let embedded = read_embedded(Cursor::new(data)).words;
     assert!(metadata::read_apple(data).is_err() || metadata::is_apple_list(data));
+    let typed = metadata::read_position(&String::from_utf8_lossy(data));
+    assert!(typed.is_none_or(|(north, east)| north.abs() <= 90.0 && east.abs() <= 180.0));
     for words in [Ok(embedded), read_xmp(data), read_google(data)].into_iter().flatten() {
         assert!(words.stars_of("alice").is_none_or(|stars| stars <= 5));
         // Whatever the texts are, they stay texts: the sidecar is XML, and has no further property.
         let words = Words { exported: Some(words.exported.unwrap_or_else(export)), ..words };
         match read_xmp(write_xmp(&words).as_bytes()) {
             Ok(back) => {
+                assert_eq!(back.position.is_some(), words.position.is_some());
                 assert!(back.tags.len() <= words.tags.len());
                 assert_eq!((back.rating, back.orientation), (words.rating, words.orientation));
             }
