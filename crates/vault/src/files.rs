@@ -37,7 +37,15 @@ pub fn album_files(album: &Album) -> Vec<AlbumFile> {
             (taken, AlbumFile { blob, size, is_preview, author: devices[&id.actor], at: image.at })
         };
         files.push(file(image.hash, image.size, false));
-        files.extend(image.preview.map(|it| file(it.hash, it.size, true)));
+        // Any member may have made a late preview, so nobody waits for the film's author.
+        let late = album.late_previews_of(&image.hash).filter(|it| album.is_late_preview(&it.hash));
+        files.extend(late.map(|it| (taken, AlbumFile { at: 0, ..file(it.hash, it.size, true).1 })));
+        files.extend(
+            image
+                .preview
+                .filter(|it| !album.is_late_preview(&it.hash))
+                .map(|it| file(it.hash, it.size, true)),
+        );
     }
     files.sort_by_key(|(taken, file)| std::cmp::Reverse((file.is_preview, *taken, file.at)));
     let mut seen = BTreeSet::new();
@@ -47,8 +55,11 @@ pub fn album_files(album: &Album) -> Vec<AlbumFile> {
 /// The files that these purges cover, and that no other entry of the album names.
 pub fn purged_blobs(album: &Album, purges: &[Purge]) -> BTreeSet<BlobHash> {
     let images = album.purged_by(purges).into_iter().map(|entry| entry.image);
-    let mut blobs =
-        images.flat_map(|image| image.preview.map(|it| it.hash).into_iter().chain([image.hash])).collect();
+    let mut blobs = images
+        .flat_map(|image| {
+            album.late_previews_of(&image.hash).chain(image.preview).map(|it| it.hash).chain([image.hash])
+        })
+        .collect();
     album.keep_named(&mut blobs, purges);
     blobs
 }

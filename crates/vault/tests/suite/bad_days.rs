@@ -323,3 +323,19 @@ fn a_vault_counts_only_from_a_curator() {
     }
     assert_eq!(alice.album.vaults().iter().map(|it| it.fact.id.0[0]).collect::<Vec<_>>(), [0]);
 }
+
+#[test]
+fn a_late_preview_comes_and_goes_with_its_film() {
+    use crdt::fact::{Image, Preview, Shape};
+    let (mut alice, film, preview) = (Device::owner(), BlobHash([1; 32]), BlobHash([2; 32]));
+    alice.add_photo();
+    let (photo, shape) = (
+        alice.album.images().next().unwrap().image,
+        Shape { media: "video/mp4".into(), width: 4, height: 2 },
+    );
+    alice.edit(Fact::Image(Image { hash: film, shape: Some(shape), ..photo })).unwrap();
+    alice.edit(Fact::Preview { image: film, preview: Preview { hash: preview, size: 9 }, at: 0 }).unwrap();
+    assert_eq!(album_files(&alice.album)[0].blob, preview);
+    alice.edit(Fact::Purge { image: film, at: 0, expired: false }).unwrap();
+    assert_eq!(purged_blobs(&alice.album, &alice.album.purges()), [film, preview].into());
+}
