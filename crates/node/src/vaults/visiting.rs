@@ -377,7 +377,9 @@ impl Vault {
             true => FOLDER_POLL_MS,
             false => (now.abs_diff(progress.used_at) / 4).clamp(POLL_MS.0, POLL_MS.1),
         };
-        Ok(now.abs_diff(progress.tried_at) >= pause
+        let asked_for =
+            progress.failure.as_ref().and_then(|it| it.retry_after_ms).unwrap_or(0).min(POLL_MS.1);
+        Ok(now.abs_diff(progress.tried_at) >= pause.max(asked_for)
             || (progress.failure.is_none() && progress.done != Some(stamp)))
     }
 
