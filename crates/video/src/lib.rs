@@ -6,6 +6,7 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod abilities;
+mod frame_times;
 mod matroska;
 mod playing_copy;
 mod reader;

@@ -1,9 +1,10 @@
 //! Reads the frames of a video.
 //!
 //! [`VideoReader::open`] first asks `ffprobe` for the size, frame rate and duration, and checks them against the limits of clips.
-//! Then it starts `ffmpeg`, which writes the frames into a pipe at a constant rate, each as an uncompressed picture (PPM). Each
+//! Then it starts `ffmpeg`, which writes the frames into a pipe, each as an uncompressed picture (PPM). Each
 //! call of `next` reads one, and checks the limits again: a video may state no duration, or a wrong one.
 
+use std::collections::VecDeque;
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
 use std::path::Path;
 use std::process::{ChildStdout, Stdio};
@@ -14,6 +15,8 @@ use filters::{Channels, Raster, Samples};
 use versions::VersionError;
 use versions::clip::Frames;
 
+use super::abilities::frame_rate_option;
+use super::frame_times::uneven_lengths;
 use super::{FfmpegProcess, Result, TEXT_BYTES_MAX, Track, file_argument, reading_program};
 use decoder::DecodeError;
 use decoder::explain::ExplainedError as _;
@@ -43,7 +46,7 @@ impl FrameRate {
     }
 }
 
-/// Reads the frames of a video at a constant rate.
+/// Reads the frames of a video: each with its own length if these differ, else at a constant rate.
 pub struct VideoReader {
     ffmpeg: FfmpegProcess,
     output: BufReader<ChildStdout>,
@@ -51,6 +54,8 @@ pub struct VideoReader {
     frame: Option<Raster>,
     frames_read: u64,
     rate: FrameRate,
+    /// The milliseconds of the coming frames, where `rate` does not give them.
+    lengths: VecDeque<u32>,
     /// ffmpeg's error message, if it failed after some frames.
     damaged: Option<String>,
 }
@@ -61,6 +66,22 @@ impl VideoReader {
     pub fn open(path: &Path, format: &str) -> Result<(VideoReader, ClipInfo)> {
         let track = run_ffprobe(path, format)?;
         let (rate, info) = rate_and_length(&track, path)?;
+        // An interlaced film may store each half of a frame by itself, and a stream's clock may jump.
+        let has_true_times = !track.is_interlaced() && !format.starts_with("mpeg");
+        if let Some(lengths) = has_true_times.then(|| uneven_lengths(path, format)).flatten() {
+            let (frames, length_ms) = (lengths.len() as u64, lengths.iter().copied().map(u64::from).sum());
+            let own = ClipInfo { frames, length_ms, ..info };
+            // Phones that aim at the highest rate often end a little above it.
+            let is_slow_enough = frames * 1000 <= (RATE_MAX.frames + 1) * length_ms;
+            if is_slow_enough && ClipLimits::default().check(track.size().unwrap_or_default(), &own).is_ok() {
+                let filters = track.filters("null", None);
+                let arguments =
+                    ["-vf", &filters, frame_rate_option(), "passthrough", "-enc_time_base", "1/90000"];
+                let mean_rate = FrameRate { frames: frames * 1000, seconds: length_ms };
+                let reader = VideoReader::start(path, format, &arguments, mean_rate)?;
+                return Ok((VideoReader { lengths: lengths.into(), ..reader }, own));
+            }
+        }
         let filters = track.filters(&format!("fps={}/{}", rate.frames, rate.seconds), None);
         Ok((VideoReader::start(path, format, &["-vf", &filters], rate)?, info))
     }
@@ -89,7 +110,15 @@ impl VideoReader {
         let output = ffmpeg.child.stdout.take();
         let output = output.ok_or_else(|| damaged_file(path, "ffmpeg has no pipe"))?;
         let output = BufReader::with_capacity(1 << 20, output);
-        Ok(VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate, damaged: None })
+        Ok(VideoReader {
+            ffmpeg,
+            output,
+            frame: None,
+            frames_read: 0,
+            rate,
+            lengths: VecDeque::new(),
+            damaged: None,
+        })
     }
 
     /// When a frame begins, in milliseconds after the start of the video.
@@ -156,7 +185,7 @@ impl Frames for VideoReader {
         })?;
         let frame_ms = self.frame_time(self.frames_read + 1) - self.frame_time(self.frames_read);
         self.frames_read += 1;
-        Ok(Some((self.frame.insert(frame), frame_ms as u32)))
+        Ok(Some((self.frame.insert(frame), self.lengths.pop_front().unwrap_or(frame_ms as u32))))
     }
 
     fn damaged(&self) -> Option<String> {
@@ -217,7 +246,15 @@ mod tests {
         )
         .unwrap();
         let output = BufReader::new(ffmpeg.child.stdout.take().unwrap());
-        VideoReader { ffmpeg, output, frame: None, frames_read: 0, rate: DEFAULT_RATE, damaged: None }
+        VideoReader {
+            ffmpeg,
+            output,
+            frame: None,
+            frames_read: 0,
+            rate: DEFAULT_RATE,
+            lengths: VecDeque::new(),
+            damaged: None,
+        }
     }
 
     #[test]

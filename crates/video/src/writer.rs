@@ -64,11 +64,9 @@ impl VideoWriter {
                 .args(["-map", "0:v", "-map", "1:a:0?"]);
             // An MP4 cannot hold all sound that a MOV can have, such as PCM. So the sound is always converted.
             command.args(["-c:a", "aac"]);
-        } else {
-            // The frames of an animation may differ in length. If such frames are stored out of order, the file states a wrong length.
-            command.args(["-bf", "0"]);
         }
-        command.args(h264_encoder()?);
+        // If frames of different lengths are stored out of order, the file states a wrong length.
+        command.args(h264_encoder()?).args(["-bf", "0"]);
         // With a variable frame rate (`vfr`) each frame keeps its own time.
         command.args([frame_rate_option(), "vfr", "-enc_time_base:v", "1/1000", "-vf", FOR_PLAYERS]);
         command.args([

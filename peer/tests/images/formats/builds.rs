@@ -28,8 +28,12 @@ fn a_filtered_film_has_the_frames_of_its_source() {
         &world,
         "-f lavfi -i testsrc2=s=320x240:d=2:r=12 -f lavfi -i sine=d=2 a.mp4 -s 32x24 -r 1 -frames:v 2 b.mp4",
     );
+    ffmpeg(
+        &world,
+        r"-f lavfi -i testsrc2=s=32x24:d=2:r=10 -vf select=not(between(n\,4\,9)) -fps_mode vfr uneven.mkv",
+    );
     put(&world, "c.gif", &clips::gif((32, 24), 5, 400));
-    for (name, frames) in [("a.mp4", 24), ("b.mp4", 2), ("c.gif", 5)] {
+    for (name, frames) in [("a.mp4", 24), ("b.mp4", 2), ("c.gif", 5), ("uneven.mkv", 14)] {
         let out = format!("{name}.mp4");
         let reply = world.home("alice").ok(&["apply", name, &out, "invert"]);
         let (_, written, ms) = probe(&world, &out);
