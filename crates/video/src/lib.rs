@@ -6,6 +6,7 @@
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 
 mod abilities;
+mod avif_grid;
 mod frame_times;
 mod matroska;
 mod playing_copy;
@@ -24,6 +25,7 @@ use messages::{Code, Failure};
 use platform::process::MemoryWatch;
 
 pub use abilities::{can_encode, h264_encoder, missing_decoder};
+pub use avif_grid::AvifGrid;
 pub use playing_copy::make_playing_copy;
 pub use reader::VideoReader;
 pub use track::Track;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{album, ffmpeg, install_ffmpeg, iso_box, json_with, put, read};
-use crate::readers::are_installed;
+use crate::readers::{are_installed, output_of};
 use crate::world::{Home, World, wait_for};
 
 fn write_film(world: &World, name: &str, source: &str) {
@@ -14,9 +14,14 @@ fn has_preview(home: &Home<'_>, name: &str) -> bool {
     home.run(&["--json", "show", name], "").out.contains(r#""preview":true"#)
 }
 
-fn blob_count(world: &World, home: &str) -> usize {
+fn blobs(world: &World, home: &str) -> Vec<std::path::PathBuf> {
     let folders = std::fs::read_dir(world.path(home).join("blobs")).unwrap().flatten();
-    folders.flat_map(|folder| std::fs::read_dir(folder.path())).flatten().count()
+    folders
+        .flat_map(|folder| std::fs::read_dir(folder.path()))
+        .flatten()
+        .flatten()
+        .map(|file| file.path())
+        .collect()
 }
 
 #[test]
@@ -91,10 +96,33 @@ fn a_member_who_gets_ffmpeg_makes_the_preview_for_all_and_a_purge_takes_it() {
     assert!(misses_ffmpeg());
 
     install_ffmpeg(&world, "");
-    wait_for("bob's preview", || (blob_count(&world, "alice") == 2).then_some(()));
+    wait_for("bob's preview", || (blobs(&world, "alice").len() == 2).then_some(()));
     world.sync(&users);
     assert!(has_preview(&alice, "a.mp4") && !misses_ffmpeg());
     assert_eq!(alice.digest(), bob.digest());
     alice.ok(&["purge", "a.mp4", "--yes"]);
-    wait_for("the purge", || (users.map(|user| blob_count(&world, user)) == [0, 0]).then_some(()));
+    wait_for("the purge", || (users.map(|user| blobs(&world, user).len()) == [0, 0]).then_some(()));
+}
+
+#[test]
+fn the_preview_of_an_avif_has_all_its_tiles() {
+    if !are_installed(&["ffmpeg", "avifenc"]) {
+        return;
+    }
+    let world = World::new();
+    ffmpeg(&world, "-f lavfi -i testsrc=s=192x128 -frames:v 1 a.png");
+    let words = "--speed 10 --grid 3x2 --irot 1 a.png a.avif".split(' ');
+    output_of(std::process::Command::new("avifenc").args(words).current_dir(world.path(".")));
+    let reply = album(&world).json(&["add-image", "a.avif"]);
+    let mut files = blobs(&world, "alice").into_iter().map(|path| std::fs::read(path).unwrap());
+    put(
+        &world,
+        "preview.jpg",
+        &files.find(|file| file.starts_with(b"\xff\xd8")).unwrap_or_else(|| panic!("{reply}")),
+    );
+    let [shown, expected] = ["preview.jpg", "a.png -vf transpose=cclock"]
+        .map(|input| ffmpeg(&world, &format!("-i {input} -pix_fmt rgb24 -f rawvideo -")));
+    assert_eq!(shown.len(), expected.len());
+    let error: usize = shown.iter().zip(expected).map(|(one, other)| usize::from(one.abs_diff(other))).sum();
+    assert!(error < 10 * shown.len(), "{}", error / shown.len());
 }

@@ -10,8 +10,10 @@ use std::path::Path;
 use codec::UndecodedMedia;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use messages::Failure;
-use video::Track;
+use messages::{Code, Failure};
+use video::{AvifGrid, Track};
+
+use crate::blobs::blocking;
 
 pub use self::clip::make_clip;
 pub use self::running::Turn;
@@ -33,13 +35,22 @@ pub struct Poster {
 }
 
 pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Poster {
-    let (turn, format) = (Turn::wait().await, video::format_name(kind));
+    let (turn, file) = (Turn::wait().await, path.to_owned());
+    let grid =
+        if kind == UndecodedMedia::Avif { blocking(move || AvifGrid::read(&file)).await } else { None };
+    let (path, format) =
+        grid.as_ref().map_or((path, video::format_name(kind)), |grid| (grid.stream(), AvifGrid::FORMAT));
     let track = turn.probe(path, format).await;
-    let frame = frame_of(&turn, path, format, &track, "null").await;
+    let frame = match grid.as_ref().map(|grid| grid.filter(&track)) {
+        Some(None) if video::is_installed() => {
+            Err(Failure::new(Code::Damaged, "ffmpeg cannot join its tiles", ""))
+        }
+        filter => frame_of(&turn, path, format, &track, filter.flatten().as_deref().unwrap_or("null")).await,
+    };
     drop(turn);
     let preview = async { preview_of_frame(decoder, &frame?).await }.await;
     let (preview, failure) = preview.map_or_else(|failure| (None, Some(failure)), |preview| (preview, None));
-    Poster { preview, failure, size: track.size() }
+    Poster { preview, failure, size: track.size().filter(|_| grid.is_none()) }
 }
 
 /// Makes a preview of a picture from ffmpeg or a browser, which is not trusted more than any other file.
