@@ -7,6 +7,7 @@
 
 mod abilities;
 mod avif_grid;
+mod bare_copy;
 mod frame_times;
 mod matroska;
 mod playing_copy;

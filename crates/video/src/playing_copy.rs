@@ -1,5 +1,6 @@
 //! Makes a copy of a film that every browser plays: H.264 and AAC in an MP4 file with its index in front. It has none of the
 //! film's metadata, so it does not tell where it was taken. Pictures that are such H.264 already are taken over as they are.
+//! Only for those no ffmpeg is needed (`bare_copy`).
 
 use std::io::{BufRead as _, BufReader};
 use std::ops::ControlFlow;
@@ -25,10 +26,11 @@ const CPU_SECONDS_MAX: &str = "28800";
 const STALL_WAIT: Duration = Duration::from_secs(120);
 /// Longest time between two reports.
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
-const HINT: &str = "download the film, and open it in a player";
+pub(crate) const HINT: &str = "download the film, and open it in a player";
 
-/// Gets the milliseconds of the film that are done, and its length, which is 0 if it states none. `Break` ends the work.
-type Report<'a> = &'a mut dyn FnMut(u64, u64) -> ControlFlow<()>;
+/// Gets the milliseconds of the film that are done, and its length, which is 0 if it states none; without ffmpeg, other units.
+/// `Break` ends the work.
+pub(crate) type Report<'a> = &'a mut dyn FnMut(u64, u64) -> ControlFlow<()>;
 
 /// Writes the copy of `film` to `copy`, which is overwritten. `format` is ffmpeg's name for the film's format. Fails with
 /// `too_large` if the copy would have `bytes_max` bytes or more.
@@ -39,6 +41,9 @@ pub fn make_playing_copy(
     bytes_max: u64,
     report: Report<'_>,
 ) -> Result<()> {
+    if !crate::is_installed() {
+        return crate::bare_copy::make(film, copy, bytes_max, report);
+    }
     // The message of ffprobe names the file in the home, which a page must not learn.
     let track = run_ffprobe(film, format).ok().filter(|track| track.size().is_some());
     let track =
@@ -60,7 +65,7 @@ pub fn make_playing_copy(
         // At its limit ffmpeg ends the file early, and reports success.
         match copy.metadata().is_ok_and(|about| about.len() < bytes_max) {
             true => Ok(()),
-            false => Err(Failure::new(Code::TooLarge, "there is no room for a copy of this film", HINT)),
+            false => Err(no_room()),
         }
     };
     let is_fit = (track.value("codec_name"), track.value("pix_fmt")) == (Some("h264"), Some("yuv420p"))
@@ -102,7 +107,7 @@ fn follow(command: &mut Command, track: &Track, report: Report<'_>) -> Result<()
             _ => {}
         }
         if report(done_ms, (track.seconds() * 1000.0) as u64).is_break() {
-            return Err(Failure::new(Code::Busy, "the copy of this film was stopped", "open it again"));
+            return Err(stopped());
         }
         if advanced_at.elapsed() > STALL_WAIT {
             return Err(Failure::new(Code::TooLarge, "ffmpeg took too long for this film", HINT));
@@ -113,4 +118,12 @@ fn follow(command: &mut Command, track: &Track, report: Report<'_>) -> Result<()
         Ok(Err(why)) if why == TOO_MUCH_MEMORY => Err(Failure::new(Code::TooLarge, why, HINT)),
         _ => Err(Failure::new(Code::Damaged, "ffmpeg cannot make a copy of this film for playing", HINT)),
     }
+}
+
+pub(crate) fn no_room() -> Failure {
+    Failure::new(Code::TooLarge, "there is no room for a copy of this film", HINT)
+}
+
+pub(crate) fn stopped() -> Failure {
+    Failure::new(Code::Busy, "the copy of this film was stopped", "open it again")
 }

@@ -1,4 +1,4 @@
-//! Copies for playing, of films that a browser cannot play as they are. ffmpeg makes one at a time, for as long as a page keeps
+//! Copies for playing, of films that a browser cannot play as they are. One is made at a time, for as long as a page keeps
 //! asking for it. They lie in a folder of the home from which a purge deletes them; beyond [`PLAYING_COPIES_BYTES_MAX`] the copy
 //! that was not played for the longest time goes.
 
@@ -52,10 +52,6 @@ pub(super) async fn answer(
     if let Ok(copy) = File::open(&film.copy_path) {
         let _ = platform::disk::set_modified(Path::new(&film.copy_path), SystemTime::now());
         return send(copy, &film.hash, request).await;
-    }
-    if !video::is_installed() {
-        let why = "this film needs a copy for playing, but ffmpeg is not installed where calotype runs";
-        return Err(Failure::new(Code::NotFound, why, "download the film, or install ffmpeg"));
     }
     let mut jobs = gallery.film_copies.jobs();
     if jobs.len() >= PLAYING_COPIES_WAITING_MAX && !jobs.contains_key(&film.hash) {
@@ -136,7 +132,13 @@ fn convert(copies: &Copies, film: &StoredFile, kind: UndecodedMedia) -> Result<(
         let progress = Progress::new("converting".to_owned(), done_ms.min(total_ms), total_ms, "share");
         copies.report(&film.hash, Ok(progress))
     };
-    video::make_playing_copy(path, video::format_name(kind), copy.path(), bytes_max, report)?;
+    video::make_playing_copy(path, video::format_name(kind), copy.path(), bytes_max, report).map_err(
+        |failure| match failure.code {
+            // ffmpeg or a part of it is missing. To a page, `not_found` would mean that the film has not arrived yet.
+            Code::NotFound => Failure { code: Code::NotAnImage, ..failure },
+            _ => failure,
+        },
+    )?;
     platform::disk::persist(copy, copy_path).map_err(disk_failure)?;
     trim(folder, PLAYING_COPIES_BYTES_MAX);
     Ok(())

@@ -1,7 +1,7 @@
 //! `film/HASH` of the gallery's web server: an album's film, for the page to play.
 //!
 //! This is the one place where a browser gets a member's file to show. It is sent only as a type of video, which a browser hands
-//! to its player and never runs. With `?copy=true` it gets a copy that ffmpeg has made (`copies.rs`).
+//! to its player and never runs. With `?copy=true` it gets a copy without metadata (`copies.rs`).
 
 mod copies;
 

@@ -143,6 +143,47 @@ fn a_film_tells_its_place_only_to_guests_who_were_given_originals() {
 }
 
 #[test]
+fn without_ffmpeg_a_guest_gets_h264_without_its_place_read_back() {
+    if !are_installed(&["curl", "ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let ffmpeg = |words: &str| {
+        let words = ["-v", "error"].into_iter().chain(words.split_whitespace());
+        output_of(Command::new("ffmpeg").args(words).current_dir(world.path(".")))
+    };
+    // The place is in the metadata, in a track of its own, in a track's name, and between the pictures.
+    std::fs::write(world.path("gps.srt"), "1\n00:00:00,000 --> 00:00:01,000\n46.9480\n").unwrap();
+    let with_place = "-pix_fmt yuv420p -c:s mov_text -metadata comment=46.9480 -metadata:s:a handler_name=46.9480 \
+        -map 0 -map 1 -map 2 -bsf:v h264_metadata=sei_user_data=086f3693-b7b3-4f2c-9653-21492feee5b8+46.9480";
+    let inputs = "-f lavfi -i testsrc=d=1:s=64x48 -f lavfi -i sine=d=1 -i gps.srt";
+    ffmpeg(&format!("{inputs} {with_place} a.mov {with_place} b.mp4 -c:v mpeg4 c.mp4"));
+    let _up = alice.up_with(&[], &[("PATH", "/nowhere")]);
+    alice.ok(&["add-image", "a.mov", "b.mp4", "c.mp4"]);
+    let made = alice.run(&["guest-link"], "");
+    assert!(made.err.contains("ffmpeg is not installed"), "{made:?}");
+    let read = |name: &str| std::fs::read(world.path(name)).unwrap();
+    let play = |name: &str| {
+        let url = format!("{}film/{}", made.out.trim(), hash_of(&read(name)));
+        wait_for("the copy", || Some(guest(&world).get(&url)).filter(|answer| answer.status != 202))
+    };
+    let places = |name: &str| read(name).windows(7).filter(|it| it == b"46.9480").count();
+    let frames = |name: &str| String::from_utf8(ffmpeg(&format!("-i {name} -f framemd5 -"))).unwrap();
+    for name in ["a.mov", "b.mp4"] {
+        std::fs::write(world.path("copy.mp4"), play(name).body).unwrap();
+        assert!(places(name) >= 4 && places("copy.mp4") == 0, "{name}");
+        assert_eq!(frames("copy.mp4"), frames(name));
+    }
+    let refusal = play("c.mp4");
+    assert!(
+        refusal.status == 422 && refusal.text().contains("ffmpeg is not installed"),
+        "{}",
+        refusal.text()
+    );
+}
+
+#[test]
 fn a_link_ends_by_its_time_by_its_maker_and_with_its_makers_role() {
     if !are_installed(&["curl"]) {
         return;
