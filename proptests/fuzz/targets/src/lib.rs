@@ -31,6 +31,7 @@ pub mod request;
 pub mod rows;
 pub mod stage;
 mod talk;
+pub mod webdav;
 pub mod words;
 pub mod zmtp;
 
@@ -85,6 +86,7 @@ targets! {
     zmtp 8_000 32,
     hello 2_500 8,
     central 1_500 8,
+    webdav 8_000 8,
     image 2_500 16,
     camera 4_000 16,
     containers 4_000 32,

@@ -1,0 +1,91 @@
+//! Fuzz target: what a WebDAV client sends. An input is a method and a path, lines of headers, an empty line, and a body.
+
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method};
+use dav::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, PROPERTIES_MAX};
+use dav::nextcloud::{Route, form_value};
+use dav::request::{self, Action};
+
+use crate::{Seed, seed};
+
+/// As the server's.
+const HEADERS_MAX: usize = 64;
+
+pub fn run(data: &[u8]) {
+    let (head, body) = data.split_at(data.windows(2).position(|pair| pair == b"\n\n").unwrap_or(data.len()));
+    let head = String::from_utf8_lossy(head);
+    let mut lines = head.lines().filter_map(|line| line.split_once(' '));
+    let (method, path) = lines.next().unwrap_or_default();
+    let header = |(name, value): (&str, &str)| {
+        Some((
+            name.trim_end_matches(':').parse::<HeaderName>().ok()?,
+            HeaderValue::from_bytes(value.as_bytes()).ok()?,
+        ))
+    };
+    let headers: HeaderMap = lines.take(HEADERS_MAX).filter_map(header).collect();
+    request::credentials(&headers);
+    check_path(&request::path(path).unwrap_or_default());
+    let method = method.parse().unwrap_or(Method::PUT);
+    if let Ok(Action::Copy(to, ..) | Action::Move(to, _)) = Action::parse(&method, &headers) {
+        check_path(&to);
+    }
+    check_body(&body[..body.len().min(BODY_BYTES_MAX)]);
+}
+
+fn check_path(path: &[String]) {
+    Route::of(path);
+    for name in path {
+        assert!(
+            name.len() <= NAME_BYTES_MAX
+                && !["", ".", ".."].contains(&&**name)
+                && !name.contains(['/', '\0'])
+        );
+    }
+}
+
+/// The properties are written into the answer, so they must read back as the same.
+fn check_body(body: &[u8]) {
+    form_value(body, "token");
+    let Ok(properties) = request::properties(body) else { return };
+    assert!(properties.len() <= PROPERTIES_MAX);
+    let elements: String = properties.iter().map(|it| format!("<{}/>", it.element)).collect();
+    let again = request::properties(prop(&elements).as_bytes()).unwrap();
+    assert!(again.iter().map(|it| &it.element).eq(properties.iter().map(|it| &it.element)));
+}
+
+fn prop(elements: &str) -> String {
+    format!(
+        "<d:prop xmlns:d='DAV:' xmlns:oc='http://owncloud.org/ns' xmlns:nc='http://nextcloud.org/ns'>{elements}</d:prop>"
+    )
+}
+
+pub fn seeds() -> Vec<Seed> {
+    let wanted =
+        prop("<d:getetag/><oc:id/><x xmlns='urn:x'/><d:lastmodified>17&amp;</d:lastmodified><xml:a/>");
+    vec![
+        seed(
+            "propfind",
+            format!("PROPFIND /remote.php/dav/files/u/\nDepth: 1\n\n{}", wanted.replace("<xml:a/>", "")),
+        ),
+        seed("proppatch", format!("PROPPATCH /a.jpg\n\n<set xmlns='DAV:'><!-- c -->{wanted}</set>")),
+        seed(
+            "put",
+            "PUT /%C3%A9/a%20b.jpg\nAuthorization: Basic dTpw\nX-OC-Mtime: 17.5\nContent-Length: 3\nIf-Match: \"a\"\n\n",
+        ),
+        seed(
+            "move",
+            "MOVE /u/1/.file\nDestination: https://h:1/f/%2e./a\nOC-Total-Length: 9\nOverwrite: F\n\n",
+        ),
+        seed("poll", "POST /index.php/login/v2/poll\n\n&token=a%20b"),
+    ]
+}
+
+pub fn large() -> Vec<Vec<u8>> {
+    let namespaces: String = (0..3000).map(|number| format!(" xmlns:a{number}='b'")).collect();
+    [
+        format!("GET {}", "/a".repeat(1 << 15)),
+        format!("\n\n{}", "<a>".repeat(1 << 15)),
+        format!("\n\n<a{namespaces}/>"),
+    ]
+    .map(String::into_bytes)
+    .into()
+}
