@@ -86,6 +86,15 @@ impl Lan {
         Ok(self.daemon.register(service)?)
     }
 
+    /// Makes a name such as `x.local` stand for the address of a web server, until this is dropped.
+    pub fn announce_name(&self, name: &str, server: std::net::SocketAddr) -> Result<(), LanError> {
+        // The daemon answers only for the hosts of services.
+        let (instance, host) = (format!("{:016x}", rand::random::<u64>()), format!("{name}."));
+        let service =
+            ServiceInfo::new("_calotypeweb._tcp.local.", &instance, &host, server.ip(), server.port(), None)?;
+        Ok(self.daemon.register(service)?)
+    }
+
     /// Waits for the next announcement. Returns `None` if the network is flooded or the daemon has ended. Then drop
     /// this, and do not listen again for a while. Also `None` if this only announces. Cancel-safe.
     pub async fn next(&mut self) -> Option<Heard> {
