@@ -140,7 +140,7 @@ impl AddImage {
             Some(id) => id,
             None => require_right_to_add(node, self.album).await?,
         };
-        let unwanted = removed::unwanted_files(node, id, found_by, &self.paths).await?;
+        let unwanted = removed::unwanted_files(node, id, &found_by, &self.paths).await?;
         let frames = previews::sent_frames(sent.as_ref());
         let home = node.with(|node| node.home.path().to_owned()).await?;
         let (mut sources, mut report) = blocking(move || Sources::find(self.paths, sent, &home)).await?;
@@ -165,8 +165,12 @@ impl AddImage {
         for outcome in outcomes {
             match outcome {
                 Ok(ImportedFile::New(mut file)) => {
-                    let words = words_of(&file.path, file.image.hash);
+                    let mut words = words_of(&file.path, file.image.hash);
                     restore_entry(&mut file.image, &words.told, if_known == IfKnown::AddAgain);
+                    if let (FoundBy::Phone(dates), None) = (&found_by, &file.image.taken) {
+                        file.image.taken = dates.get(&file.path).cloned();
+                        words.told.dated_by = crdt::note::Source::Change;
+                    }
                     told_files.push(words);
                     images.push(report.note_file(*file));
                 }

@@ -10,7 +10,6 @@ use crate::prelude::*;
 const NAMED_MAX: usize = 5;
 
 /// Who chose the paths of an import.
-#[derive(Clone, Copy)]
 pub(crate) enum FoundBy {
     /// A file that the user names is added, even if it was removed. So is a folder whose import they took back.
     User,
@@ -18,6 +17,8 @@ pub(crate) enum FoundBy {
     FolderSearch,
     /// Nobody has asked for these very files, so nothing in the trash comes back.
     Watcher,
+    /// As `Watcher`. It has the dates that the sender has stated, which count for files that tell none.
+    Phone(BTreeMap<PathBuf, String>),
 }
 
 /// A file that was left out because its image was removed from the album.
@@ -36,13 +37,13 @@ pub struct RemovedFile {
 pub(super) async fn unwanted_files(
     node: &Handle,
     album: AlbumId,
-    found_by: FoundBy,
+    found_by: &FoundBy,
     paths: &[PathBuf],
 ) -> Result<UnwantedFiles> {
     let (undos, except) = match found_by {
         FoundBy::User => (Undos::Ignore, paths.iter().cloned().collect()),
         FoundBy::FolderSearch => (Undos::Ignore, BTreeSet::new()),
-        FoundBy::Watcher => (Undos::Count, BTreeSet::new()),
+        FoundBy::Watcher | FoundBy::Phone(_) => (Undos::Count, BTreeSet::new()),
     };
     node.with(move |node| Ok(UnwantedFiles { hashes: album_here(node, album)?.removed_files(undos), except }))
         .await?

@@ -174,14 +174,19 @@ fn write_unnamed(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     Ok(temp)
 }
 
-/// Gives a file the time of its photo. That of a camera's clock has no zone, and is read in this machine's.
-fn set_time(path: &Path, time: &str) -> Option<()> {
+/// Reads the time of a photo. That of a camera's clock has no zone, and is read in this machine's.
+pub fn file_time(time: &str) -> Option<jiff::Timestamp> {
     let by_the_clock = || {
         let zoned =
             time.parse::<jiff::civil::DateTime>().ok()?.to_zoned_datetime(jiff::tz::TimeZone::system());
         Some(zoned.ok()?.timestamp())
     };
-    let time = time.parse::<jiff::Timestamp>().ok().or_else(by_the_clock)?;
+    time.parse().ok().or_else(by_the_clock)
+}
+
+/// Gives a file the time of its photo.
+fn set_time(path: &Path, time: &str) -> Option<()> {
+    let time = file_time(time)?;
     let apart = Duration::from_secs(time.as_second().unsigned_abs());
     let time =
         if time.as_second() < 0 { UNIX_EPOCH.checked_sub(apart) } else { UNIX_EPOCH.checked_add(apart) };

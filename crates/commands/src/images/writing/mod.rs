@@ -17,7 +17,7 @@ use node::stacks::Stacks;
 use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
-pub use self::folder::{FolderWriter, create_folder};
+pub use self::folder::{FolderWriter, create_folder, file_time};
 pub use self::followed::{Cleared, FollowedFolder, Leftover};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::export::{ExportLayout, ExportReport};
