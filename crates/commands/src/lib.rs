@@ -78,7 +78,10 @@ use people::{
     verify_user,
 };
 use purge::{empty_trash, expiry, purge_images, purges};
-use sharing::{admit_guest, browsers, guest_link, guest_links, guest_proxy};
+use sharing::{
+    add_received, admit_guest, album_folder, browsers, connect, connections, guest_link, guest_links,
+    guest_proxy,
+};
 use system::{
     block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,
     watch,

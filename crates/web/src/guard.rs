@@ -19,7 +19,7 @@ use axum::http::{Method, Response, StatusCode};
 
 use crate::entrances::{Guesses, Records};
 use crate::limits::{WRONG_COOKIES_MAX, WRONG_LINKS_MAX};
-use commands::sharing::{Record, secret_hash};
+use commands::sharing::{Entrance, Record, secret_hash};
 
 /// The page's content security policy: it may only load its own files from this server.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
@@ -76,12 +76,11 @@ impl<'a> Site<'a> {
         Site { origin, host: &origin[host_begins..] }
     }
 
-    fn origin(&self) -> &str {
+    pub fn origin(&self) -> &str {
         self.origin
     }
 
-    /// The refusal of a request for another host, by an unknown method, or from another website.
-    pub fn refuse_foreign(&self, request: &Request) -> Option<Response<Body>> {
+    pub fn refuse_other_host(&self, request: &Request) -> Option<Response<Body>> {
         let headers = request.headers();
         // Another website may point its own name to 127.0.0.1 (DNS rebinding). Such requests have that name in `Host`.
         let authority = request.uri().authority().map(|authority| authority.as_str());
@@ -91,6 +90,15 @@ impl<'a> Site<'a> {
             let why = format!("This page is at {}/ and answers to no other name.\n", self.origin());
             return Some(text_response(StatusCode::MISDIRECTED_REQUEST, why));
         }
+        None
+    }
+
+    /// The refusal of a request for another host, by an unknown method, or from another website.
+    pub fn refuse_foreign(&self, request: &Request) -> Option<Response<Body>> {
+        if let Some(refusal) = self.refuse_other_host(request) {
+            return Some(refusal);
+        }
+        let headers = request.headers();
         let is_root = request.uri().path() == "/";
         let is_change = *request.method() == Method::POST && !is_root;
         if !is_change && !matches!(*request.method(), Method::GET | Method::HEAD) {
@@ -126,7 +134,12 @@ impl<'a> Site<'a> {
     }
 }
 
-fn not_for_other_pages() -> Response<Body> {
+/// The origin of an entrance by the home's local name, if a request asks for that.
+pub fn named_origin(record: &Record, entrance: Entrance, request: &Request) -> Option<String> {
+    record.named_origin(entrance).filter(|origin| Site::at(origin).refuse_other_host(request).is_none())
+}
+
+pub fn not_for_other_pages() -> Response<Body> {
     text_response(StatusCode::FORBIDDEN, "This is not for other pages.\n".to_owned())
 }
 

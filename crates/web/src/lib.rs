@@ -3,7 +3,8 @@
 //! The prompt, `calotype up` and `calotype gallery` each run a [`Server`], which listens once the user has asked for that
 //! (`entrances`). `pairing` lets the user's browsers in, and `routes` says what they can ask for. Whatever the page does becomes a
 //! request to the node (the running peer), with the rights of the user who is logged in. `guests` has another gate, and a short
-//! list of routes. `limits` says how much anybody may take. The page's own files are in `assets/`.
+//! list of routes; `connections` has a third, for WebDAV.
+//! `limits` says how much anybody may take. The page's own files are in `assets/`.
 
 #![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
@@ -29,6 +30,7 @@ pub use gallery_command::{Ending, print_link, run_server};
 mod changes;
 mod clips;
 mod command;
+mod connections;
 mod downloads;
 mod entrances;
 mod films;
@@ -85,12 +87,12 @@ impl Gallery {
         // Unfinished uploads of guests must not push out the user's.
         let uploads_within = match audience {
             Audience::User => settings.home.value.clone(),
-            Audience::Guests => records.folder.path(""),
+            Audience::Guests | Audience::Connections => records.folder.path(""),
         };
         Arc::new(Gallery {
             node: node.for_sender(match audience {
                 Audience::User => Access::Visitor,
-                Audience::Guests => Access::Guest,
+                Audience::Guests | Audience::Connections => Access::Guest,
             }),
             guard: Guard::new(records.clone(), record),
             pictures: Pictures::new(),

@@ -21,6 +21,8 @@ pub const GUESS_PAUSE: Duration = Duration::from_secs(3);
 pub const GUESSERS_MAX: usize = 4096;
 /// Longest first line and headers of a request together, in bytes. Longer ones are answered with 431.
 pub const HEAD_BYTES_MAX: usize = 16 * 1024;
+/// The same on the port of connections. It is also the most that is read of a file at once.
+pub const CONNECTION_HEAD_BYTES_MAX: usize = 256 * 1024;
 /// Number of headers of a request. Requests with more are answered with 431.
 pub const HEADERS_MAX: usize = 64;
 /// How long a request's line and headers may take to arrive, and how long a connection may be idle between requests.

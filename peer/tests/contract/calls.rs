@@ -151,6 +151,8 @@ pub const CALLS: &[Call] = &[
     call("guest-links", &["--end", "all"], &["--end", "00000000"]),
     call("guest-proxy", &[], &["photos.example.org"]),
     call("browsers", &[], &["--end", "00000000"]),
+    at("alice", "connect", Good::Elsewhere("connections: real clients"), &["phone", "--album", "none"]),
+    call("connections", &[], &["--end", "00000000"]),
     call("net", &[], &["all"]),
     call("block", &["bob"], &["nobody"]),
     call("unblock", &["bob"], &["nobody"]),

@@ -30,6 +30,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "export" | "watch-folder" => &["out"],
         "say" => &["hello", "there"],
         "join" | "link" => &["7-carpet-monkey-lamp"],
+        "connect" => &["phone"],
         "config" => &["show"],
         "central" => &["trust", "zoo", "zoo", "zoo", "zoo", "zoo", "zoo"],
         "revoke-device" => &["laptop"],

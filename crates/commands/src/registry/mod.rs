@@ -185,6 +185,8 @@ commands! {
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
     browsers: plain Browsers asks Browsers answers Browsers(BrowserList);
+    connect: typed Connect(Arguments) asks Connect answers Connected(Box<NewConnection>);
+    connections: plain Connections asks Connections answers Connections(ConnectionList);
 
     // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
@@ -195,6 +197,8 @@ commands! {
     at_place: asks AtPlace;
     last_copies: asks LastCopies answers LastCopies(LastCopyList);
     admit_guest: asks AdmitGuest;
+    add_received: changes AddReceived answers Fates(ReceivedFates);
+    album_folder: asks AlbumFolder answers AlbumFolder(FolderEntries);
     borrow: asks Borrow;
     stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);
     add_uploads: changes AddUploads answers AddedUploads(AddedUploads);

@@ -29,6 +29,11 @@ impl GalleryFolder {
         self.0.join(name)
     }
 
+    /// Where the files of the connection with this id are.
+    pub fn tree(&self, id: &str) -> dav::TreeFolder {
+        dav::TreeFolder(self.path("connections").join(id))
+    }
+
     /// The text of the record; empty if there is none.
     pub fn read_text(&self) -> Result<Vec<u8>> {
         match fs::read(self.path(RECORD)) {
@@ -51,7 +56,7 @@ impl GalleryFolder {
             Failure::new(
                 Code::Damaged,
                 why,
-                "delete it; then pair your browsers and make your guest links anew",
+                "delete it; then pair your browsers and make your guest links and connections anew",
             )
         })
     }
@@ -111,7 +116,7 @@ impl GalleryFolder {
         private::file().read(true).create(true).truncate(false).open(self.path(name))
     }
 
-    fn failure(&self, error: &io::Error) -> Failure {
+    pub(super) fn failure(&self, error: &io::Error) -> Failure {
         let why = format!("cannot use {}: {error}", self.0.display());
         match error.kind() {
             ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {

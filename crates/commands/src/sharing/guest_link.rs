@@ -14,7 +14,6 @@ use crate::when;
 const GUEST_LINKS_MAX: usize = 100;
 /// The longest time that a link may last: a year.
 const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
-const LABEL_CHARS_MAX: usize = 64;
 /// How many bytes the guests of a link may send, unless its maker says otherwise.
 pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
 
@@ -143,11 +142,7 @@ impl Command for MakeGuestLink {
             let why = "a guest link lasts a second at least, and a year at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
         }
-        let label = label.map(|label| label.trim().to_owned()).filter(|label| !label.is_empty());
-        if label.as_ref().is_some_and(|label| label.chars().count() > LABEL_CHARS_MAX) {
-            let why = format!("a label has at most {LABEL_CHARS_MAX} characters");
-            return Err(Failure::new(Code::Usage, why, "write a shorter one"));
-        }
+        let label = super::checked_label(label)?;
         let look = move |node: &mut Node| {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = node.album(album.as_deref())?;

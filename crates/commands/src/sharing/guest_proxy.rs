@@ -1,6 +1,6 @@
 //! `guest-proxy`: names the public address of a reverse proxy that passes guests on to this machine.
 
-use super::{Audience, Holder, Proxy, THIS_MACHINE, URL_COLUMNS, change_record};
+use super::{Audience, Ending, Holder, Proxy, THIS_MACHINE, URL_COLUMNS, change_record};
 use crate::prelude::*;
 
 const URL_BYTES_MAX: usize = 256;
@@ -8,7 +8,8 @@ const URL_BYTES_MAX: usize = 256;
 /// Let guest links lead through a reverse proxy, such as nginx
 ///
 /// New guest links then begin with URL. The proxy runs on this machine, and passes requests on to a port of 127.0.0.1 that
-/// serves guests and nothing else. Without arguments, shows what is set. docs/how-to/guests.md has the lines for nginx.
+/// serves only guests, and with --phones the apps of phones. Without arguments, shows what is set. docs/how-to/guests.md has
+/// the lines for nginx, and docs/how-to/phone.md those for Caddy.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype guest-proxy https://photos.example.org --port 8490
@@ -19,7 +20,11 @@ pub struct GuestProxy {
     /// The port that the proxy connects to (default: the last one, or a free one)
     #[arg(long, value_name = "PORT", requires = "url")]
     pub port: Option<u16>,
-    /// Use no proxy any more, and end the links that lead through it
+    /// Let the apps of phones through it too: /connect phone then gives them this address
+    #[arg(long, requires = "url")]
+    #[serde(default)]
+    pub phones: bool,
+    /// Use no proxy any more, and end the links and connections that lead through it
     #[arg(long, conflicts_with = "url")]
     pub off: bool,
 }
@@ -30,6 +35,9 @@ pub struct ProxyState {
     pub url: Option<String>,
     /// Where the proxy has to pass requests on to.
     pub upstream: Option<String>,
+    /// Whether the apps of phones are let through.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub phones: bool,
 }
 
 impl Command for GuestProxy {
@@ -49,12 +57,19 @@ impl Command for GuestProxy {
                     .open_port(record, Audience::Guests, (THIS_MACHINE, port), Holder::Other)?
                     .entrance
                     .address;
-                record.proxy = Some(Proxy { url, port: address.port() });
+                let phones = self.phones || record.live_connections().any(|it| it.is_proxied);
+                record.proxy = Some(Proxy { url, port: address.port(), phones });
+                record.connections.iter_mut().filter(|it| it.is_proxied).for_each(|it| it.address = address);
                 for guest in record.guests.iter_mut().filter(|guest| !guest.entrance().is_in_lan()) {
                     guest.address = address;
                 }
             } else if self.off && record.proxy.take().is_some() {
                 record.guests.retain(|guest| guest.entrance().is_in_lan());
+                record
+                    .connections
+                    .iter_mut()
+                    .filter(|it| it.is_proxied)
+                    .for_each(|it| it.end(Ending::ByUser));
             }
             Ok((folder.clone(), record.proxy.clone()))
         })
@@ -63,7 +78,8 @@ impl Command for GuestProxy {
             blocking(move || folder.wait_until_served((THIS_MACHINE, port).into())).await;
         }
         let upstream = proxy.as_ref().map(|proxy| format!("http://{THIS_MACHINE}:{}", proxy.port));
-        Ok(Reply::GuestProxy(ProxyState { url: proxy.map(|proxy| proxy.url), upstream }))
+        let phones = proxy.as_ref().is_some_and(|proxy| proxy.phones);
+        Ok(Reply::GuestProxy(ProxyState { url: proxy.map(|proxy| proxy.url), upstream, phones }))
     }
 }
 
@@ -105,10 +121,14 @@ impl Show for ProxyState {
         } else {
             ""
         };
+        let (what, next) = match self.phones {
+            true => ("guest links and the addresses for phones", "/connect phone"),
+            false => ("guest links", "/guestLink"),
+        };
         Page {
-            out: format!("guest links begin with {url}; the proxy passes them on to {upstream}\n"),
+            out: format!("{what} begin with {url}; the proxy passes them on to {upstream}\n"),
             notes: notes.to_owned(),
-            next: Some("/guestLink".to_owned()),
+            next: Some(next.to_owned()),
         }
     }
 }

@@ -1,10 +1,17 @@
-//! Who may open the gallery of this machine: the user's paired browsers, and guests with a link to one album.
+//! Who may open the gallery of this machine: the user's paired browsers, guests with a link to one album, and the
+//! connections of phones' apps and file managers.
 //!
 //! All of it stands in one file of the home, the [`Record`]. Commands change that file, and every long-running process of the
 //! home follows it (the crate `web`): it listens where the record asks for it, and looks each visitor up there.
 
+pub(crate) mod add_received;
 pub(crate) mod admit_guest;
+pub(crate) mod album_folder;
 pub(crate) mod browsers;
+mod certificate;
+pub(crate) mod connect;
+mod connection;
+pub(crate) mod connections;
 mod folder;
 pub(crate) mod guest_link;
 pub(crate) mod guest_links;
@@ -16,6 +23,8 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use rand::RngCore as _;
 
+pub use self::certificate::Certificate;
+pub use self::connection::{ConnectionKind, DavConnection, Ending};
 pub use self::folder::GalleryFolder;
 pub use self::ports::{Claim, Holder, Listening, OpenedPort};
 pub use self::record::{Audience, Browser, Entrance, Guest, PAIRING_LIFE, PairingLink, Proxy, Record};
@@ -26,6 +35,18 @@ pub const THIS_MACHINE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// Width to which a link is cut, in columns. No link of ours is that long.
 const URL_COLUMNS: usize = 400;
+
+const LABEL_CHARS_MAX: usize = 64;
+
+/// The user's note on a link or connection, without blanks around it.
+fn checked_label(label: Option<String>) -> Result<Option<String>> {
+    let label = label.map(|label| label.trim().to_owned()).filter(|label| !label.is_empty());
+    if label.as_ref().is_some_and(|label| label.chars().count() > LABEL_CHARS_MAX) {
+        let why = format!("a label has at most {LABEL_CHARS_MAX} characters");
+        return Err(Failure::new(Code::Usage, why, "write a shorter one"));
+    }
+    Ok(label)
+}
 
 /// A new secret: 128 random bits in hex.
 pub fn new_secret() -> String {

@@ -89,6 +89,8 @@ impl GalleryFolder {
             (Audience::User, false) => &mut record.ports.phones,
             (Audience::Guests, true) => &mut record.ports.guests_here,
             (Audience::Guests, false) => &mut record.ports.guests_in_lan,
+            (Audience::Connections, true) => &mut record.ports.connections_here,
+            (Audience::Connections, false) => &mut record.ports.connections_in_lan,
         };
         let open = |tried: u16| {
             let address = SocketAddr::new(ip, tried);

@@ -1,9 +1,9 @@
-//! The content of `gallery/record.json`: the gallery's address, its paired browsers and its guest links. Times are
+//! The content of `gallery/record.json`: the gallery's address, its paired browsers, guest links and connections. Times are
 //! milliseconds since 1970.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
-use super::{THIS_MACHINE, new_secret, secret_hash};
+use super::{DavConnection, THIS_MACHINE, new_secret, secret_hash};
 use crate::prelude::*;
 
 /// How long a pairing lasts after the last visit. Browsers keep no cookie for longer (RFC 6265bis, 5.5).
@@ -32,6 +32,9 @@ pub struct Record {
     pub browsers: Vec<Browser>,
     pub guests: Vec<Guest>,
     pub proxy: Option<Proxy>,
+    pub connections: Vec<DavConnection>,
+    /// Such as `calotype-3f2a9c.local`. It is drawn with the first certificate, and stays when the address changes.
+    pub local_name: Option<String>,
 }
 
 /// 0 stands for a port that was not chosen yet.
@@ -42,6 +45,8 @@ pub(super) struct Ports {
     pub phones: u16,
     pub guests_here: u16,
     pub guests_in_lan: u16,
+    pub connections_here: u16,
+    pub connections_in_lan: u16,
 }
 
 /// Whom a port serves. Guests have ports of their own, with other routes and their own limits.
@@ -49,6 +54,8 @@ pub(super) struct Ports {
 pub enum Audience {
     User,
     Guests,
+    /// Apps and file managers, by WebDAV.
+    Connections,
 }
 
 /// An address at which the gallery listens.
@@ -79,8 +86,11 @@ pub struct Browser {
     pub cookie_hash: String,
     /// Such as `Safari on iPhone`.
     pub name: String,
-    /// Where it was paired. A browser sends its cookie to that IP address only.
+    /// Where it was paired. A browser sends its cookie to that host only.
     pub address: SocketAddr,
+    /// Whether that host is the home's local name, and not the address.
+    #[serde(default)]
+    pub by_name: bool,
     pub album: Option<String>,
     pub first_seen: u64,
     pub last_seen: u64,
@@ -112,6 +122,9 @@ pub struct Proxy {
     /// The public address, without a slash at its end.
     pub url: String,
     pub port: u16,
+    /// Whether it passes the apps of phones on too.
+    #[serde(default)]
+    pub phones: bool,
 }
 
 impl Entrance {
@@ -170,13 +183,37 @@ impl Record {
         let guests = self.guests.iter().filter(|it| it.is_live(now) || !it.entrance().is_in_lan());
         let proxy =
             self.proxy.iter().map(|it| Entrance { audience: Audience::Guests, address: here(it.port) });
-        of_user.chain(browsers).chain(guests.map(Guest::entrance)).chain(proxy).collect()
+        let connections = self.live_connections().map(DavConnection::entrance);
+        of_user.chain(browsers).chain(connections).chain(guests.map(Guest::entrance)).chain(proxy).collect()
     }
 
-    /// Whether the browser or guest link with this id may still come in.
+    pub fn live_connections(&self) -> impl Iterator<Item = &DavConnection> {
+        self.connections.iter().filter(|it| it.ended.is_none())
+    }
+
+    /// The origin of an entrance of the local network by the home's name.
+    pub fn named_origin(&self, entrance: Entrance) -> Option<String> {
+        let name = self.local_name.as_ref().filter(|_| entrance.is_in_lan())?;
+        Some(match entrance.address.port() {
+            443 => format!("https://{name}"),
+            port => format!("https://{name}:{port}"),
+        })
+    }
+
+    /// Moves those who can find this machine by its name. `successor` tells which address has taken the place of one.
+    pub fn follow_address(&mut self, successor: impl Fn(IpAddr) -> Option<IpAddr>) {
+        let browsers = self.browsers.iter_mut().filter(|it| it.by_name).map(|it| &mut it.address);
+        let addresses = browsers.chain(self.connections.iter_mut().map(|it| &mut it.address));
+        for address in addresses.filter(|address| address.ip() != THIS_MACHINE) {
+            address.set_ip(successor(address.ip()).unwrap_or(address.ip()));
+        }
+    }
+
+    /// Whether the browser, guest link or connection with this id may still come in.
     pub fn admits(&self, id: &str, now: u64) -> bool {
         self.browsers.iter().any(|browser| browser.id == id && browser.is_live(now))
             || self.guests.iter().any(|guest| guest.id == id && guest.is_live(now))
+            || self.live_connections().any(|connection| connection.id == id)
     }
 
     /// The guest link with this token, even if it is over.
@@ -234,6 +271,7 @@ mod tests {
             cookie_hash: String::new(),
             name: String::new(),
             address: SocketAddr::new(THIS_MACHINE, 1),
+            by_name: false,
             album: None,
             first_seen: 0,
             last_seen,

@@ -105,6 +105,9 @@ pub struct NodeState {
     /// The same by the member's device that sent it, as far as that is known, the worst first. Of what is refused on
     /// connections, at most 20 a second are counted with their sender.
     pub refused_from: Vec<RefusedFrom>,
+    /// What is wrong with connected phones, in words.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub phones: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -144,6 +147,7 @@ impl Command for Status {
         let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
+        let phones = crate::connections::warnings(node).await?;
         let read_state = move |node: &mut Node| {
             let Transfers { missing, coming, unsent, has_new_images } =
                 Transfers::of(node, node.engine.albums());
@@ -227,6 +231,7 @@ impl Command for Status {
                 replication: strategy_name(node.config.replication).into(),
                 refused,
                 refused_from,
+                phones,
             }
         };
         Ok(Reply::Status(node.with(read_state).await?))
@@ -322,6 +327,7 @@ impl Show for NodeState {
             let lost = self.lost.iter().map(|lost| ("LOST", lost.text()));
             lines = lost.chain([("", LOST_HINT.to_owned())]).chain(lines).collect();
         }
+        lines.extend(self.phones.iter().map(|warning| ("phone", format!("{warning}; see /connections"))));
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));
         }

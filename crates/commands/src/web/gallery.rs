@@ -47,6 +47,9 @@ pub struct Gallery {
     /// How long the phone stays paired
     #[arg(long = "for", value_name = "TIME", default_value = "ever", requires = "phone", value_parser = parse_lifetime)]
     pub lasts: Duration,
+    /// Put this machine's address into the code, for a phone that does not find its .local name
+    #[arg(long, requires = "phone")]
+    pub by_address: bool,
 }
 
 fn parse_lifetime(text: &str) -> Result<Duration, String> {
@@ -73,11 +76,13 @@ pub struct LinkWish {
     pub phone: bool,
     /// `None`: the pairing lasts until somebody ends it.
     pub lasts: Option<Duration>,
+    /// Whether the home's local name is offered.
+    pub by_name: bool,
 }
 
 impl LinkWish {
     pub fn for_phone(settings: &Settings) -> Self {
-        Gallery { port: 0, phone: true, lasts: PAIRING_LIFE }.wish(settings, None)
+        Gallery { port: 0, phone: true, lasts: PAIRING_LIFE, by_address: false }.wish(settings, None)
     }
 }
 
@@ -89,6 +94,7 @@ impl Gallery {
             album,
             port: self.port,
             phone: self.phone,
+            by_name: settings.mdns.value && !self.by_address,
             lasts: Some(self.lasts).filter(|lasts| self.phone && *lasts < PAIRING_LIFE),
         }
     }
@@ -116,6 +122,9 @@ pub struct PhonePage {
     pub fingerprint: String,
     /// When the pairing ends, RFC 3339 UTC. Without `--for`, each visit puts that off.
     pub until: String,
+    /// The same link by the home's local name. A phone that is paired by it stays so when the address changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lasting_url: Option<String>,
 }
 
 /// Asks for everything that the page shows about one image.
@@ -176,8 +185,14 @@ impl Show for GalleryPage {
             );
             return Page { out: format!("{url}\n"), notes, next: None };
         };
-        let code = terminal::qr::qr(&self.url, paint, columns);
-        let wide = if code.is_none() { "a wider window shows a code to scan\n" } else { "" };
+        let code = terminal::qr::qr(phone.lasting_url.as_ref().unwrap_or(&self.url), paint, columns);
+        let wide = match (&code, &phone.lasting_url) {
+            (None, _) => "a wider window shows a code to scan\n",
+            (_, Some(_)) => {
+                "if the phone does not find the name in the code, open the link, or pair it with --by-address\n"
+            }
+            _ => "",
+        };
         let until = shorten(&terminal::time::date_and_time(&phone.until), 40);
         Page {
             out: format!("{}{url}\n", code.unwrap_or_default()),

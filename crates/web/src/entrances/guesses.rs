@@ -1,6 +1,6 @@
 //! Slows down who guesses at links or cookies. Each machine has a stock of wrong tries, which fills up again slowly.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -16,17 +16,33 @@ pub struct Guesses {
     stock: u32,
     /// For each machine, when its stock will be full again.
     full_at: Mutex<BTreeMap<IpAddr, Instant>>,
+    /// Machines, each with the id of a link or connection that it has used.
+    known: Mutex<BTreeSet<(IpAddr, String)>>,
 }
 
 impl Guesses {
     pub fn new(stock: u32) -> Self {
-        Guesses { stock, full_at: Mutex::default() }
+        Guesses { stock, full_at: Mutex::default(), known: Mutex::default() }
     }
 
     /// Whether a machine has no try left. Then its secret must not even be looked at, or the answer would tell if it was right.
     pub fn is_used_up(&self, machine: IpAddr) -> bool {
         let limit = Instant::now() + GUESS_PAUSE * (self.stock - 1);
         self.full_at().get(&network_of(machine)).is_some_and(|full_at| *full_at > limit)
+    }
+
+    /// As [`Guesses::is_used_up`], but who has come in before under this id is not held up by a guesser behind the same address.
+    pub fn holds_up(&self, machine: IpAddr, id: Option<&String>) -> bool {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        self.is_used_up(machine) && !id.is_some_and(|id| known.contains(&(machine, id.clone())))
+    }
+
+    pub fn note_right(&self, machine: IpAddr, id: &str) {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.len() >= GUESSERS_MAX {
+            known.clear();
+        }
+        known.insert((machine, id.to_owned()));
     }
 
     pub fn note_wrong(&self, machine: IpAddr) {
@@ -54,7 +70,7 @@ fn network_of(machine: IpAddr) -> IpAddr {
 
 /// The answer to a machine that has no try left.
 pub fn refuse_guesser() -> Answer {
-    let why = "Too many wrong links came from here. Try again in a moment.\n";
+    let why = "Too many wrong links or passwords came from here. Try again in a moment.\n";
     let mut answer = text_response(StatusCode::TOO_MANY_REQUESTS, why.to_owned());
     answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(GUESS_PAUSE.as_secs()));
     answer

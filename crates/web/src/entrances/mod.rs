@@ -3,8 +3,8 @@
 //! Several such processes may run in one home. Each port is served by the one that opens it first; when that one ends, another
 //! takes over. Until somebody asks for the gallery, the record is empty and nothing listens.
 
-mod certificate;
 mod guesses;
+mod local_name;
 mod records;
 mod serve;
 
@@ -16,18 +16,21 @@ use std::time::{Duration, SystemTime};
 
 use axum::Router;
 use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 use tokio_util::task::AbortOnDropHandle;
 
-pub use self::certificate::certificate_of;
 pub use self::guesses::{Guesses, refuse_guesser};
+use self::local_name::LocalName;
 pub use self::records::Records;
 pub use self::serve::Connection;
+use crate::connections::Connections;
 use crate::node_connection::NodeConnection;
 use crate::{Gallery, guests, routes};
 use commands::api::{Code, Failure, GuestLinks, Result};
 use commands::host::run_blocking;
 use commands::settings::Settings;
-use commands::sharing::{Audience, Claim, Entrance, GalleryFolder, Holder, Listening, Record};
+use commands::sharing::{Audience, Certificate, Claim, Entrance, GalleryFolder, Holder, Listening, Record};
 use node::run::clock_ms;
 
 /// How often the record is looked at, besides at each request.
@@ -48,6 +51,8 @@ pub struct Server {
     open: BTreeMap<Entrance, OpenEntrance>,
     /// What was logged about entrances that cannot be opened.
     complaints: BTreeMap<Entrance, String>,
+    connections: Arc<Connections>,
+    local_name: LocalName,
     _announcement: Option<File>,
 }
 
@@ -65,7 +70,10 @@ impl Server {
 
     pub(crate) fn new(settings: &Settings, node: Arc<NodeConnection>, holder: Holder) -> Self {
         let folder = GalleryFolder::of_home(&settings.home.value);
+        let records = Arc::new(Records::new(folder.clone()));
         Server {
+            connections: Connections::new(&node, records.clone()),
+            local_name: LocalName::default(),
             settings: settings.clone(),
             node,
             holder,
@@ -75,7 +83,7 @@ impl Server {
             complaints: BTreeMap::new(),
             // Without it, as on a full disk, commands only do not wait for this server.
             _announcement: folder.announce_server().ok(),
-            records: Arc::new(Records::new(folder)),
+            records,
         }
     }
 
@@ -86,6 +94,7 @@ impl Server {
     /// Serves until it is dropped.
     pub async fn run(mut self) {
         let (node, records) = (self.node.clone(), self.records());
+        let connections = self.connections.clone();
         let follow = async {
             loop {
                 self.follow_record().await;
@@ -100,17 +109,19 @@ impl Server {
                 tokio::time::sleep(GUEST_CHECK_INTERVAL).await;
             }
         };
-        tokio::join!(Box::pin(follow), Box::pin(check_guests));
+        tokio::join!(Box::pin(follow), Box::pin(check_guests), Box::pin(connections.run()));
     }
 
     async fn follow_record(&mut self) {
         let Ok(record) = self.records.read() else { return };
+        self.local_name.follow_address(&self.records, &self.settings).await;
         self.follow_path(&record);
         let mut wanted = record.entrances(clock_ms());
         if !wanted.is_empty() {
             let lan = self.settings.start_choices().lan_address;
             let is_allowed = |ip| lan.is_some_and(|lan| lan.is_unspecified() || lan == ip);
-            wanted.retain(|entrance| !entrance.is_in_lan() || is_allowed(entrance.address.ip()));
+            let is_usable = |ip| is_allowed(ip) && !self.local_name.has_left(ip);
+            wanted.retain(|entrance| !entrance.is_in_lan() || is_usable(entrance.address.ip()));
         }
         let is_current = |open: &OpenEntrance| open.renew_at.is_none_or(|at| SystemTime::now() < at);
         self.open.retain(|entrance, open| wanted.contains(entrance) && is_current(open));
@@ -124,6 +135,11 @@ impl Server {
                 }
             }
         }
+        let named = self
+            .open
+            .keys()
+            .filter(|it| it.is_in_lan() && it.audience != Audience::Guests && self.settings.mdns.value);
+        self.local_name.announce(record.local_name.as_deref(), named.map(|it| it.address));
     }
 
     /// The path changes when the first link is made, and if the user deletes the record.
@@ -150,8 +166,7 @@ impl Server {
     /// Serves a port that this process has opened.
     pub(crate) async fn serve(&mut self, entrance: Entrance, listening: Listening) -> Result<()> {
         let folder = self.records.folder.clone();
-        let certificate =
-            move || entrance.is_in_lan().then(|| certificate_of(&folder, entrance.address.ip()));
+        let certificate = move || entrance.is_in_lan().then(|| folder.certificate(entrance.address.ip()));
         let certificate = run_blocking(certificate).await?.transpose()?;
         let record = self.records.read()?;
         self.follow_path(&record);
@@ -159,17 +174,19 @@ impl Server {
             return Ok(());
         }
         let router = self.routers.entry(entrance.audience).or_insert_with(|| {
-            let gallery = Gallery::new(&self.settings, entrance.audience, &self.node, &self.records, &record);
+            let gallery =
+                || Gallery::new(&self.settings, entrance.audience, &self.node, &self.records, &record);
             match entrance.audience {
-                Audience::User => routes::router(&gallery),
-                Audience::Guests => guests::router(&gallery),
+                Audience::User => routes::router(&gallery()),
+                Audience::Guests => self.connections.before_guests(guests::router(&gallery())),
+                Audience::Connections => self.connections.router(),
             }
         });
         let Listening { listener, lock } = listening;
         let listener = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener));
         let listener = listener.map_err(|error| listen_failure(entrance, &error))?;
         let renew_at = certificate.as_ref().map(|certificate| certificate.renew_at);
-        let tls = certificate.map(|certificate| certificate.acceptor);
+        let tls = certificate.map(acceptor).transpose()?;
         let (router, records) = (router.clone(), self.records());
         let task = tokio::spawn(async move {
             let _lock = lock;
@@ -181,12 +198,21 @@ impl Server {
     }
 }
 
+fn acceptor(Certificate { certificate, key, .. }: Certificate) -> Result<TlsAcceptor> {
+    let config = central::tls::server_config(certificate.into(), PrivatePkcs8KeyDer::from(key).into());
+    let failure = |error| {
+        Failure::new(Code::Internal, format!("the certificate cannot be used: {error}"), "please report this")
+    };
+    Ok(TlsAcceptor::from(Arc::new(config.map_err(failure)?)))
+}
+
 fn listen_failure(entrance: Entrance, error: &std::io::Error) -> Failure {
     let hint = match entrance.audience {
         Audience::User => {
             "it is served as soon as the port is free, and calotype gallery opens it on another"
         }
         Audience::Guests => "its guests come in again as soon as the port is free",
+        Audience::Connections => "its phones go on as soon as the port is free",
     };
     Failure::new(Code::Busy, format!("the gallery cannot listen on {}: {error}", entrance.address), hint)
 }

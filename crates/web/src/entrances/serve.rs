@@ -19,7 +19,8 @@ use tokio_rustls::TlsAcceptor;
 
 use super::{FOLLOW_INTERVAL, Records};
 use crate::limits::{
-    CONNECTIONS_MAX, CONNECTIONS_OF_MACHINE_MAX, GUEST_STALL_MAX, HEAD_BYTES_MAX, HEAD_WAIT, HEADERS_MAX,
+    CONNECTION_HEAD_BYTES_MAX, CONNECTIONS_MAX, CONNECTIONS_OF_MACHINE_MAX, GUEST_STALL_MAX, HEAD_BYTES_MAX,
+    HEAD_WAIT, HEADERS_MAX,
 };
 use commands::sharing::{Audience, Entrance};
 use node::run::clock_ms;
@@ -81,7 +82,7 @@ pub async fn serve(
         }
         // Without this, the end of a small answer waits until the browser has acknowledged its beginning.
         let _ = stream.set_nodelay(true);
-        if entrance.audience == Audience::Guests {
+        if entrance.audience != Audience::User {
             let _ = platform::tcp::give_up_after(&stream, GUEST_STALL_MAX);
         }
         let connection = Arc::new(Connection { entrance, peer, visitor: Mutex::default() });
@@ -117,6 +118,10 @@ async fn answer_requests(
     router: Router,
     connection: Arc<Connection>,
 ) -> Result<(), Error> {
+    let head_bytes_max = match connection.entrance.audience {
+        Audience::Connections => CONNECTION_HEAD_BYTES_MAX,
+        Audience::User | Audience::Guests => HEAD_BYTES_MAX,
+    };
     let routes = TowerToHyperService::new(router);
     let service = service_fn(move |mut request: Request<Incoming>| {
         connection.set_visitor(None);
@@ -126,7 +131,7 @@ async fn answer_requests(
     let requests = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_WAIT)
-        .max_buf_size(HEAD_BYTES_MAX)
+        .max_buf_size(head_bytes_max)
         .max_headers(HEADERS_MAX)
         .serve_connection(TokioIo::new(stream), service);
     Ok(requests.await?)

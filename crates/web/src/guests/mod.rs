@@ -5,9 +5,8 @@
 
 mod routes;
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::http::header::{self, HeaderValue};
@@ -19,10 +18,9 @@ use crate::Gallery;
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Site, text_response};
 use crate::in_album::InAlbum;
-use crate::limits::GUESSERS_MAX;
 use crate::responses::{Answer, json_response};
 use commands::api::{AdmitGuest, Code, Failure, Result};
-use commands::sharing::{Guest, Record, secret_hash};
+use commands::sharing::{Audience, Guest, Record, secret_hash};
 use node::run::clock_ms;
 
 /// The routes that end with the hash of an image.
@@ -30,13 +28,11 @@ const OF_IMAGE: [&str; 5] = ["api/image/", "small/", "large/", "film/", "origina
 
 struct Gate {
     gallery: Arc<Gallery>,
-    /// Machines, each with the id of a link that it has used. Such guests are not held up by a guesser behind the same address.
-    known: Mutex<BTreeSet<(IpAddr, String)>>,
 }
 
 /// A guest's routes, behind their gate.
 pub fn router(gallery: &Arc<Gallery>) -> Router {
-    let gate = Arc::new(Gate { gallery: gallery.clone(), known: Mutex::default() });
+    let gate = Arc::new(Gate { gallery: gallery.clone() });
     let routes = routes::routes(gallery).with_state(gallery.clone());
     Router::new().fallback_service(routes).layer(from_fn_with_state(gate, admit))
 }
@@ -73,9 +69,8 @@ impl Gate {
             token_and_route.split_once('/').map_or((token_and_route, None), |it| (it.0, Some(it.1)));
         let guest = record.guest_with(token).filter(|guest| guest.address == connection.entrance.address);
         let machine = machine_of(&request, connection, &record);
-        let is_known = guest.is_some_and(|guest| self.known().contains(&(machine, guest.id.clone())));
         let guesses = &self.gallery.guard.link_guesses;
-        if !is_known && guesses.is_used_up(machine) {
+        if guesses.holds_up(machine, guest.map(|guest| &guest.id)) {
             return Ok(refuse_guesser());
         }
         let Some(guest) = guest else {
@@ -85,9 +80,7 @@ impl Gate {
         if !guest.is_live(clock_ms()) {
             return Ok(link_has_ended());
         }
-        if !is_known {
-            self.remember(machine, guest);
-        }
+        guesses.note_right(machine, &guest.id);
         let Some(route) = route else { return Ok(add_slash(token)) };
         // The page itself is opened from a mail or a chat, and so from another website.
         let is_page = route.is_empty() && request.method() != Method::POST;
@@ -119,23 +112,13 @@ impl Gate {
         let code = if status == StatusCode::NOT_FOUND { Code::NotFound } else { Code::Busy };
         Ok(json_response(Err(Failure::new(code, "this cannot be shown now", "try again later"))))
     }
-
-    fn remember(&self, machine: IpAddr, guest: &Guest) {
-        let mut known = self.known();
-        if known.len() >= GUESSERS_MAX {
-            known.clear();
-        }
-        known.insert((machine, guest.id.clone()));
-    }
-
-    fn known(&self) -> MutexGuard<'_, BTreeSet<(IpAddr, String)>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// Where a request comes from. A proxy says so in the last entry of `X-Forwarded-For`; the entries before are the sender's own.
-fn machine_of(request: &Request, connection: &Connection, record: &Record) -> IpAddr {
-    let is_proxied = record.proxy.is_some() && !connection.entrance.is_in_lan();
+pub fn machine_of(request: &Request, connection: &Connection, record: &Record) -> IpAddr {
+    let is_proxied = record.proxy.is_some()
+        && !connection.entrance.is_in_lan()
+        && connection.entrance.audience == Audience::Guests;
     let line = request.headers().get_all("x-forwarded-for").iter().next_back().filter(|_| is_proxied);
     let last_entry = line.and_then(|line| line.to_str().ok()?.rsplit(',').next()?.trim().parse().ok());
     last_entry.unwrap_or(connection.peer)

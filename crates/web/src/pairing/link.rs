@@ -4,7 +4,6 @@ use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use crate::entrances::certificate_of;
 use crate::limits::SCAN_WAIT;
 use commands::api::{GalleryPage, PhonePage, Reply, Result};
 use commands::gallery::LinkWish;
@@ -31,7 +30,7 @@ pub struct NewLink {
 pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Result<NewLink> {
     let folder = GalleryFolder::of_home(&wish.home);
     let ip = if wish.phone { lan_address(wish.lan)? } else { THIS_MACHINE };
-    let certificate = wish.phone.then(|| certificate_of(&folder, ip)).transpose()?;
+    let certificate = wish.phone.then(|| folder.certificate(ip)).transpose()?;
     let life = if holder == Holder::GalleryCommand && !wish.phone { COMMAND_LINK_LIFE } else { SCAN_WAIT };
     let after = |time: Duration| clock_ms() + time.as_millis() as u64;
     let (id, token) = (Record::new_id(), new_secret());
@@ -53,9 +52,11 @@ pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Resu
         });
         Ok(port)
     })?;
+    let named = folder.read()?.named_origin(port.entrance).filter(|_| wish.by_name);
+    let lasting_url = named.map(|origin| format!("{origin}/?token={token}"));
     let phone = certificate.map(|certificate| {
         let until = humantime::format_rfc3339_seconds(SystemTime::now() + wish.lasts.unwrap_or(PAIRING_LIFE));
-        PhonePage { fingerprint: certificate.fingerprint, until: until.to_string() }
+        PhonePage { fingerprint: certificate.fingerprint(), until: until.to_string(), lasting_url }
     });
     Ok(NewLink { id, url: format!("{}/?token={token}", port.entrance.origin()), phone, port })
 }

@@ -55,15 +55,16 @@ pub async fn admit(
 
 /// Requests to `/` only open a link. All others need the secret path too, since the router knows no route outside it.
 async fn answer(guard: &Guard, connection: &Connection, mut request: Request, next: Next) -> Result<Answer> {
-    let origin = connection.entrance.origin();
+    let record = guard.records.read()?;
+    let named = guard::named_origin(&record, connection.entrance, &request);
+    let origin = named.clone().unwrap_or_else(|| connection.entrance.origin());
     let site = Site::at(&origin);
     if let Some(refusal) = site.refuse_foreign(&request) {
         return Ok(refusal);
     }
     if request.uri().path() == "/" {
-        return open_link(guard, connection, request).await;
+        return open_link(guard, connection, request, named.is_some()).await;
     }
-    let record = guard.records.read()?;
     let [by_session, by_lasting] = [SESSION_COOKIE, LASTING_COOKIE]
         .map(|name| find_browser(&record, connection, request.headers(), name));
     let Some((browser, cookie)) = by_session.clone().or(by_lasting.clone()) else {
@@ -139,7 +140,12 @@ async fn note_visit(guard: &Guard, browser: &Browser, former: Option<Browser>) {
 }
 
 /// Answers who opens a link: the first browser gets its cookie and is sent to the page.
-async fn open_link(guard: &Guard, connection: &Connection, request: Request) -> Result<Answer> {
+async fn open_link(
+    guard: &Guard,
+    connection: &Connection,
+    request: Request,
+    by_name: bool,
+) -> Result<Answer> {
     let (request, _) = request.into_parts();
     let token =
         request.uri.query().unwrap_or_default().split('&').find_map(|pair| pair.strip_prefix("token="));
@@ -172,6 +178,7 @@ async fn open_link(guard: &Guard, connection: &Connection, request: Request) -> 
             single_value(&request.headers, &header::USER_AGENT).unwrap_or_default(),
         ),
         address,
+        by_name,
         album: link.album.clone(),
         first_seen: now,
         last_seen: now,

@@ -99,6 +99,8 @@ phone   delete-album
 phone   quit-album
 phone   invite
 phone   invites
+phone   connect {"kind":"folder","into":"none"}
+phone   connections
 phone   cancel-invite {"number":7}
 phone   set-role {"user":"bob","role":"viewer"}
 phone   last-copies {"user":"bob"}

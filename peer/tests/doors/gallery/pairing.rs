@@ -183,7 +183,7 @@ fn a_phone_stays_paired_and_the_network_is_served_only_while_one_is() {
     phone.wait_for_status(&page, 200);
     assert_eq!(shown_certificate(), first);
     assert_eq!(up.end(), 0);
-    let file = world.path("alice/gallery/certificate-127.0.0.2.json");
+    let file = world.path("alice/gallery/certificate.json");
     let mut stored: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
     stored["renew_at"]["secs_since_epoch"] = 1.into();
     std::fs::write(file, stored.to_string()).unwrap();

@@ -110,6 +110,7 @@ pub(super) fn net() -> Traffic {
 /// A node with something of everything, and what fails in its self-test.
 pub(super) fn status(inexact: Vec<String>) -> Reply {
     Reply::Status(NodeState {
+        phones: Vec::new(),
         vaults: Vec::new(),
         user: Some("alice".into()),
         album: Some("trip".into()),

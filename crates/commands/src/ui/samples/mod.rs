@@ -548,6 +548,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 album: album(),
                 url: "https://192.168.1.20:40001/?token=9f86d081884c7d659a2feaa0c55ad015".into(),
                 phone: Some(PhonePage {
+                    lasting_url: None,
                     fingerprint: ["9F"; 32].join(":"),
                     until: "2026-11-21T16:00:00Z".into(),
                 }),

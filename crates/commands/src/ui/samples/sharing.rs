@@ -39,7 +39,42 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let proxy = ProxyState {
         url: Some("https://photos.example.org".into()),
         upstream: Some("http://127.0.0.1:8490".into()),
+        phones: false,
     };
+    let connection = ConnectionEntry {
+        id: "3f2a9c1b".into(),
+        kind: crate::sharing::ConnectionKind::Phone,
+        label: Some(HOSTILE_TEXT.into()),
+        album: Some("camera".into()),
+        album_id: Some(HASH.into()),
+        members: 1,
+        unsafe_images: 12,
+        may_see: false,
+        url: "https://192.168.1.20:24003".into(),
+        reach: "lan".into(),
+        served: true,
+        is_ended: false,
+        made: AT.into(),
+        last_seen: Some(LATER.into()),
+        received: 15,
+        waiting: 2,
+        kept: 1,
+        kept_in: "/home/alice/calotype/gallery/connections/3f2a9c1b/files".into(),
+        refused: vec![RefusedUpload { path: HOSTILE_TEXT.into(), why: "it is no image".into() }],
+        warnings: vec!["silent for 9 days".into()],
+    };
+    let connected = NewConnection {
+        id: connection.id.clone(),
+        url: connection.url.clone(),
+        lasting_url: Some("https://calotype-5d4140.local:24003".into()),
+        dav: "https://192.168.1.20:24003/remote.php/dav/files/phone-3f2a9c1b/".into(),
+        user: Some("phone-3f2a9c1b".into()),
+        password: Some("abcde-fghjk-mnpqr-stuvw".into()),
+        code: Some("nc://login/".into()),
+        fingerprint: Some("5D:41:40".into()),
+        connection: connection.clone(),
+    };
+    let entry = FolderEntry { name: HOSTILE_TEXT.into(), size: 7, seconds: 0, hash: Some(HASH.into()) };
     vec![
         ("browsers", Reply::Browsers(browsers)),
         ("guest link", Reply::GuestLink(link.clone())),
@@ -48,5 +83,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             Reply::GuestLinks(GuestLinkList { links: vec![link], ended: vec!["2c26b46b".into()] }),
         ),
         ("guest proxy", Reply::GuestProxy(proxy)),
+        ("connected", Reply::Connected(Box::new(connected))),
+        (
+            "connections",
+            Reply::Connections(ConnectionList {
+                connections: vec![connection],
+                ended: vec!["2c26b46b".into()],
+            }),
+        ),
+        (
+            "fates",
+            Reply::Fates(ReceivedFates {
+                fates: vec![Some(dav::Fate::Removed)],
+                problem: None,
+                have_places: vec![true],
+            }),
+        ),
+        ("album folder", Reply::AlbumFolder(FolderEntries { album_id: HASH.into(), entries: vec![entry] })),
     ]
 }

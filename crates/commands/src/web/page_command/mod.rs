@@ -197,6 +197,18 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         }
         "remove-user" => RemoveUser { album: page.album()?, user: page.get("user")? }.into(),
 
+        // Phones' apps and file managers.
+        "connect" => Connect {
+            kind: page.required("kind")?,
+            album: page.get("into")?,
+            label: page.get("label")?,
+            see: page.get("see")?,
+            by_address: false,
+            no_lan: false,
+        }
+        .into(),
+        "connections" => Connections { end: page.get("end")? }.into(),
+
         // What this machine keeps.
         "storage" => {
             let set = page.get::<Option<StorageChange>>("set")?.map(StorageChange::checked).transpose()?;

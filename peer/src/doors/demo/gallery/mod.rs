@@ -17,7 +17,7 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
         let ((), files) = tokio::try_join!(start_peers(world), files)?;
         sample::fill(world, files).await?;
         let (home, album) = (world.alice.home(), Some(sample::ALBUM.to_owned()));
-        let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None };
+        let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None, by_name: false };
         web::print_link(wish, world.alice.control(), ui).await
     };
     let printed = tokio::select! {

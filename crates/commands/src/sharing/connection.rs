@@ -1,0 +1,67 @@
+//! What the record keeps of a *connection*: a phone's app or a file manager that comes in by WebDAV. Its files are in a folder of
+//! their own (the crate `dav`).
+
+use std::net::SocketAddr;
+
+use super::{Audience, Entrance, Record};
+use crate::prelude::*;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConnectionKind {
+    /// An app that sends photos and films, with a name and a password
+    Phone,
+    /// A file manager of this machine that shows the albums
+    Folder,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Ending {
+    ByUser,
+    /// Its ledger may lack files that were sent, and a sync client would delete those. It stays listed until the user ends it too.
+    LedgerLost,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct DavConnection {
+    pub id: String,
+    pub kind: ConnectionKind,
+    /// Of a phone's password, or of the token in a folder's address.
+    pub secret_hash: String,
+    pub address: SocketAddr,
+    /// Whether that is the port behind the proxy of guests.
+    pub is_proxied: bool,
+    /// Id of the album that gets its files; `None` if it only reads.
+    pub album: Option<String>,
+    /// Id of the user who made it.
+    pub maker: String,
+    pub label: Option<String>,
+    pub may_see: bool,
+    pub made: u64,
+    pub last_seen: Option<u64>,
+    /// One that has ended is remembered while its folder has files.
+    pub ended: Option<Ending>,
+}
+
+impl DavConnection {
+    pub fn entrance(&self) -> Entrance {
+        let audience = if self.is_proxied { Audience::Guests } else { Audience::Connections };
+        Entrance { audience, address: self.address }
+    }
+
+    /// Each has its own, because a client would take a new connection under an old name for an emptied server.
+    pub fn user(&self) -> String {
+        format!("phone-{}", self.id)
+    }
+
+    /// The server's address, without a slash at its end.
+    pub fn url(&self, record: &Record) -> String {
+        if self.is_proxied { record.public_url(self.entrance()) } else { self.entrance().origin() }
+    }
+
+    pub fn end(&mut self, ending: Ending) {
+        self.secret_hash.clear();
+        self.ended = self.ended.filter(|before| *before == Ending::ByUser).or(Some(ending));
+    }
+}

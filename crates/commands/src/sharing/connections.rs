@@ -1,0 +1,254 @@
+//! `connections`: lists the phones' apps and file managers that are connected to this machine, and ends connections.
+
+use super::{
+    ConnectionKind, DavConnection, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of,
+    time_text, unserved_note,
+};
+use crate::prelude::*;
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+/// After so many days without a request, a phone is called silent.
+const SILENT_DAYS: u64 = 7;
+/// So many photos in a row without a place suggest that Android hides places from the app (nextcloud/android #6248).
+pub(super) const WITHOUT_PLACE_MAX: u64 = 20;
+
+/// List the connected phones and folders, or end a connection
+///
+/// Shows when each was last seen, how many files have come, and which were refused. Ending one deletes no photo, here or
+/// on the phone.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype connections
+  /connections --end 3f2a9c1b")]
+pub struct Connections {
+    /// End the connection with this id, or `all`
+    #[arg(long, value_name = "ID")]
+    pub end: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ConnectionList {
+    /// The oldest first.
+    pub connections: Vec<ConnectionEntry>,
+    /// Ids of those that this command has ended.
+    pub ended: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ConnectionEntry {
+    pub id: String,
+    pub kind: ConnectionKind,
+    pub label: Option<String>,
+    /// The album that gets its files.
+    pub album: Option<String>,
+    pub album_id: Option<String>,
+    /// Number of that album's members, and of its images that are not known to be on two machines.
+    pub members: u64,
+    pub unsafe_images: u64,
+    pub may_see: bool,
+    /// The server.
+    pub url: String,
+    /// From where it works: `lan`, `proxy`, or only on this `machine`.
+    pub reach: String,
+    pub served: bool,
+    /// One that has ended is listed while it has files or a warning.
+    pub is_ended: bool,
+    pub made: String,
+    /// Up to five minutes early.
+    pub last_seen: Option<String>,
+    /// Number of files that have come, of those that wait for the album, and of those that stay outside it.
+    pub received: u64,
+    pub waiting: u64,
+    pub kept: u64,
+    /// The folder of the last two.
+    pub kept_in: String,
+    /// The last 20.
+    pub refused: Vec<RefusedUpload>,
+    pub warnings: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RefusedUpload {
+    /// The sender's path.
+    pub path: String,
+    pub why: String,
+}
+
+fn warnings_of(connection: &DavConnection, summary: &dav::Summary) -> Vec<String> {
+    let days = clock_ms().saturating_sub(connection.last_seen.unwrap_or(connection.made)) / DAY_MS;
+    let is_live_phone = connection.kind == ConnectionKind::Phone && connection.ended.is_none();
+    let warnings = [
+        (connection.ended == Some(Ending::LedgerLost))
+            .then(|| "ended, as the list of its files was lost or copied; connect it anew".to_owned()),
+        (is_live_phone && days >= SILENT_DAYS).then(|| format!("silent for {days} days")),
+        summary.problem.as_ref().map(|problem| format!("its files are not added: {problem}")),
+        (is_live_phone && summary.without_place >= WITHOUT_PLACE_MAX)
+            .then(|| "its last photos have no place; the app may lack the right to read it".to_owned()),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+/// The warnings of all connections, for `status`.
+pub(crate) async fn warnings(node: &Handle) -> Result<Vec<String>> {
+    let folder = folder_of(node).await?;
+    let read = move || {
+        let named = |it: DavConnection| {
+            let warnings = warnings_of(&it, &folder.tree(&it.id).summary());
+            let name = it.label.unwrap_or(it.id);
+            warnings.into_iter().map(move |warning| format!("{name}: {warning}"))
+        };
+        folder.read().unwrap_or_default().connections.into_iter().flat_map(named).collect()
+    };
+    Ok(blocking(read).await)
+}
+
+/// An entry for each connection of a record.
+pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<ConnectionEntry>> {
+    let folder = folder_of(node).await?;
+    let read =
+        move || record.connections.iter().map(|it| ConnectionEntry::read(&folder, &record, it)).collect();
+    let mut entries: Vec<ConnectionEntry> = blocking(read).await;
+    let add_albums = move |node: &mut Node| {
+        for entry in &mut entries {
+            let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
+            let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
+            let (copies, images) = (node.engine.copies_in(album), album.entries_from(&BlobHash([0; 32])));
+            entry.album = Some(album.name().to_owned());
+            entry.members = album.members().filter(|member| member.role > Role::None).count() as u64;
+            entry.unsafe_images = images.filter(|(_, image, _)| copies.count(&image.hash) < 2).count() as u64;
+        }
+        entries
+    };
+    node.with(add_albums).await
+}
+
+impl ConnectionEntry {
+    /// Without what only the node knows of the album. Blocks.
+    fn read(folder: &GalleryFolder, record: &Record, connection: &DavConnection) -> Self {
+        let tree = folder.tree(&connection.id);
+        let (summary, file_count) = (tree.summary(), tree.file_count());
+        let reach = match connection.entrance().is_in_lan() {
+            true => "lan",
+            false if connection.is_proxied => "proxy",
+            false => "machine",
+        };
+        ConnectionEntry {
+            id: connection.id.clone(),
+            kind: connection.kind,
+            label: connection.label.clone(),
+            album: connection.album.as_deref().map(human::short_id),
+            album_id: connection.album.clone(),
+            members: 0,
+            unsafe_images: 0,
+            may_see: connection.may_see,
+            url: connection.url(record),
+            reach: reach.to_owned(),
+            served: connection.ended.is_none() && folder.is_served(connection.address),
+            is_ended: connection.ended.is_some(),
+            made: rfc3339(connection.made),
+            last_seen: connection.last_seen.map(rfc3339),
+            received: summary.received,
+            waiting: file_count.saturating_sub(summary.kept),
+            kept: file_count.min(summary.kept),
+            kept_in: tree.files().display().to_string(),
+            warnings: warnings_of(connection, &summary),
+            refused: summary
+                .refused
+                .into_iter()
+                .map(|it| RefusedUpload { path: it.path, why: it.why })
+                .collect(),
+        }
+    }
+
+    /// Such as `adds to camera (only you)`.
+    pub(super) fn rights_text(&self) -> String {
+        let who = match self.members {
+            0 => "not here any more".to_owned(),
+            1 => "only you".to_owned(),
+            count => format!("all its {count} members see what comes"),
+        };
+        let adds = self
+            .album
+            .as_ref()
+            .map(|album| format!("adds to {} ({who})", shorten(album, IMAGE_NAME_COLUMNS)));
+        adds.into_iter()
+            .chain(self.may_see.then(|| "reads all albums".to_owned()))
+            .collect::<Vec<_>>()
+            .join(" and ")
+    }
+
+    fn text(&self, paint: Paint) -> String {
+        let kind = if self.kind == ConnectionKind::Phone { "phone" } else { "folder" };
+        let name = shorten(self.label.as_deref().unwrap_or(kind), IMAGE_NAME_COLUMNS);
+        let rights = if self.is_ended { "ended".to_owned() } else { self.rights_text() };
+        let seen = self
+            .last_seen
+            .as_ref()
+            .map_or("not seen yet".to_owned(), |at| format!("last seen {}", time_text(at)));
+        let mut lines = vec![format!("{}, {seen}", shorten(&self.url, URL_COLUMNS))];
+        let folder = shorten(&self.kept_in, URL_COLUMNS);
+        let counts = [
+            (self.received, "received".to_owned()),
+            (self.waiting, format!("still to be added, in {folder}")),
+            (self.kept, format!("kept outside the album, in {folder}")),
+            (self.unsafe_images, "of the album on 1 machine only".to_owned()),
+        ];
+        let counts = counts.iter().filter(|(count, _)| *count > 0);
+        lines.extend(counts.map(|(count, what)| format!("{} {what}", human::count(*count, "file", "files"))));
+        let cut = |text: &str| shorten(text, REASON_COLUMNS);
+        lines.extend(self.refused.iter().map(|it| format!("refused {}: {}", cut(&it.path), cut(&it.why))));
+        lines.extend(self.warnings.iter().map(|warning| paint.bold(&cut(warning))));
+        format!(
+            "{}  {name}: {rights}\n  {}\n",
+            paint.bold(&shorten(&self.id, USER_NAME_COLUMNS)),
+            lines.join("\n  ")
+        )
+    }
+}
+
+impl Command for Connections {
+    const ACCESS: Access = Access::Paired;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
+    fn only_looks(&self) -> bool {
+        self.end.is_none()
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let which = self.end.map(|which| which.to_lowercase());
+        let (record, ended) = change_record(node, move |folder, record| {
+            let mut ended = Vec::new();
+            for connection in &mut record.connections {
+                if which.as_ref().is_some_and(|it| it == "all" || *it == connection.id) {
+                    connection.end(Ending::ByUser);
+                    ended.push(connection.id.clone());
+                }
+            }
+            if let Some(id) = which.filter(|it| it != "all" && ended.is_empty()) {
+                let why = format!("no connection has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
+                return Err(Failure::new(Code::NotFound, why, "/connections lists them"));
+            }
+            let mut listed = record.clone();
+            listed
+                .connections
+                .retain(|it| it.ended != Some(Ending::ByUser) || folder.tree(&it.id).file_count() > 0);
+            Ok((listed, ended))
+        })
+        .await?;
+        Ok(Reply::Connections(ConnectionList { connections: entries(node, record).await?, ended }))
+    }
+}
+
+impl Show for ConnectionList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let ended =
+            self.ended.iter().map(|id| format!("ended the connection {}\n", shorten(id, USER_NAME_COLUMNS)));
+        let out = ended.chain(self.connections.iter().map(|entry| entry.text(paint))).collect();
+        let unserved = self.connections.iter().filter(|it| !it.served && !it.is_ended);
+        let mut notes: String = unserved.map(|it| unserved_note(&it.id)).collect();
+        if self.connections.is_empty() {
+            notes += "nothing is connected\n";
+        }
+        Page { out, notes, next: self.connections.is_empty().then(|| "/connect phone".to_owned()) }
+    }
+}

@@ -1,0 +1,124 @@
+//! What a connection gets from the node: the folders of the albums, and the bytes of files.
+
+use std::collections::VecDeque;
+use std::fs::File;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use dav::{Pending, Refusal, Resource, Source};
+use tokio::sync::Mutex;
+
+use crate::node_connection::NodeConnection;
+use crate::ranges::{self, Content, Output};
+use crate::responses::Answer;
+use crate::stored_files::{RangeReader, damaged_failure, find_in_album};
+use commands::api::{Access, AdmitGuest, AlbumFolder, Code, Failure, FolderEntries, FolderEntry};
+use commands::host::run_blocking;
+use commands::sharing::DavConnection;
+
+/// How long a listing is used again, and how many are. A file manager asks for each file, and a listing reads the whole album.
+const LISTING_LIFE: Duration = Duration::from_secs(5);
+const LISTINGS_MAX: usize = 32;
+/// How much of a file is read at once.
+const PIECE_BYTES: u64 = 1 << 20;
+
+/// What stands for the node's `denied`.
+pub const ALBUM_CLOSED: &str = "its album was deleted or quit, or you may no longer add to it";
+
+/// The newest first.
+#[derive(Default)]
+pub struct Listings(Mutex<VecDeque<Listing>>);
+
+struct Listing {
+    folder: AlbumFolder,
+    made: Instant,
+    resources: Arc<[Resource]>,
+}
+
+pub struct Library<'a> {
+    pub node: &'a NodeConnection,
+    pub listings: &'a Listings,
+    pub connection: &'a DavConnection,
+}
+
+/// The node's own words may name members, or paths of this machine.
+fn refusal(failure: Failure) -> Refusal {
+    match failure.code {
+        Code::Denied => Refusal::new(StatusCode::FORBIDDEN, ALBUM_CLOSED),
+        Code::Auth => Refusal::unavailable("nobody is logged in to calotype"),
+        Code::NotFound => Refusal::unavailable("no machine that has this file is online"),
+        _ => Refusal::unavailable("calotype cannot do this now"),
+    }
+}
+
+async fn send_from_disk(file: Arc<File>, range: Range<u64>, output: Output) -> Result<(), Failure> {
+    for offset in range.clone().step_by(PIECE_BYTES as usize) {
+        let (file, mut bytes) = (file.clone(), vec![0; PIECE_BYTES.min(range.end - offset) as usize]);
+        let read = move || platform::disk::read_exact_at(&file, &mut bytes, offset).map(|()| bytes);
+        output.send(run_blocking(read).await?.map_err(|_| damaged_failure())?).await;
+    }
+    Ok(())
+}
+
+impl dav::Library for Library<'_> {
+    fn require_open(&self) -> Pending<'_, ()> {
+        let (album, maker) =
+            (self.connection.album.clone().unwrap_or_default(), self.connection.maker.clone());
+        Box::pin(async {
+            self.node.ask(AdmitGuest { album, maker, hash: None }.into()).await.map(drop).map_err(refusal)
+        })
+    }
+
+    fn list<'a>(&'a self, path: &'a [String]) -> Pending<'a, Arc<[Resource]>> {
+        Box::pin(async {
+            let folder = AlbumFolder { maker: self.connection.maker.clone(), path: path.to_vec() };
+            let mut listings = self.listings.0.lock().await;
+            listings.retain(|listing| listing.made.elapsed() < LISTING_LIFE);
+            if let Some(listing) = listings.iter().find(|listing| listing.folder == folder) {
+                return Ok(listing.resources.clone());
+            }
+            let reply = self.node.for_sender(Access::Visitor).ask(folder.clone().into()).await;
+            let FolderEntries { album_id, entries } = reply.and_then(TryInto::try_into).map_err(refusal)?;
+            let resource = |FolderEntry { name, size, seconds, hash }| Resource {
+                name,
+                size,
+                modified: seconds,
+                tag: hash.clone().unwrap_or_default(),
+                source: hash.map(|hash| Source::Album { album: album_id.clone(), hash }),
+                ..Resource::default()
+            };
+            let resources: Arc<[Resource]> = entries.into_iter().map(resource).collect();
+            listings.push_front(Listing { folder, made: Instant::now(), resources: resources.clone() });
+            listings.truncate(LISTINGS_MAX);
+            Ok(resources)
+        })
+    }
+
+    fn send<'a>(&'a self, file: &'a Resource, request: &'a Parts) -> Pending<'a, Answer> {
+        Box::pin(async {
+            let content = Content { content_type: file.content_type(), len: file.size, tag: &file.tag };
+            let (album, hash) = match file.source.clone() {
+                Some(Source::Disk(path)) => {
+                    let file = Arc::new(File::open(path)?);
+                    let write = |range, output| send_from_disk(file, range, output);
+                    return ranges::answer(request, content, write).await.map_err(refusal);
+                }
+                Some(Source::Added(hash)) => (self.connection.album.clone().unwrap_or_default(), hash),
+                Some(Source::Album { album, hash }) => (album, hash),
+                Some(Source::Gone) | None => return Err(Refusal::gone()),
+            };
+            let found = find_in_album(self.node, &album, &hash).await;
+            found.map_err(
+                |failure| if failure.code == Code::NotFound { Refusal::gone() } else { refusal(failure) },
+            )?;
+            let node = self.node.for_sender(Access::Guest);
+            let write = |range, output: Output| async move {
+                output.send_all(RangeReader::new(&node, &album, &hash, range)).await
+            };
+            ranges::answer(request, content, write).await.map_err(refusal)
+        })
+    }
+}
