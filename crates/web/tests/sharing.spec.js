@@ -89,3 +89,44 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
   await expect(guest.getByText("This link has ended")).toBeVisible();
   await album.run(alice, "guest-links", "--end", "all");
 });
+
+test("a phone's app is connected, logs in on its page, sends a file, and is disconnected", async ({ page, open, newPage, alice }) => {
+  await open(alice, "#/browsers");
+  await page.getByRole("button", { name: "Connect a phone" }).click();
+  await page.getByLabel("Which phone").fill("<b>pixel</b>");
+  await shot(page, "connect-phone");
+  await page.getByRole("button", { name: "Show the code" }).click();
+  const dialog = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
+  const [, user, password, server] = /^nc:\/\/login\/user:(.+)&password:(.+)&server:(.+)$/.exec(await linkOfCode(dialog));
+  await expect(dialog).toContainText(password);
+  await checkAccessible(page);
+  await shot(page, "connect-code");
+
+  const phone = await newPage();
+  const { login, poll } = await (await phone.request.post(`${server}/index.php/login/v2`)).json();
+  await phone.goto(login);
+  await phone.getByLabel("The password").fill(password);
+  await shot(phone, "connect-login");
+  await phone.getByRole("button", { name: "Connect" }).click();
+  await expect(phone.getByText("go back to the app")).toBeVisible();
+  expect((await (await phone.request.post(poll.endpoint, { form: { token: poll.token } })).json()).loginName).toBe(user);
+  const headers = { Authorization: `Basic ${btoa(`${user}:${password}`)}`, "OC-Checksum": "SHA1:00" };
+  expect((await phone.request.put(`${server}/remote.php/webdav/a.jpg`, { headers, data: "x" })).status()).toBe(400);
+
+  await dialog.getByRole("button", { name: "Done" }).click();
+  const row = page.getByRole("list", { name: "Connections" }).getByRole("listitem");
+  await expect(row).toContainText("Adds to camera (only you)");
+  await row.getByText("Files that are not in the album").click();
+  await expect(row).toContainText("a.jpg: it does not have the checksum");
+  await checkAccessible(page);
+  await shot(page, "connections");
+  await page.getByRole("button", { name: "Disconnect <b>pixel</b>" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Disconnect" }).click();
+  await expect(row).toHaveCount(0);
+
+  await page.getByRole("button", { name: "Connect a folder" }).click();
+  const folder = await page.getByRole("dialog").getByText("/dav/").textContent();
+  expect(await (await phone.request.fetch(`${folder}Albums`, { method: "PROPFIND" })).text()).toContain("/Albums/camera/");
+  await alice.attempt("connections", "--end", "all");
+  for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera");
+});

@@ -29,6 +29,8 @@
  *   "invites": Rust.InviteList,
  *   "cancel-invite": Rust.DoneMessage,
  *   "last-copies": Rust.LastCopyList,
+ *   "connect": Rust.NewConnection,
+ *   "connections": Rust.ConnectionList,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList,
  *   "pin": Rust.PinnedImages,

@@ -42,7 +42,7 @@ function showLink(link) {
 }
 
 /** @type {(name: string, title: string, text: string) => HTMLElement} */
-const right = (name, title, text) =>
+export const right = (name, title, text) =>
   h("label", { class: "guest-right" }, h("input", { type: "checkbox", name }), h("span", null, h("strong", null, title), h("small", { class: "muted" }, text)));
 
 /** @type {(api: Api, album: string) => Promise<void>} */

@@ -7,11 +7,14 @@ import { change, showError, toast } from "../core/feedback.js";
 import { copyButton } from "../core/forms.js";
 import { keepCurrent } from "../core/news.js";
 import { ago } from "../core/text.js";
+import { connectionsSection } from "./connections.js";
 import { dateAndTime, qrCode } from "./qr.js";
 
 /** @typedef {{id: string, name: string, phone: boolean, address: string, served: boolean, first_seen: string, last_seen: string, until: string | null}} Browser */
 
 const LOOK_AGAIN_MS = 1000;
+/** No news tells of a visit or of a refused file. */
+const REFRESH_MS = 3000;
 /** As `SCAN_WAIT` of the server. */
 const LINK_LIFE_MS = 10 * 60_000;
 
@@ -24,8 +27,9 @@ async function pairPhone() {
   const element = dialog({
     title: "Scan this with the phone",
     body: [
-      h("div", { class: "qr-box" }, qrCode(url), copyButton("Copy the link", url)),
+      h("div", { class: "qr-box" }, qrCode(phone.lasting_url ?? url), copyButton("Copy the link", url)),
       h("p", null, "The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page."),
+      phone.lasting_url && h("details", { class: "muted" }, h("summary", null, "The phone does not find this machine"), h("p", null, "This code has its address in place of its name:"), qrCode(url)),
       h(
         "details",
         { class: "muted" },
@@ -78,6 +82,7 @@ function browserRow({ id, name, phone, address, served, first_seen: first, last_
 export async function show(root, { signal }) {
   const list = h("ul", { class: "card list sharing-list", "aria-label": "Paired browsers" });
   const reach = h("p", { class: "muted" });
+  const connections = connectionsSection();
   const reload = () => load().catch(showError);
   const pair = button({ label: "Pair a phone", icon: "phone", kind: "primary", onClick: () => pairPhone().catch(showError).then(reload) });
 
@@ -87,11 +92,16 @@ export async function show(root, { signal }) {
     reach.textContent = browsers.some(({ phone }) => phone)
       ? "This page is open to your local network, for the phones above only. Unpair them all to close it."
       : "No other machine can reach this page until you pair a phone.";
+    // A phone that is paired for a limited time may not see them.
+    if (!browsers.find(({ id }) => id === own)?.until) await connections.load();
   }
 
   await Promise.all([useStyle(import.meta.url, "sharing.css"), load()]);
   const title = h("div", null, h("h1", null, "Phones and browsers"), h("p", { class: "muted" }, "These open your albums, and act in your name."));
   root.classList.add("scrolls");
-  root.append(h("div", { class: "page narrow" }, h("header", { class: "page-head" }, title, pair), list, reach));
+  root.append(h("div", { class: "page narrow" }, h("header", { class: "page-head" }, title, pair), list, reach, connections.element));
   keepCurrent(load, () => false, signal);
+  const timer = setInterval(() => document.hidden || load().catch(() => null), REFRESH_MS);
+  signal.addEventListener("abort", () => clearInterval(timer));
+  if (signal.aborted) clearInterval(timer);
 }

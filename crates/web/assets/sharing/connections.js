@@ -1,0 +1,130 @@
+// The apps of phones that send their photos here, and the file managers that show the albums: connects one more, and ends one.
+
+import { home } from "../core/api.js";
+import { closed, confirm, dialog } from "../core/dialogs.js";
+import { button, fillList, h, icon } from "../core/dom.js";
+import { change, showError } from "../core/feedback.js";
+import { copyButton, field, formDialog } from "../core/forms.js";
+import { ago, count, sentence } from "../core/text.js";
+import { right } from "./guests.js";
+import { qrCode } from "./qr.js";
+
+/** @typedef {import("../../replies.js").ConnectionEntry} Connection */
+/** @typedef {import("../../replies.js").NewConnection} NewConnection */
+
+/** @param {Connection} connection */
+function rightsOf({ album, members, may_see: maySee }) {
+  const who = ["not here any more", "only you"][members] ?? `all its ${members} members see what comes`;
+  return sentence([album && `adds to ${album} (${who})`, maySee && "reads all albums"].filter(Boolean).join(" and "));
+}
+
+/** @param {[string, string | null | undefined][]} lines */
+const secrets = (lines) => h("dl", { class: "account" }, lines.flatMap(([name, value]) => (value ? [h("dt", null, name), h("dd", { class: "secret-text" }, value)] : [])));
+
+/** @param {NewConnection} made */
+function showCode({ code, url, lasting_url: lasting, dav, user, password, fingerprint, connection }) {
+  const element = dialog({
+    title: "Scan this in the Nextcloud app",
+    body: [
+      h("div", { class: "qr-box" }, qrCode(code ?? ""), secrets([["Address", lasting ?? url], ["or", lasting && url], ["Name", user], ["Password", password]])),
+      connection.reach === "machine" && h("p", { class: "problem" }, "No phone can reach it: this machine is in no network, or keeps out of it."),
+      h("p", null, "Then switch on the app's auto upload. ", fingerprint && "On an iPhone, first type the address and accept the certificate. ", "The password is shown only now."),
+      h("details", { class: "muted" }, h("summary", null, "Other apps, and the certificate"), secrets([["WebDAV", dav.replace(url, lasting ?? url)], ["SHA-256", fingerprint]])),
+    ],
+    buttons: [{ label: "Done", kind: "primary" }],
+  });
+  return closed(element);
+}
+
+async function connectPhone() {
+  const { albums } = await home.get("api/home");
+  const choices = albums.map(({ id, name }) => h("option", { value: id }, name));
+  const made = await formDialog({
+    title: "Connect a phone",
+    fields: [
+      h("p", { class: "muted" }, "The free Nextcloud app sends each new photo here. Nothing that you do here changes anything on the phone."),
+      field("Which phone (a note for you)", "label", { required: false, maxlength: 64 }),
+      h("label", { class: "field" }, "Its photos go to", h("select", { name: "into" }, h("option", { value: "" }, "A private album, “camera”"), choices)),
+      right("see", "It may read all albums", "The app shows them as folders."),
+    ],
+    yes: "Show the code",
+    submit: ({ label, into, see }, options) => home.run("connect", { kind: "phone", label, into: into || null, see: Boolean(see) }, null, options),
+  });
+  if (made) await showCode(made);
+}
+
+async function connectFolder() {
+  const { dav } = await home.run("connect", { kind: "folder" });
+  const element = dialog({
+    title: "Open this in a file manager",
+    body: [
+      h("div", { class: "qr-box" }, h("p", { class: "secret-text" }, dav), copyButton("Copy the address", dav)),
+      h("p", null, "It has all albums by year and month, read-only, on the machine where calotype runs. The address is shown only now."),
+      h("p", { class: "muted" }, "In Finder: Go, Connect to Server. GNOME wants it to begin with “dav:”, and KDE with “webdav:”."),
+    ],
+    buttons: [{ label: "Done", kind: "primary" }],
+  });
+  await closed(element);
+}
+
+/** @type {(connection: Connection, reload: () => unknown) => HTMLElement} */
+function row(connection, reload) {
+  const { id, kind, label, last_seen: seen, is_ended: isEnded, received, waiting, kept, unsafe_images: unsafe, refused } = connection;
+  const name = label ?? `${kind === "phone" ? "Phone" : "Folder"} ${id}`;
+  const onClick = async () => {
+    if (!(await confirm({ title: `Disconnect ${name}?`, text: "It is shut out at once. No photo is deleted, here or there.", yes: "Disconnect", danger: true }))) return;
+    await change(home, home.run("connections", { end: id }), `${name} is disconnected`);
+    reload();
+  };
+  const facts = [
+    seen ? `Last seen ${ago(seen)}` : "Not seen yet",
+    received && `${count(received, "file")} received`,
+    waiting && `${waiting} still to be added`,
+    unsafe && `${count(unsafe, "photo")} on 1 machine only`,
+  ];
+  const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [`nothing answers at ${connection.url} now`])];
+  const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [`${count(kept, "file")} kept in ${connection.kept_in}`] : [])];
+  return h(
+    "li",
+    { class: "paired connection" },
+    icon(kind === "phone" ? "camera" : "albums"),
+    h(
+      "div",
+      { class: "grows" },
+      h("p", null, h("strong", null, h("bdi", null, name))),
+      h("small", null, isEnded ? "Ended." : rightsOf(connection)),
+      h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
+      warnings.map((warning) => h("small", { class: "problem" }, sentence(warning))),
+      leftOut.length > 0 && h("details", null, h("summary", null, "Files that are not in the album"), leftOut.map((line) => h("small", { class: "muted" }, line))),
+    ),
+    button({ label: `Disconnect ${name}`, icon: "close", iconOnly: true, kind: "plain", onClick }),
+  );
+}
+
+/** The part of the page, which is hidden until `load` has filled it. */
+export function connectionsSection() {
+  const list = h("ul", { class: "card list sharing-list", "aria-label": "Connections" });
+  const reload = () => load().catch(showError);
+  const element = h(
+    "section",
+    { class: "connections column", hidden: true },
+    h("h2", null, "Automatic upload and folders"),
+    h("p", { class: "muted" }, "A phone sends its photos by itself, and a file manager shows your albums."),
+    list,
+    h(
+      "div",
+      { class: "connect-buttons" },
+      button({ label: "Connect a phone", icon: "camera", onClick: () => connectPhone().catch(showError).then(reload) }),
+      button({ label: "Connect a folder", icon: "albums", onClick: () => connectFolder().catch(showError).then(reload) }),
+    ),
+  );
+
+  async function load() {
+    const { connections } = await home.run("connections");
+    fillList(list, connections, (connection) => row(connection, reload));
+    list.hidden = !connections.length;
+    element.hidden = false;
+  }
+
+  return { element, load };
+}
