@@ -146,4 +146,5 @@ def main() -> None:
                 peers.down(user)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -2,9 +2,11 @@
 
 mdns.py hear ADDRESS SECONDS    prints who says something by multicast DNS: an address a line
 mdns.py flood ADDRESS SECONDS   announces calotype peers that do not exist, each another, as fast as it goes
+mdns.py ask ADDRESS SECONDS NAME   prints the address of a .local name, asked for once and from any port, as Android does
 """
 
 import os
+import re
 import socket
 import struct
 import sys
@@ -55,7 +57,24 @@ def flood(out, own, seconds):
     print(f"{sent} announcements in {seconds:.0f} s")
 
 
+def ask(own: str, seconds: float, host: str) -> None:
+    """A one-shot query (RFC 6762, 5.1), whose answer must come back by unicast, with the same id."""
+    out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    out.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, socket.inet_aton(own))
+    out.settimeout(seconds)
+    out.sendto(struct.pack(">HHHHHH", 7, 0, 1, 0, 0, 0) + name(host) + struct.pack(">HH", 1, 1), ("224.0.0.251", 5353))
+    try:
+        answer = out.recv(9000)
+    except TimeoutError:
+        return
+    if found := re.match(rb"\x00\x07.{10}.*\x00\x01\x00\x01.{4}\x00\x04(.{4})", answer, re.DOTALL):
+        print(socket.inet_ntoa(found[1]))
+
+
 what, own, seconds = sys.argv[1], sys.argv[2], float(sys.argv[3])
+if what == "ask":
+    ask(own, seconds, sys.argv[4])
+    sys.exit()
 out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 out.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
 out.bind(("", 5353))
