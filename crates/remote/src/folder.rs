@@ -80,7 +80,7 @@ impl Folder {
             let length = file.metadata()?.len();
             let bytes = bytes.min(length.saturating_sub(start));
             file.seek(SeekFrom::Start(start.min(length)))?;
-            let (mut rest, mut read) = (file.take(bytes), Vec::with_capacity(bytes as usize));
+            let (mut rest, mut read) = (file.take(bytes), crate::buffer_for(bytes));
             while rest.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut read)? > 0 {
                 progress.report();
             }

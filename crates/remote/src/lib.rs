@@ -237,6 +237,12 @@ impl Store {
     }
 }
 
+/// Room for a file that is said to have so many bytes. glibc keeps freed blocks below 32 MiB, for each thread; a larger one goes back
+/// to the system, and its untouched part costs nothing.
+fn buffer_for(bytes: u64) -> Vec<u8> {
+    Vec::with_capacity(if bytes < 4 << 20 { bytes as usize } else { 32 << 20 })
+}
+
 /// Where a listing goes on.
 struct Cursor {
     /// A folder: empty, or ending with a slash.

@@ -125,8 +125,7 @@ impl Server {
         bytes_max: u64,
         mut refuses_page: bool,
     ) -> Result<Bytes> {
-        const RESERVED_MAX: u64 = 32 << 20;
-        let mut kept = Vec::with_capacity(body.size_hint().lower().min(bytes_max).min(RESERVED_MAX) as usize);
+        let mut kept = crate::buffer_for(body.size_hint().lower().min(bytes_max));
         while (kept.len() as u64) < bytes_max
             && let Some(frame) =
                 timeout(self.options.silence, body.frame()).await.map_err(|_| self.silent())?

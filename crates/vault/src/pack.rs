@@ -99,7 +99,9 @@ impl Pack {
         mut read: impl FnMut(&Piece, &mut Vec<u8>) -> Option<()>,
         rng: &mut (impl Rng + CryptoRng),
     ) -> Option<(Pack, Vec<u8>)> {
-        let mut bytes = Vec::with_capacity(cipher::sealed_len(pieces.iter().map(Piece::bytes).sum()));
+        let length = cipher::sealed_len(pieces.iter().map(Piece::bytes).sum());
+        // glibc keeps freed blocks below 32 MiB, for each thread. The untouched part of a larger one costs nothing.
+        let mut bytes = Vec::with_capacity(if length < PACK_BYTES / 4 { length } else { 2 * PACK_BYTES });
         pieces.retain(|piece| {
             let start = bytes.len();
             let is_read = read(piece, &mut bytes).is_some() && bytes.len() == start + piece.bytes();
