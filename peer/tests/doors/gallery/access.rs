@@ -88,6 +88,13 @@ visitor set-cover
 visitor storage
 visitor holders
 visitor purges
+visitor vaults
+phone   vaults {"check":true}
+phone   vaults {"tidy":true}
+phone   add-vault {"place":"/no/such/folder"}
+phone   remove-vault {"name":"stick"}
+phone   trust-vault {"name":"stick","trusted":true}
+phone   invite-link {"role":"viewer"}
 phone   index
 phone   held {"act":"accept","all":true}
 phone   held {"act":"drop","all":true}

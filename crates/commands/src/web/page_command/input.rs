@@ -1,5 +1,7 @@
 //! Reads what a page has sent with a command: its album, its fields and its images.
 
+use node::vaults::Place;
+use remote::{Address, Credentials};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
@@ -30,6 +32,17 @@ pub(super) struct Input<'a> {
     fields: PageFields,
     images: Option<Vec<PageImage>>,
     uploads: Option<PageUploads>,
+}
+
+fn vault_address(typed: &str, endpoint: Option<&str>, region: Option<String>) -> Result<Address> {
+    match Address::parse(typed, endpoint, |name| region.clone().filter(|_| name == "AWS_REGION"))? {
+        Address::Folder(path) if !path.is_absolute() => Err(Failure::new(
+            Code::Usage,
+            "a folder needs its full path here",
+            "copy it from the file manager",
+        )),
+        address => Ok(address),
+    }
 }
 
 pub(super) fn refusal(why: String) -> Failure {
@@ -108,9 +121,31 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// An invitation code. The address of a central behind it would make this home use that server from now on.
-    pub fn code(&mut self) -> Result<String> {
-        let code: String = self.get("code")?;
+    /// A vault's address and credentials. None of it comes from the node's environment, whose keys are not a page's to use.
+    pub fn vault_place(&mut self) -> Result<Place> {
+        let (typed, endpoint): (String, Option<String>) = (self.get("place")?, self.get("endpoint")?);
+        let address = vault_address(&typed, endpoint.as_deref(), self.get("region")?)?;
+        let mut credentials = Credentials {
+            user: self.get::<String>("user")?.trim().into(),
+            secret: self.get("secret")?,
+            token: None,
+        };
+        // The link of a share has its user in it.
+        if let Some(of_link) = Credentials::find(&typed, None, |_| None).ok().filter(|it| !it.user.is_empty())
+        {
+            credentials.user = of_link.user;
+        }
+        Ok(Place { address, credentials, is_chosen: true })
+    }
+
+    /// An invitation: a code, or a link and where its vault is. The address of a central behind a code would make this home use that
+    /// server from now on.
+    pub fn invitation(&mut self) -> Result<(String, Option<String>)> {
+        let (code, vault): (String, String) = (self.get("code")?, self.get("vault")?);
+        if crate::has_link(&code) {
+            let address = (!vault.trim().is_empty()).then(|| vault_address(vault.trim(), None, None));
+            return Ok((code, address.transpose()?.map(|address| address.to_string())));
+        }
         if code.contains('@') {
             let hint = "try the part before the @, or type in a terminal: calotype join CODE@HOST";
             return Err(Failure::new(
@@ -119,7 +154,7 @@ impl<'a> Input<'a> {
                 hint,
             ));
         }
-        node::normalize_code(&code)
+        Ok((node::normalize_code(&code)?, None))
     }
 
     /// The name and the password of an account to make, which are all of its fields. New passwords are in NFC.

@@ -1,5 +1,6 @@
 //! The commands that the gallery's page may give. [`request_for`] is the closed list: an arm makes a command's own request of the
-//! fields that the page has sent. What an arm does not read is refused, so no path, pattern or server comes from a page.
+//! fields that the page has sent. What an arm does not read is refused, so no path, pattern or server comes from a page,
+//! except a vault's place.
 //! Which browsers may send the request is said by the request itself ([`Access`]).
 //!
 //! `input` reads fields and images, and `answer` adds to a reply what only a page needs.
@@ -160,14 +161,14 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         "register" => page.new_account()?.into(),
         "login" => Login { user: page.get("user")?, password: page.get("password")? }.into(),
         "devices" => Request::Devices,
-        "begin" => Begin {
-            code: page.code()?,
-            host: None,
-            account: page.within("account")?.new_account()?,
-            timeout_ms: JOIN_TIMEOUT_MS,
+        "begin" => {
+            let ((code, host), account) = (page.invitation()?, page.within("account")?.new_account()?);
+            Begin { code, host, account, timeout_ms: JOIN_TIMEOUT_MS }.into()
         }
-        .into(),
-        "join" => Join { code: page.code()?, host: None, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into(),
+        "join" => {
+            let (code, host) = page.invitation()?;
+            Join { code, host, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into()
+        }
 
         // Albums and members.
         "list" => Request::List,
@@ -208,6 +209,31 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         }
         .into(),
         "connections" => Connections { end: page.get("end")? }.into(),
+
+        // Vaults.
+        "vaults" => Vaults {
+            album: page.album()?,
+            check: page.get("check")?,
+            tidy: page.get("tidy")?,
+            cached: page.get("cached")?,
+        }
+        .into(),
+        "add-vault" => AddVault {
+            album: page.album()?,
+            place: page.vault_place()?,
+            name: page.get("name")?,
+            previews_only: page.get("previews_only")?,
+        }
+        .into(),
+        "remove-vault" => {
+            RemoveVault { album: page.album()?, name: page.get("name")?, delete: page.get("delete")? }.into()
+        }
+        "trust-vault" => {
+            TrustVault { album: page.album()?, name: page.get("name")?, trusted: page.get("trusted")? }.into()
+        }
+        "invite-link" => {
+            InviteLink { album: page.album()?, role: page.get("role")?, uses: page.uses()? }.into()
+        }
 
         // What this machine keeps.
         "storage" => {
