@@ -26,6 +26,7 @@
  *   "list": Rust.Albums,
  *   "quit-album": Rust.QuitReport,
  *   "invite": Rust.InviteCode,
+ *   "invite-link": Rust.MadeLink,
  *   "invites": Rust.InviteList,
  *   "cancel-invite": Rust.DoneMessage,
  *   "last-copies": Rust.LastCopyList,
@@ -33,6 +34,8 @@
  *   "connections": Rust.ConnectionList,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList,
+ *   "vaults": Rust.VaultList,
+ *   "add-vault": Rust.AddedVault,
  *   "pin": Rust.PinnedImages,
  *   "free-space": Rust.FreedSpace,
  *   "purge": Rust.PurgedImages,
@@ -47,6 +50,7 @@
  * & Record<"register" | "login" | "begin", Rust.Session>
  * & Record<"create-album" | "enter-album", Rust.EnteredAlbum>
  * & Record<"set-role" | "remove-user", Rust.Membership>
+ * & Record<"remove-vault" | "trust-vault", Rust.DoneMessage>
  * } Commands
  */
 

@@ -9,7 +9,7 @@ import { count } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
 
-/** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null}[]}} Held */
+/** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null}[], vaults?: {name: string}[]}} Held */
 
 const PHOTOS_AT_ONCE = 12;
 /** The classes of photos by their number of copies, from none to three or more. */
@@ -72,7 +72,8 @@ export function safety(context) {
     h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${image.hash}` }, thumbnail(api, image), h("span", null, h("bdi", null, image.name), h("small", { class: "muted" }, image.place))));
 
   /** @param {Held} image */
-  function placeOf({ local, holders: [holder] }) {
+  function placeOf({ local, holders: [holder], vaults }) {
+    if (vaults) return `${local || holder ? "Also" : "Only"} in the vault ${vaults[0].name}`;
     if (local) return "Only on this machine";
     return holder ? `Only on ${machineName(holder.user, holder.label)}` : "Nobody is known to have it";
   }
@@ -98,6 +99,7 @@ export function safety(context) {
     ring.classList.toggle("is-safe", total > 0 && !one.total);
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
     [heading.textContent, advice.textContent] = verdict(counts, areAllHere);
+    if (one.images.some(({ vaults }) => vaults)) advice.append(" Copies in vaults are not counted here.");
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: count(photos, "file") })), legendRow);
     fillList(machines, all, machineChip);
     fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);

@@ -107,10 +107,11 @@ export function factSection(subject, signal) {
       fact("photo", image.name, [file, turned, image.damaged && "The file is damaged"], isMember(me, "contributor") && renameButton),
       image.author && fact("invite", `Added by ${image.author}`, [image.added && ago(image.added), image.restored_by && `Restored by ${image.restored_by}`]),
       holders && safety(holders, me),
+      ...(holders?.vaults ?? []).map(({ name, checked }) => fact("lock", `In the vault ${name}`, [checked ? `Checked ${ago(checked)}` : "Not checked yet"])),
     ];
   }
 
-  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
+  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.vaults, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
 
   async function loadMore() {
     const { image } = details;

@@ -1,7 +1,7 @@
 // On which machines an image is.
 
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
-/** @typedef {{local: boolean, copies: number, lost?: boolean, holders: Holder[]}} Holders `holders` are the other machines, those online first */
+/** @typedef {{local: boolean, copies: number, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
 
 /**
  * @param {import("./image.js").Api} api
@@ -32,6 +32,7 @@ export async function originText(api, me, image, signal) {
   const known = me.guest ? null : await loadHolders(api, image, signal).catch(() => null);
   if (known?.lost) return "No member has it. Add the file again, from a memory card or a backup.";
   const holder = known?.holders[0];
+  if (known?.vaults && !holder?.online) return `It will come from the vault ${known.vaults[0].name} when that is within reach.`;
   if (!holder) return "It will come when a member who has it is online.";
   return holder.online ? `It is coming from ${machineName(holder, me)}.` : `It will come from ${machineName(holder, me)} when that is online.`;
 }
