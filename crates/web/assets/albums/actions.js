@@ -19,8 +19,14 @@ const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.le
 export const nameField = (value) => field("Name of the album", "name", { value, placeholder: "Summer by the lake" });
 
 /** @param {string} value */
-export const codeField = (value) =>
-  field("Code", "code", { value, placeholder: "7-carpet-monkey-lamp", autocapitalize: "none", spellcheck: false });
+export function codeField(value) {
+  const exact = { autocapitalize: "none", spellcheck: false };
+  const place = field("Where its vault is, if that is a folder or in your own network", "vault", { ...exact, required: false });
+  const showPlaceFor = (/** @type {string} */ text) => (place.hidden = !/calotype:/i.test(text));
+  const input = (/** @type {Event} */ { target }) => showPlaceFor(/** @type {HTMLInputElement} */ (target).value);
+  showPlaceFor(value);
+  return [field("Code or link", "code", { ...exact, value, placeholder: "7-carpet-monkey-lamp", on: { input } }), place];
+}
 
 export async function makeAlbum() {
   const made = await formDialog({ title: "New album", fields: nameField(""), yes: "Make it", submit: (values) => home.run("create-album", values) });
@@ -30,7 +36,7 @@ export async function makeAlbum() {
 export async function joinAlbum() {
   const joined = await formDialog({
     title: "Join with a code",
-    fields: [h("p", { class: "muted" }, "Type the number and the three words that you were told."), codeField("")],
+    fields: [h("p", { class: "muted" }, "Type the number and the three words that you were told, or paste a link."), codeField("")],
     yes: "Join",
     submit: (values, options) => home.run("join", values, null, options),
   });

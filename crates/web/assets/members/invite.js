@@ -1,11 +1,12 @@
-// Makes a code that lets somebody into the album, and shows it.
+// Makes a code or a link that lets somebody into the album, and shows it.
 
-import { dialog } from "../core/dialogs.js";
+import { closed, dialog } from "../core/dialogs.js";
 import { button, fill, h, icon, useStyle } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { onNews } from "../core/news.js";
 import { count, sentence } from "../core/text.js";
+import { loadVaults } from "../storage/vaults.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -14,7 +15,7 @@ import { ROLES, rolesToGive } from "./roles.js";
 
 /** @param {Pick<Invite, "role" | "uses" | "expires">} invite */
 export function termsOf({ role, uses, expires }) {
-  const until = new Date(expires).toLocaleString("en-GB", { weekday: "short", hour: "2-digit", minute: "2-digit" });
+  const until = new Date(expires).toLocaleString("en-GB", { weekday: "short", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
   return `For ${count(uses, "person", "people")}, as ${role}, until ${until}.`;
 }
 
@@ -25,8 +26,24 @@ function reachOf({ closed, addresses, internet }) {
   return `It works in your local network${internet ? " and across the internet" : ""}, while calotype runs here.`;
 }
 
-/** @type {(api: Api, invite: {number: number}) => Promise<unknown>} */
-export const cancelInvite = (api, { number }) => change(api, api.run("cancel-invite", { number }), "The code works no more");
+/** @type {(api: Api, invite: {number: number, code?: string | null}) => Promise<unknown>} */
+export const cancelInvite = (api, { number, code }) => change(api, api.run("cancel-invite", { number }), `The ${code ? "code" : "link"} works no more`);
+
+/** @type {(api: Api, invite: import("../../replies.js").MadeLink) => Promise<unknown>} */
+function showLink(api, invite) {
+  const place = invite.needs_place && ` They also have to say where the vault ${invite.vault} is.`;
+  const element = dialog({
+    title: "Send them this link",
+    body: [
+      h("div", { class: "code-box" }, h("p", { class: "code long" }, invite.link), copyButton("Copy", invite.link)),
+      h("p", null, "They paste it into calotype under “Join with a code”, and see the album at once, also while you are off.", place),
+      h("p", null, "Send it privately: whoever sees it can read the album unnoticed, and delete the vault."),
+      h("p", { class: "muted" }, termsOf(invite)),
+    ],
+    buttons: [{ label: "End the link", onClick: async () => Boolean(await cancelInvite(api, invite)) }, { label: "Done", kind: "primary" }],
+  });
+  return closed(element);
+}
 
 /**
  * Resolves when the dialog is closed.
@@ -60,7 +77,9 @@ function showCode(api, invite) {
 
 /** @param {{api: Api, me: {album: string, role?: string}}} album */
 export async function openInvite({ api, me }) {
-  await useStyle(import.meta.url, "members.css");
+  const [vaults] = await Promise.all([loadVaults(api).catch(() => []), useStyle(import.meta.url, "members.css")]);
+  const hasVault = vaults.some(({ state }) => state !== "unused");
+  const aboutLink = h("span", null, h("strong", null, "A link instead of a code"), h("small", { class: "muted" }, "It goes through the vault, and works while you are off."));
   const choice = (/** @type {string} */ role) =>
     h(
       "label",
@@ -73,9 +92,10 @@ export async function openInvite({ api, me }) {
     fields: [
       h("div", { class: "role-choices", role: "radiogroup", "aria-label": "What they may do" }, rolesToGive(me).map(choice)),
       field("For how many people", "uses", { type: "number", min: 1, value: "1" }),
+      hasVault && h("label", { class: "role-choice" }, h("input", { type: "checkbox", name: "link" }), aboutLink),
     ],
-    yes: "Make a code",
-    submit: ({ role, uses }, options) => api.run("invite", { role, uses: Number(uses) }, null, options),
+    yes: hasVault ? "Invite" : "Make a code",
+    submit: ({ role, uses, link }, options) => api.run(link ? "invite-link" : "invite", { role, uses: Number(uses) }, null, options),
   });
-  if (invite) await showCode(api, invite);
+  if (invite) await ("link" in invite ? showLink(api, invite) : showCode(api, invite));
 }

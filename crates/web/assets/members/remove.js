@@ -4,6 +4,7 @@ import { closed, dialog } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { toast, withProgress } from "../core/feedback.js";
 import { bytes, count, listed } from "../core/text.js";
+import { loadVaults } from "../storage/vaults.js";
 
 const NAMES_SHOWN = 10;
 
@@ -13,14 +14,15 @@ const someOf = (names) => listed(names.length > NAMES_SHOWN ? [...names.slice(0,
 /** @type {(user: string, names: string[]) => string} */
 const onlyAt = (user, names) => `Only ${user} has the ${names.length === 1 ? "original" : "originals"} of ${count(names.length, "photo")}: ${someOf(names)}.`;
 
-/** @type {(user: string, list: import("../../replies.js").LastCopyList) => Promise<"fetch" | "remove" | null>} */
-async function choose(user, { last_copies: names, in_trash: inTrash, within_reach: near, bytes: size }) {
+/** @type {(user: string, list: import("../../replies.js").LastCopyList, knowsSecret: boolean) => Promise<"fetch" | "remove" | null>} */
+async function choose(user, { last_copies: names, in_trash: inTrash, within_reach: near, bytes: size }, knowsSecret) {
   let choice = null;
   const away = names.length - inTrash.length - near;
   const element = dialog({
     title: `Remove ${user}?`,
     body: [
       h("p", null, "They get nothing new and can change nothing. What they have added stays, and so does the copy on their machine."),
+      knowsSecret && h("p", null, "They keep the secret of the album’s vault, and could empty it. Afterwards give it a new one under Storage."),
       names.length > 0 && h("p", { class: "problem" }, `${onlyAt(user, names)} Nothing can be fetched from a former member.`),
       near > 0 && h("p", null, `${count(near, "photo")} (${bytes(size)}) can be fetched now, and pinned to this machine.`),
       away > 0 && h("p", null, `${count(away, "photo")} can be fetched only while their machine is online.`),
@@ -38,10 +40,11 @@ async function choose(user, { last_copies: names, in_trash: inTrash, within_reac
 
 /** @type {(api: import("../core/api.js").Api, user: string) => Promise<void>} */
 export async function removeMember(api, user) {
-  let choice = await choose(user, await api.run("last-copies", { user }));
+  const knowsSecret = (await loadVaults(api)).some(({ kind }) => kind !== "folder");
+  let choice = await choose(user, await api.run("last-copies", { user }), knowsSecret);
   while (choice === "fetch") {
     const left = await withProgress("Fetching the photos", (options) => api.run("last-copies", { user, fetch: true }, null, options));
-    choice = await choose(user, left);
+    choice = await choose(user, left, knowsSecret);
   }
   if (!choice) return;
   const { last_copies: names = [] } = await api.run("remove-user", { user });

@@ -57,15 +57,15 @@ export async function show(root, context) {
     h(
       "li",
       null,
-      icon("key"),
-      h("div", { class: "grows" }, h("p", null, h("strong", null, code.code)), h("small", { class: "muted" }, termsOf(code))),
-      button({ label: "End the code", onClick: () => cancelInvite(api, code).then(reload) }),
+      icon(code.code ? "key" : "link"),
+      h("div", { class: "grows" }, h("p", null, h("strong", null, code.code ?? `Link ${code.number}`)), h("small", { class: "muted" }, termsOf(code))),
+      button({ label: code.code ? "End the code" : "End the link", onClick: () => cancelInvite(api, code).then(reload) }),
     );
 
   async function loadCodes() {
     // The list asks the central server, which may be away.
     const { invites } = await api.run("invites", {}, null, { signal }).catch(() => ({ invites: [] }));
-    const open = invites.filter((code) => code.code && code.album_id === api.id && ["open", "taken"].includes(code.state));
+    const open = invites.filter((code) => (code.code || code.state === "open") && code.album_id === api.id && ["open", "taken"].includes(code.state));
     fillList(codes, open, codeRow);
     codesSection.hidden = !open.length;
   }

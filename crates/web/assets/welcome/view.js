@@ -17,9 +17,9 @@ import { keepWords } from "./words.js";
  * @property {string} text
  * @property {string} icon
  * @property {string} yes
- * @property {(value: string) => HTMLElement} field Its one field, for the album's name or the code.
- * @property {(value: string, account: object, options: PostOptions) => Promise<Commands["register"]>} makeAccount
- * @property {(value: string, options: PostOptions) => Promise<Commands["create-album" | "join"]>} enter
+ * @property {(value: string) => HTMLElement | HTMLElement[]} field What it asks for the album's name or the code.
+ * @property {(values: Record<string, string>, account: object, options: PostOptions) => Promise<Commands["register"]>} makeAccount
+ * @property {(values: Record<string, string>, options: PostOptions) => Promise<Commands["create-album" | "join"]>} enter
  */
 
 /** @type {Way[]} */
@@ -30,17 +30,17 @@ const WAYS = [
     icon: "plus",
     yes: "Start",
     field: nameField,
-    makeAccount: (_name, account, options) => home.run("register", account, null, options),
-    enter: (name, options) => home.run("create-album", { name }, null, options),
+    makeAccount: (_values, account, options) => home.run("register", account, null, options),
+    enter: ({ name }, options) => home.run("create-album", { name }, null, options),
   },
   {
     title: "Join with a code",
-    text: "Somebody has told you a number and three words.",
+    text: "Somebody has told you a number and three words, or sent a link.",
     icon: "key",
     yes: "Join",
     field: codeField,
-    makeAccount: (code, account, options) => home.run("begin", { code, account }, null, options),
-    enter: (code, options) => home.run("join", { code }, null, options),
+    makeAccount: ({ code, vault }, account, options) => home.run("begin", { code, vault, account }, null, options),
+    enter: ({ code, vault }, options) => home.run("join", { code, vault }, null, options),
   },
 ];
 
@@ -91,16 +91,16 @@ export async function show(root, { me, signal }) {
     /** @type {import("../core/forms.js").FormOptions["submit"]} */
     const submit = async (values, options) => {
       const typed = values.name ?? values.code;
-      if (user) return openAlbum(await way.enter(typed, options));
+      if (user) return openAlbum(await way.enter(values, options));
       if (values.password !== values.again) throw new ApiError({ code: "usage", message: "the two passwords differ" });
-      const session = await way.makeAccount(typed, { user: values.user, password: values.password }, options).catch((failure) => {
+      const session = await way.makeAccount(values, { user: values.user, password: values.password }, options).catch((failure) => {
         // The account may have been made before something else failed, and its words must be shown.
         if (!failure.reply?.recovery_words) throw failure;
         return /** @type {Commands["register"]} */ (failure.reply);
       });
       user = session.user ?? values.user;
       // The album is entered meanwhile, so that a code does not expire while the words are written down.
-      const entered = Promise.allSettled([way.enter(typed, { signal })]);
+      const entered = Promise.allSettled([way.enter(values, { signal })]);
       const { recovery_words } = session;
       if (recovery_words) await keepWords({ ...session, recovery_words, user }, showStep, signal);
       showStep("Opening the album", h("progress", { "aria-label": "Opening the album" }));
