@@ -27,7 +27,7 @@ fn everything_holds_and_nothing_is_left() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(0), "{text}");
     let summary = text.lines().last().unwrap();
-    assert!(summary.starts_with("10 of 10 held in ") && summary.ends_with(" s"), "{text}");
+    assert!(summary.starts_with("11 of 11 held in ") && summary.ends_with(" s"), "{text}");
     assert!(!text.contains('✗'), "{text}");
     assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
     assert!(is_empty(temp.path()), "the demo left something behind");
@@ -55,7 +55,7 @@ fn what_does_not_hold_is_named_and_its_homes_stay() {
     let output = demo(temp.path(), &["--json", "--photos", path]);
     assert_eq!(output.status.code(), Some(1));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!((&report["held"], &report["of"]), (&0.into(), &10.into()), "{report}");
+    assert_eq!((&report["held"], &report["of"]), (&0.into(), &11.into()), "{report}");
     assert_eq!(report["steps"][0]["held"], false, "{report}");
     assert!(report["error"]["message"].as_str().unwrap().contains("step 1 did not hold"), "{report}");
     let folder = Path::new(report["folder"].as_str().unwrap());

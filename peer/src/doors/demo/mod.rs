@@ -1,5 +1,5 @@
-//! `calotype demo`: starts three real peers on this machine and takes them through edits, a partition, a crash, a cheat and a
-//! removal. It reports what each step proves. The peers are alice, who owns the album, bob and carol; mallory cheats.
+//! `calotype demo`: starts three real peers on this machine and takes them through edits, a partition, a crash, a cheat, a
+//! removal and a vault. It reports what each step proves. The peers are alice, who owns the album, bob and carol; mallory cheats.
 //!
 //! The peers are child processes of this program, with their data in a temporary folder ([`World`]). One of them also serves the
 //! central, the small server for accounts. [`play`] runs the steps, and each step writes what it did and saw into the [`Report`].
@@ -16,6 +16,7 @@ mod photos;
 mod pictures;
 mod report;
 mod steps;
+mod vault;
 mod vote;
 mod world;
 
@@ -35,7 +36,7 @@ struct StepText {
 }
 
 /// The steps in their order; [`play`] has what each does.
-const STEPS: [StepText; 10] = [
+const STEPS: [StepText; 11] = [
     StepText {
         title: "Three people share an album",
         proves: "edits and image bytes reach every member, and arrive unharmed.",
@@ -75,6 +76,10 @@ const STEPS: [StepText; 10] = [
     StepText {
         title: "A member is removed",
         proves: "what the removal saw stays; what comes after it is not accepted, nor anything sent.",
+    },
+    StepText {
+        title: "A vault: two members are never on together",
+        proves: "a folder that holds only ciphertext carries the album from one to the other.",
     },
 ];
 
@@ -151,7 +156,8 @@ async fn play(world: &mut World, report: &mut Report) {
             6 => crash::kill_central(world, report).await,
             7 => vote::vote_on_style(world, report).await,
             8 => cheat::cheat(world, report).await,
-            _ => partition::remove_member(world, report).await,
+            9 => partition::remove_member(world, report).await,
+            _ => vault::meet_in_vault(world, report).await,
         };
         if let Err(failure) = result {
             report.check_failed(failure.message);
