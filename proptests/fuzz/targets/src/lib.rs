@@ -31,6 +31,7 @@ pub mod request;
 pub mod rows;
 pub mod stage;
 mod talk;
+pub mod vault;
 pub mod webdav;
 pub mod words;
 pub mod zmtp;
@@ -75,6 +76,7 @@ macro_rules! targets {
 targets! {
     op 4_000 8,
     gossip 1_500 16,
+    vault 600 16,
     stage 1_500 8,
     request 1_500 8,
     album_list 4_000 8,

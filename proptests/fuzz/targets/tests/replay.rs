@@ -199,8 +199,8 @@ macro_rules! replay_tests {
 }
 
 replay_tests!(
-    op, gossip, stage, request, album_list, dht, rows, index, checkpoint, chunk_list, zmtp, hello, central,
-    image, camera, containers, film, raw, library, recipe, webdav, filters, words
+    op, gossip, vault, stage, request, album_list, dht, rows, index, checkpoint, chunk_list, zmtp, hello,
+    central, image, camera, containers, film, raw, library, recipe, webdav, filters, words
 );
 
 #[test]
