@@ -1,0 +1,212 @@
+"""What the scripts for vaults stand on: members that have no way to each other, and storage servers on loopback."""
+
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+SCRIPTS = Path(__file__).resolve().parent.parent
+sys.path += [str(SCRIPTS / "bench"), str(SCRIPTS / "lib")]
+
+from syncthing import Device, free_port, until
+
+PROGRAM = Path(os.environ.get("CALOTYPE", SCRIPTS.parent / "target/debug/calotype")).resolve()
+USER, SECRET = "family", "the-secret-of-the-storage"
+DAV_MODULE = Path("/usr/lib/nginx/modules/ngx_http_dav_ext_module.so")
+Words = list[str | Path]
+
+
+def skip(reason: str) -> None:
+    subprocess.run(["bash", "-c", 'source "$1"; skip "$2"', sys.argv[0], SCRIPTS / "lib/skip.sh", reason], check=True)
+
+
+def files_in(folder: Path) -> list[Path]:
+    return sorted(path for path in folder.rglob("*") if path.is_file())
+
+
+def environment(folder: Path, **more: str) -> dict[str, str]:
+    """One with nothing of the user's own: no settings, keys or proxy."""
+    return {"PATH": os.environ["PATH"], "HOME": str(folder), "XDG_RUNTIME_DIR": str(folder), "CALOTYPE_TEST_CHEAP_PASSWORDS": "1", **more}
+
+
+@contextmanager
+def running(words: Words, folder: Path, is_ready: Callable[[], bool], **variables: str) -> Iterator[subprocess.Popen[bytes]]:
+    with (folder / "output").open("ab") as log:
+        env = environment(folder, **variables)
+        process = subprocess.Popen(words, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    try:
+        until(lambda: process.poll() is not None or is_ready())
+        assert process.poll() is None, (folder / "output").read_text()
+        yield process
+    finally:
+        process.terminate()
+        process.wait()
+
+
+class Machine:
+    """It has a home and a central of its own, and looks for no peer."""
+
+    def __init__(self, world: Path, name: str) -> None:
+        self.name, self.folder = name, world / name
+        self.folder.mkdir(mode=0o700)
+        (self.folder / ".config/calotype").mkdir(parents=True)
+        (self.folder / ".config/calotype/config.toml").write_text('purge_delay = "0s"\nlan = false\nmdns = false\ninternet = false\n')
+        (self.folder / "password").write_text("correct horse battery staple\n")
+        self.command: Words = [PROGRAM, "--home", "home", "--device-name", name, "--no-input"]
+
+    def attempt(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
+        command, env = [*self.command, "--json", *words], environment(self.folder)
+        run = subprocess.run(command, cwd=self.folder, env=env, input="", capture_output=True, text=True, check=False)
+        assert SECRET not in run.stdout + run.stderr, f"{words[0]} shows the secret"
+        return run
+
+    def __call__(self, *words: str | Path) -> dict[str, Any]:
+        """Runs a command that has to work, and returns its reply."""
+        run = self.attempt(*words)
+        assert run.returncode == 0, f"{self.name}: {words[0]} ended with {run.returncode}: {run.stdout[-2000:]}{run.stderr}"
+        return json.loads(run.stdout.splitlines()[-1])
+
+    def register(self) -> str:
+        """Returns the 24 words."""
+        return self("register", self.name, "--password-file", "password")["recovery_words"]
+
+    def sync(self) -> dict[str, Any]:
+        return self("sync", "--timeout", "1h")
+
+    def images(self, *flags: str) -> dict[str, Any]:
+        return {image["name"]: image for image in self("--no-sync", "get-images", *flags)["images"]}
+
+    def digest(self) -> str:
+        return self("--no-sync", "get-or-set", "--limit", "0")["digest"]
+
+    @contextmanager
+    def up(self) -> Iterator[subprocess.Popen[bytes]]:
+        ready = self.folder / "ready"
+        ready.unlink(missing_ok=True)
+        with running([*self.command, "up", "--ready-file", ready], self.folder, ready.exists) as process:
+            yield process
+
+
+class Storage:
+    """A plain folder. `data` has all that the storage's owner can see. Servers end with `stack`."""
+
+    PROGRAM: str | None = None
+
+    def __init__(self, world: Path, stack: ExitStack) -> None:
+        self.folder, self.stack, self.port = world / "storage", stack, free_port()
+        self.data = self.folder / "data/photos"
+        self.data.mkdir(parents=True)
+        self.secret_flags: Words = []
+        self.start()
+
+    @classmethod
+    def is_installed(cls) -> bool:
+        return cls.PROGRAM is None or bool(shutil.which(cls.PROGRAM))
+
+    def start(self) -> None:
+        pass
+
+    def place(self, machine: Machine) -> str:
+        return str(self.data / "album")
+
+    def settle(self) -> None:
+        """Waits until all machines see the same files."""
+
+    def serve(self, *words: str | Path, **variables: str) -> None:
+        def listens() -> bool:
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+        (self.folder / "secret").write_text(f"{USER}:{SECRET}\n")
+        self.secret_flags = ["--secret-file", self.folder / "secret"]
+        self.stack.enter_context(running([str(self.PROGRAM), *words], self.folder, listens, **variables))
+
+
+class Syncthing(Storage):
+    """Alice has one copy of the folder, and all other machines the other."""
+
+    PROGRAM = "syncthing"
+
+    def start(self) -> None:
+        self.devices = [Device(self.folder / name) for name in "ab"]
+        self.data = self.devices[1].shared
+        for device, other in (self.devices, self.devices[::-1]):
+            device.start([other])
+            self.stack.callback(device.stop)
+
+    def place(self, machine: Machine) -> str:
+        return str(self.devices[machine.name != "alice"].shared / "album")
+
+    def settle(self) -> None:
+        def are_equal() -> bool:
+            time.sleep(0.3)
+            for device in self.devices:
+                device.ask("db/scan?folder=shared", post=True)
+            first, second = ([path.name for path in files_in(device.shared / "album")] for device in self.devices)
+            return first == second
+
+        until(are_equal)
+
+
+class Minio(Storage):
+    PROGRAM = "minio"
+
+    def start(self) -> None:
+        settings = {"MINIO_ROOT_USER": USER, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
+        self.serve("server", "data", "--address", f"127.0.0.1:{self.port}", **settings)
+        until(lambda: "API: http" in (self.folder / "output").read_text())
+
+    def place(self, machine: Machine) -> str:
+        return self.place_at(self.port)
+
+    @staticmethod
+    def place_at(port: int) -> str:
+        return f"s3://photos/album?endpoint=http://127.0.0.1:{port}"
+
+
+class WebDav(Storage):
+    def place(self, machine: Machine) -> str:
+        return f"http://127.0.0.1:{self.port}/photos/album"
+
+
+class Rclone(WebDav):
+    PROGRAM = "rclone"
+
+    def start(self) -> None:
+        self.serve("serve", "webdav", "data", "--addr", f"127.0.0.1:{self.port}", "--user", USER, "--pass", SECRET)
+
+
+class Nginx(WebDav):
+    PROGRAM = "nginx"
+
+    @classmethod
+    def is_installed(cls) -> bool:
+        return super().is_installed() and DAV_MODULE.exists()
+
+    def start(self) -> None:
+        temp = "".join(f"{kind}_temp_path tmp;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.folder / "users").write_text(f"{USER}:{{PLAIN}}{SECRET}\n")
+        (self.folder / "nginx.conf").write_text(
+            f"""load_module {DAV_MODULE}; daemon off; master_process off; pid pid; events {{}}
+            http {{ {temp} access_log off; server {{ listen 127.0.0.1:{self.port}; root data; client_max_body_size 32m;
+              auth_basic share; auth_basic_user_file users; dav_methods PUT DELETE MKCOL; dav_ext_methods PROPFIND; }} }}"""
+        )
+        self.serve("-e", "stderr", "-c", "nginx.conf", "-p", self.folder)
+
+
+def make_photos(folder: Path, count: int, size: int = 0, pixels: tuple[int, int] = (400, 300)) -> list[Path]:
+    """JPEGs of noise. Comments of random bytes fill each up to `size`."""
+    subprocess.run([sys.executable, SCRIPTS / "lib/small_jpegs.py", folder, str(count), *map(str, pixels)], check=True)
+    for path in files_in(folder) if size else []:
+        jpeg = path.read_bytes()
+        lengths = [min(rest, 60_000) for rest in range(size - len(jpeg), 0, -60_000)]
+        comments = b"".join(b"\xff\xfe" + (length + 2).to_bytes(2, "big") + os.urandom(length) for length in lengths)
+        path.write_bytes(jpeg[:2] + comments + jpeg[2:])
+    return files_in(folder)
