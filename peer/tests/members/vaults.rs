@@ -129,3 +129,33 @@ fn a_stick_is_noticed_and_repaired_and_frees_only_what_it_gives_back() {
     alice.ok(&["remove-vault", "stick", "--delete", "--album", "holidays"]);
     assert_eq!(files_in(&stick), [stick.join("log/notes.txt")]);
 }
+
+#[test]
+fn a_cancelled_link_is_refused_and_a_quit_is_heard() {
+    let world = World::new();
+    let (alice, bob) = (begin(&world), world.home("bob"));
+    alice.ok(&["add-vault", "stick"]);
+    let links = [alice.json(&["invite", "--link"]), alice.json(&["invite", "--link"])];
+    alice.ok(&["invite", "--cancel", &links[0]["number"].to_string()]);
+    let join = |at: usize| {
+        [
+            "join",
+            links[at]["link"].as_str().unwrap(),
+            "--user",
+            "bob",
+            "--password-file",
+            "pw",
+            "--vault",
+            "stick",
+        ]
+    };
+    assert_fails(&bob, &join(0), "cancelled");
+    bob.ok(&join(1));
+    alice.ok(&["sync"]);
+    bob.ok(&["sync"]);
+    let has_bob = || alice.ok(&["members"]).contains("contributor");
+    assert!(has_bob());
+    bob.ok(&["quit-album", "holidays", "--yes"]);
+    let _up = world.up("alice", &[]);
+    wait_for("the quit", || (!has_bob()).then_some(()));
+}

@@ -128,6 +128,10 @@ impl Command for QuitAlbum {
             _ => {}
         }
         let mut quit = node::albums::quit_with_progress(node, id, progress_sender).await?;
+        for vault in node.vaults.of(id).into_iter().filter(|_| !quit.is_finished) {
+            // One that is away gets the quit line at a later visit.
+            let _ = vault.write_changes().await;
+        }
         quit.set_aside.sort_by(|a, b| a.name.cmp(&b.name));
         quit.unsent.sort();
         let QuitQuestion { album, album_id, here, mut last_copies, .. } = question;
