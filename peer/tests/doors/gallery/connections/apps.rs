@@ -161,7 +161,7 @@ fn the_ios_app_logs_in_by_a_typed_address_and_its_live_photos_pair() {
     let photo = |number: u8| [std::fs::read(world.path("photo.jpg")).unwrap(), vec![number]].concat();
     let film = |number: u8| {
         let words = format!(
-            "-y -f lavfi -i color=s=32x32:d=0.{number} -metadata creation_time=2024-07-14T18:30:04Z film.mov"
+            "-v error -y -f lavfi -i color=s=32x32:d=0.{number} -metadata creation_time=2024-07-14T18:30:04Z film.mov"
         );
         output_of(Command::new("ffmpeg").args(words.split(' ')).current_dir(world.path("")));
         std::fs::read(world.path("film.mov")).unwrap()

@@ -1,9 +1,9 @@
 //! Other people's clients: Nextcloud's sync, rclone and litmus.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::SystemTime;
 
 use super::super::acts::alone;
 use super::super::curl::text;
@@ -58,8 +58,9 @@ fn nextcloudcmd(world: &World, phone: &Phone) -> Result<(), String> {
         .ok_or_else(|| String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
 }
 
-/// Hash and time of each file beneath a folder, without a client's hidden ones.
-fn content(folder: &Path) -> BTreeMap<PathBuf, (blake3::Hash, SystemTime)> {
+/// Hash and time of each file beneath a folder, without a client's hidden ones. Times are whole seconds, to which
+/// nextcloudcmd cuts those of the files that it has sent.
+fn content(folder: &Path) -> BTreeMap<PathBuf, (blake3::Hash, i64)> {
     let mut files = BTreeMap::new();
     for entry in folder.read_dir().unwrap().map(Result::unwrap) {
         let (name, path) = (PathBuf::from(entry.file_name()), entry.path());
@@ -68,7 +69,7 @@ fn content(folder: &Path) -> BTreeMap<PathBuf, (blake3::Hash, SystemTime)> {
         } else if !name.to_str().unwrap().starts_with('.') {
             files.insert(
                 name,
-                (blake3::hash(&std::fs::read(&path).unwrap()), path.metadata().unwrap().modified().unwrap()),
+                (blake3::hash(&std::fs::read(&path).unwrap()), path.metadata().unwrap().mtime()),
             );
         }
     }
@@ -169,7 +170,7 @@ fn litmus_passes_and_a_folder_has_what_export_writes() {
     alice.ok(&["export", "--by-date", "exported/Albums/trip"]);
     let folder = alice.json(&["connect", "folder"]);
     let url = text(&folder, "url");
-    output_of(program(&world, "rclone").args(["copy", ":webdav:", "copied", "--webdav-url", url]));
+    output_of(program(&world, "rclone").args(["-q", "copy", ":webdav:", "copied", "--webdav-url", url]));
     assert_eq!(content(&world.path("copied")), content(&world.path("exported")));
     let photo = "Albums/trip/2024/07/IMG_20240714_183005.bmp";
     assert_eq!(phone.ask(206, &format!("GET F/{photo}|Range: bytes=0-1"), b"").text(), "BM");
