@@ -76,7 +76,7 @@ macro_rules! targets {
 targets! {
     op 4_000 8,
     gossip 1_500 16,
-    vault 600 16,
+    vault 300 24,
     stage 1_500 8,
     request 1_500 8,
     album_list 4_000 8,
