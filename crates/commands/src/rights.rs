@@ -40,8 +40,8 @@ pub(crate) fn require_role_even_if_deleted(node: &Node, album: &Album, needed_ro
         return Err(failure);
     }
     if node.handle.vaults.awaited_link(album, &me).is_some() {
-        let hint = "that happens by itself when a curator has been online; /sync looks for it";
-        return Err(Failure::new(Code::Denied, "you are not let in yet", hint));
+        let why = "you are not let in yet: that happens by itself when a curator has been online";
+        return Err(Failure::new(Code::Denied, why, "/sync looks for it"));
     }
     // The album may never learn of a removal, since members no longer send anything to somebody who was removed. Then only
     // the central server tells who did it.

@@ -40,7 +40,8 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     let album_name = album.name().to_owned();
     let told = node.told_membership.get(&id).copied();
     let central_is_ahead = central_had_told || told == Some(ToldMembership::Welcomed);
-    let mut own_membership = OwnMembership { told, central_is_ahead };
+    let came_by_link = changes.iter().any(is_my_role) && node.handle.vaults.came_by_link(id);
+    let mut own_membership = OwnMembership { told, central_is_ahead, came_by_link };
     let authors = authors_of(node, album, changes, by_me);
     let (mut reported_count, mut unreported_count) = (0, 0);
     for change in changes {

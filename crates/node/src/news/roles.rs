@@ -36,6 +36,7 @@ pub(super) struct OwnMembership {
     pub(super) told: Option<ToldMembership>,
     /// Whether the central has reported a removal already, or a welcome that is newer than any removal that arrives now.
     pub(super) central_is_ahead: bool,
+    pub(super) came_by_link: bool,
 }
 
 impl OwnMembership {
@@ -47,11 +48,15 @@ impl OwnMembership {
                 self.told = Some(ToldMembership::Removed);
                 Some(News::Uninvited { by })
             }
-            // To become a member is news here only after a removal.
+            // To become a member is news here only after a removal, or for a guest who has waited for it.
             (Role::None, _) => {
                 let was_told_of_removal = self.told == Some(ToldMembership::Removed);
                 self.told = Some(ToldMembership::Nothing);
-                was_told_of_removal.then(|| News::Invited { owner: by.clone(), by })
+                if was_told_of_removal {
+                    Some(News::Invited { owner: by.clone(), by })
+                } else {
+                    self.came_by_link.then(|| News::MemberAdded { user, role: after.to_string(), by })
+                }
             }
             _ => Some(News::RoleChanged {
                 user,

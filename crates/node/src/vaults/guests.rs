@@ -88,6 +88,11 @@ async fn commit(handle: &Handle, writes: Vec<Write>) -> Result<()> {
 }
 
 impl Vaults {
+    /// Whether this machine has entered an album by a link.
+    pub(crate) fn came_by_link(&self, album: AlbumId) -> bool {
+        self.of(album).iter().any(|vault| vault.state().settings.link.is_some())
+    }
+
     /// The link by which a user waits to be let into an album.
     pub fn awaited_link(&self, album: &Album, user: &UserId) -> Option<InviteLink> {
         self.of(album.id()).iter().find_map(|vault| vault.state().awaited_link(album, user)?.ok())
