@@ -71,7 +71,7 @@ cmp "$WORLD/by-gio" "$WORLD/pictures/a.bmp"
 until_true 30 "gio's photo is added" has a.bmp b.bmp c.bmp
 held "gio lists, reads and writes, and deletes nothing in an album"
 
-printf 'ask_auth 0\nuse_locks 0\nbuf_size 64\ndelay_upload 0\nuse_proxy 0\n' >/run/davfs2.conf
+printf 'ask_auth 0\nuse_locks 0\nbuf_size 64\ndelay_upload 0\n' >/run/davfs2.conf
 mkdir /run/mounted
 mount.davfs -o conf=/run/davfs2.conf "$folder" /run/mounted
 [ "$(ls /run/mounted/Albums)" = camera ] || fail "davfs2 does not list the album"
