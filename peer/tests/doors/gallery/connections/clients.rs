@@ -185,3 +185,36 @@ fn litmus_passes_and_a_folder_has_what_export_writes() {
         );
     }
 }
+
+#[test]
+fn the_senders_folder_outlasts_freeing_and_a_restored_backup() {
+    if !are_installed(&["curl", "nextcloudcmd"]) {
+        return;
+    }
+    let world = World::new();
+    let (mut ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let phone = Phone::connect(&world, &alice, &["--album", "trip", "--yes"]);
+    alice.ok(&["backup", "stick"]);
+    std::fs::create_dir(world.path("sender")).unwrap();
+    let photo = world::bitmap(400, 400);
+    std::fs::write(world.path("sender/a.bmp"), &photo).unwrap();
+    let before = content(&world.path("sender"));
+    nextcloudcmd(&world, &phone).unwrap();
+    phone.settled(&alice, 1);
+    world.sync(&["alice", "bob"]);
+    wait_for("the freeing", || (alice.run(&["free-space", "a.bmp"], "").code == 0).then_some(()));
+    nextcloudcmd(&world, &phone).unwrap();
+    phone.settled(&alice, 1);
+    assert_eq!(alice.json(&["get-images"])["images"][0]["local"], false);
+    assert_eq!(content(&world.path("sender")), before);
+    assert!(phone.ask(200, "GET F/a.bmp", b"").body == photo, "it is fetched from bob");
+
+    // The backup is older than the photo, so an answer from it would list none.
+    ups.remove(0).kill();
+    std::fs::remove_dir_all(world.path("alice")).unwrap();
+    alice.ok(&["restore-backup", "stick"]);
+    let _up = alice.up(&[]);
+    assert_eq!(alice.json(&["connections"])["connections"], serde_json::json!([]));
+    assert!(nextcloudcmd(&world, &phone).is_err());
+    assert_eq!(content(&world.path("sender")), before);
+}
