@@ -12,7 +12,7 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from world import (
+from storages import (
     SECRET,
     Machine,
     Minio,

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-from world import (
+from storages import (
     SECRET,
     USER,
     Machine,
