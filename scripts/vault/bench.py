@@ -1,6 +1,6 @@
 """Measures a vault in MinIO, beside `rclone copy` of the same files to the same server, and prints a Markdown table.
 
-CALOTYPE names the program. At full size it needs 30 GB in TMPDIR and about three hours, two of them for `idle`. Linux only.
+CALOTYPE names the program. At full size it needs 30 GB in TMPDIR and hours, four of them for `idle`. Linux only.
 """
 
 import argparse
@@ -193,7 +193,7 @@ class Bench:
         make_photos(self.source, 3)
         self.send(self.line.port)
         self.line.requests.clear()
-        minutes = self.scaled(120)
+        minutes = self.scaled(240)
         with self.alice.up():
             time.sleep(60 * minutes)
             times = list(self.line.requests)
