@@ -159,3 +159,46 @@ fn a_cancelled_link_is_refused_and_a_quit_is_heard() {
     let _up = world.up("alice", &[]);
     wait_for("the quit", || (!has_bob()).then_some(()));
 }
+
+#[test]
+fn a_vault_that_is_rolled_back_or_emptied_is_filled_again() {
+    let world = World::new();
+    let (alice, stick) = (begin(&world), world.path("stick"));
+    alice.ok(&["add-image", "photo1.bmp"]);
+    alice.ok(&["add-vault", "stick"]);
+    let earlier = files_in(&stick);
+    alice.ok(&["add-image", "photo2.bmp"]);
+    let assert_has_all = |name: &'static str| {
+        let (new, copy) = (world.home(name), format!("{name}.bmp"));
+        new.ok(&["recover", "alice", "--vault", "stick", "--words-file", "words", "--password-file", "pw"]);
+        assert_eq!(new.names().len(), 2);
+        new.ok(&["save", "photo2.bmp", &copy]);
+        assert!(
+            std::fs::read(world.path(&copy)).unwrap() == std::fs::read(world.path("photo2.bmp")).unwrap()
+        );
+    };
+    for path in files_in(&stick).iter().filter(|path| !earlier.contains(path)) {
+        std::fs::remove_file(path).unwrap();
+    }
+    alice.ok(&["sync"]);
+    assert_has_all("second");
+
+    std::fs::remove_dir_all(&stick).unwrap();
+    std::fs::create_dir(&stick).unwrap();
+    assert_fails(&alice, &["sync"], "there is no vault");
+    alice.ok(&["add-vault", "stick"]);
+    assert_has_all("third");
+}
+
+#[test]
+fn a_vault_of_previews_gets_no_original() {
+    let world = World::new();
+    let alice = begin(&world);
+    std::fs::write(world.path("long.bmp"), [bitmap(700, 700), vec![7; 1 << 20]].concat()).unwrap();
+    alice.ok(&["add-image", "long.bmp"]);
+    alice.ok(&["add-vault", "stick", "--previews-only"]);
+    let bytes: u64 = files_in(&world.path("stick")).iter().map(|it| it.metadata().unwrap().len()).sum();
+    assert!(bytes < 1 << 20, "{bytes}");
+    assert_eq!(vault(&alice, &[])["files"], 1);
+    assert_fails(&alice, &["free-space"], "not freed");
+}
