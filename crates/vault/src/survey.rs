@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{BlobHash, PublicKey};
+use crdt::id::{BlobHash, PublicKey, UserId};
 use crdt::keys::Certificate;
 
 use crate::{AlbumFile, Catalog, Claim, DAY_MS, LogFile, Name, Pack, Piece, Visit};
@@ -144,6 +144,23 @@ impl Survey {
     /// Whether all of a blob is in sound packs.
     pub fn holds(&self, blob: BlobHash) -> bool {
         self.locate(blob, &|pack| self.is_sound(pack)).is_some()
+    }
+
+    /// Keeps the blobs that stay in the album even if `user` has been removed unawares, as members ignore what a former one
+    /// writes here: those that another member has added or read of. The owner cannot be removed.
+    pub fn retain_accepted(&self, album: &Album, user: UserId, blobs: &mut Vec<BlobHash>) {
+        if album.owner() == Some(user) {
+            return;
+        }
+        let of_others = self.counting.values().filter(|file| file.log.visit.by.user() != user);
+        let heads: BTreeSet<_> = of_others.flat_map(|file| &file.log.heads).collect();
+        // An actor's ops come in order, so its latest head stays in the map.
+        let known = album.op_views().filter(|op| heads.contains(&op.hash));
+        let known: BTreeMap<_, _> = known.map(|op| (op.actor, op.last)).collect();
+        blobs.retain(|blob| {
+            let entries = album.images_of_blob(blob);
+            entries.iter().any(|it| it.user != user || known.get(&it.id.actor) >= Some(&it.id.seq))
+        });
     }
 
     /// All packs that any file names, but not those that a purge has deleted.

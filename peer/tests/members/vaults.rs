@@ -202,3 +202,19 @@ fn a_vault_of_previews_gets_no_original() {
     assert_eq!(vault(&alice, &[])["files"], 1);
     assert_fails(&alice, &["free-space"], "not freed");
 }
+
+#[test]
+fn a_member_who_has_not_heard_of_their_removal_frees_nothing() {
+    let (world, disk) = (World::new(), tempfile::tempdir_in("/dev/shm").unwrap());
+    let (alice, bob, stick) = (begin(&world), world.home("bob"), disk.path().to_str().unwrap());
+    alice.ok(&["add-vault", stick]);
+    let link = alice.ok(&["invite", "--link"]);
+    bob.ok(&["join", link.trim(), "--user", "bob", "--password-file", "pw", "--vault", stick]);
+    alice.ok(&["sync"]);
+    bob.ok(&["sync"]);
+    bob.ok(&["storage", "trust", "folder"]);
+    alice.ok(&["remove-user", "bob"]);
+    std::fs::write(world.path("long.bmp"), bitmap(700, 700)).unwrap();
+    bob.ok(&["add-image", "long.bmp"]);
+    assert_fails(&bob, &["free-space"], "not freed");
+}

@@ -123,6 +123,12 @@ impl Vault {
             return Ok(());
         }
         self.visit(true).await?;
+        let user = self.me().await?.author.certificate.user();
+        let accepted = self.with_album(move |album, state| {
+            state.survey.retain_accepted(album, user, &mut blobs);
+            blobs
+        });
+        let mut blobs = accepted.await?;
         // A device that has not heard that a purged file was added again would delete it from the vault.
         let purged = self.with_album(|album, _| album.purged_by(&album.purges())).await?;
         blobs.retain(|blob| purged.iter().all(|entry| entry.image.hash != *blob));
