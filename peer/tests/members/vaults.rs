@@ -204,7 +204,7 @@ fn a_vault_of_previews_gets_no_original() {
 }
 
 #[test]
-fn a_member_who_has_not_heard_of_their_removal_frees_nothing() {
+fn a_member_frees_their_photo_only_after_another_has_read_of_it() {
     let (world, disk) = (World::new(), tempfile::tempdir_in("/dev/shm").unwrap());
     let (alice, bob, stick) = (begin(&world), world.home("bob"), disk.path().to_str().unwrap());
     alice.ok(&["add-vault", stick]);
@@ -213,8 +213,16 @@ fn a_member_who_has_not_heard_of_their_removal_frees_nothing() {
     alice.ok(&["sync"]);
     bob.ok(&["sync"]);
     bob.ok(&["storage", "trust", "folder"]);
+    std::fs::write(world.path("seen.bmp"), bitmap(600, 600)).unwrap();
+    bob.ok(&["add-image", "seen.bmp"]);
+    assert_fails(&bob, &["free-space", "seen.bmp"], "not freed");
+    alice.ok(&["sync"]);
+    alice.ok(&["rate-image", "seen.bmp", "5"]);
+    assert_eq!(bob.json(&["free-space", "seen.bmp"])["freed"][0], "seen.bmp");
+
+    // The vault does not tell him of it.
     alice.ok(&["remove-user", "bob"]);
     std::fs::write(world.path("long.bmp"), bitmap(700, 700)).unwrap();
     bob.ok(&["add-image", "long.bmp"]);
-    assert_fails(&bob, &["free-space"], "not freed");
+    assert_fails(&bob, &["free-space", "long.bmp"], "not freed");
 }
