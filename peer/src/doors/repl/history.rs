@@ -12,7 +12,11 @@ pub const LINES_MAX: usize = 5_000;
 /// and the history gets both lines that may have been meant: `/getImages` and `/say getImages`.
 pub fn lines_to_keep(line: &str) -> Vec<String> {
     let line = line.trim();
-    if commands::has_link(line) {
+    let has_login = |word: &str| {
+        let login = word.split_once("://").and_then(|(_, rest)| rest.rsplit_once('@'));
+        login.and_then(|(login, _)| login.split_once(':')).is_some_and(|(user, _)| !user.contains('/'))
+    };
+    if commands::has_link(line) || line.split_whitespace().any(has_login) {
         return Vec::new();
     }
     // A paste of several lines is kept as it is.
@@ -42,6 +46,8 @@ mod tests {
         check("/list", &["/list"]);
         check("  hello there ", &["hello there"]);
         check("", &[]);
+        check("/addVault s3://key:se/cret@photos/trip", &[]);
+        check("/addVault https://host/files/a@b", &["/addVault https://host/files/a@b"]);
         check("/register alice secret", &["/register alice"]);
         check("/login alice --password-file /home/alice/pw", &["/login alice"]);
         check("/login --password-file pw alice", &["/login"]);
