@@ -41,7 +41,7 @@ pub(super) fn monday_of(day: u32) -> u32 {
 /// Of the western churches, by Gauss's formula in Lichtenberg's form. Its days are counted from the first of March.
 pub(super) fn easter_monday(year: u32) -> u32 {
     let (century, golden) = (year / 100, year % 19);
-    let skipped_leap_days = (3 * century + 3) / 4;
+    let skipped_leap_days = (3 * century).div_ceil(4);
     let moon = (19 * golden + 15 + skipped_leap_days - (8 * century + 13) / 25) % 30;
     let full_moon = 21 + moon - (moon + golden / 11) / 29;
     let first_sunday = 7 - (year + year / 4 + 2 - skipped_leap_days) % 7;
