@@ -24,7 +24,7 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `late_previews`, `held`, `since`, `inspect` |
+//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `held`, `since`, `inspect` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -40,7 +40,6 @@ pub mod id;
 mod index;
 mod inspect;
 pub mod keys;
-mod late_previews;
 pub mod limits;
 mod live;
 pub mod name;

@@ -22,13 +22,13 @@ use crate::fact::Role;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
 use crate::header::OpRef;
 use crate::id::{ActorId, AlbumId, HeaderHash, PublicKey, UserId};
-use crate::late_previews::LatePreviews;
 use crate::live::Live;
 use crate::op::Op;
 use crate::purge::Purges;
 use crate::rights::Rights;
 use crate::story::RemovedEntries;
 use crate::tree::Tree;
+use crate::view::late_previews::LatePreviews;
 use crate::waiting::Waiting;
 pub use receive::{Receipt, Trust};
 

@@ -8,6 +8,7 @@
 mod by_date;
 mod images;
 mod invites;
+pub(crate) mod late_previews;
 mod members;
 mod ratings;
 mod shown_names;
