@@ -201,7 +201,8 @@ fn every_command_that_selects_looks_up_the_place() {
         _ => "",
     };
     let parser = commands::shell_parser();
-    let selects = |command: &&clap::Command| command.get_arguments().any(|flag| flag.get_id() == "place");
+    let selects =
+        |command: &&clap::Command| command.get_arguments().any(|flag| flag.get_long() == Some("place"));
     let commands = parser.get_subcommands().filter(selects).map(clap::Command::get_name);
     let mut lines: Vec<String> = commands.map(|name| format!("{name} {}", arguments(name))).collect();
     assert!(lines.len() > 20, "{lines:?}");

@@ -31,6 +31,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "say" => &["hello", "there"],
         "join" | "link" => &["7-carpet-monkey-lamp"],
         "connect" => &["phone"],
+        "add-vault" | "remove-vault" => &["stick"],
         "config" => &["show"],
         "central" => &["trust", "zoo", "zoo", "zoo", "zoo", "zoo", "zoo"],
         "revoke-device" => &["laptop"],

@@ -219,7 +219,7 @@ mod tests {
         let names = ["Sunset.jpg", "sun set.jpg", "moon.jpg"].map(String::from);
         assert_eq!(inserted(names_for("sun", names)), ["Sunset.jpg ", "'sun set.jpg' "]);
         assert_eq!(inserted(commands_for("getM")), ["/getMetadata "]);
-        assert_eq!(inserted(commands_for("add-")), ["/addImage ", "/addUser "]);
+        assert_eq!(inserted(commands_for("add-")), ["/addImage ", "/addVault ", "/addUser "]);
         assert_eq!(inserted(recipes_for("blur:2+gray")), ["blur:2+grayscale"]);
         assert_eq!(inserted(recipes_for("sepia+blur:")), ["sepia+blur:2"]);
         assert_eq!(inserted(recipes_for("blur:3")), [""; 0]);
