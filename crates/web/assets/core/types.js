@@ -98,7 +98,7 @@
 /**
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
  * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
- *   & {guest?: boolean, may_add?: boolean, may_download?: boolean}} Me
+ *   & {guest?: boolean, published?: boolean, may_add?: boolean, may_download?: boolean}} Me
  */
 
 /** @typedef {Rust.HomeAnswer} Home */

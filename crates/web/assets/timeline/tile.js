@@ -1,6 +1,7 @@
 // The elements of the timeline: the tile of one photo with its marks, and the heading of a day.
 
 import { h, icon } from "../core/dom.js";
+import { sources } from "../core/sources.js";
 import { clean, count, day, duration, month } from "../core/text.js";
 
 /** @typedef {import("../core/types.js").Tile} Tile */
@@ -73,7 +74,7 @@ export class TileElement {
     if (address !== this.#address || this.element.dataset.missing) {
       this.#address = address;
       this.#picture.fetchPriority = isInSight ? "high" : "low";
-      this.#picture.src = address;
+      sources.show(this.#picture, address);
     }
   }
 
@@ -84,7 +85,7 @@ export class TileElement {
     const why = kind === "film" && !lost ? "\nThe program ffmpeg makes one" : "";
     this.element.dataset.missing = clean(local || lost ? `No preview\n${name}${why}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
     clearTimeout(this.#retryTimer);
-    this.#retryTimer = setTimeout(() => (this.#picture.src = this.#address), this.#retryDelay);
+    this.#retryTimer = setTimeout(() => sources.show(this.#picture, this.#address), this.#retryDelay);
     this.#retryDelay = Math.min(RETRY_MAX, this.#retryDelay * 2);
   }
 
@@ -92,7 +93,7 @@ export class TileElement {
     this.tile = null;
     clearTimeout(this.#retryTimer);
     // This ends the download, which would hold one of the browser's six connections.
-    this.#picture.removeAttribute("src");
+    sources.drop(this.#picture);
     this.element.remove();
   }
 }

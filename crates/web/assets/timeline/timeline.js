@@ -5,6 +5,7 @@ import { showError } from "../core/feedback.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { addressParts } from "../core/router.js";
+import { sources } from "../core/sources.js";
 import { count, month } from "../core/text.js";
 import { Choice } from "./choice.js";
 import { ChoiceBar } from "./choice_bar.js";
@@ -47,7 +48,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
   const start = tiles.isFiltered ? 0 : (lastPlaces.get(base) ?? 0);
   await tiles.reload(start);
   // These pictures load while the page is built.
-  for (const tile of await tiles.range(start, start + PICTURES_EARLY).catch(() => [])) new Image().src = api.picture("small", tile);
+  for (const tile of await tiles.range(start, start + PICTURES_EARLY).catch(() => [])) sources.show(new Image(), api.picture("small", tile));
   signal.throwIfAborted();
 
   const choice = me.guest && !me.may_download ? null : new Choice(tiles, () => showChoice());

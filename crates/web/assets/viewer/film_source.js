@@ -1,6 +1,7 @@
 // Gives a video element a film in a form that this browser can play: the file itself, or else a copy that the node makes.
 
 import { ApiError } from "../core/api.js";
+import { sources } from "../core/sources.js";
 
 /** Milliseconds between two questions of how far the copy is. */
 const POLL_MS = 700;
@@ -18,6 +19,8 @@ export class NotHere extends Error {}
  */
 export async function loadFilm(video, api, hash, { onCopying, signal }) {
   signal.addEventListener("abort", () => unload(video));
+  // It throws when it has no further address.
+  for await (const address of sources.film?.(hash, { onCopying, signal }) ?? []) if (await canShow(video, address, signal)) return;
   const url = api.url(`film/${hash}`);
   if (await canShow(video, url, signal)) return;
   unload(video);

@@ -2,6 +2,7 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
+import { sources } from "../core/sources.js";
 import { NotHere, loadFilm } from "./film_source.js";
 import { originText } from "./holders.js";
 import { pictureUrl } from "./image.js";
@@ -95,7 +96,7 @@ export class Slide {
   /** Ends all downloads. */
   dispose() {
     this.leave();
-    for (const picture of [this.#picture, ...this.#loading]) picture.removeAttribute("src");
+    for (const picture of [this.#picture, ...this.#loading]) sources.drop(picture);
     this.element.remove();
   }
 
@@ -160,7 +161,7 @@ export class Slide {
 
   async #loadSmall() {
     const picture = this.#picture;
-    picture.src = pictureUrl(this.#api, "small", this.tile, this.#retry);
+    await sources.show(picture, pictureUrl(this.#api, "small", this.tile, this.#retry));
     picture.hidden = !(await isDecoded(picture));
     if (!picture.hidden && !this.tile.width) this.frame.style.setProperty("--ratio", String(picture.naturalWidth / picture.naturalHeight));
     return !picture.hidden;
@@ -169,8 +170,8 @@ export class Slide {
   /** @param {number} side */
   async #loadLarge(side) {
     const picture = h("img", { class: "viewer-picture", alt: this.#picture.alt, "data-side": String(side) });
-    picture.src = pictureUrl(this.#api, "large", this.tile, { ...this.#retry, ...(side > LARGE_SIDE && { side }) });
     this.#loading.add(picture);
+    await sources.show(picture, pictureUrl(this.#api, "large", this.tile, { ...this.#retry, ...(side > LARGE_SIDE && { side }) }));
     const isGood = await isDecoded(picture);
     this.#loading.delete(picture);
     if (isGood && side >= this.#sideShown) {
@@ -185,15 +186,15 @@ export class Slide {
    * @param {AbortSignal} signal
    */
   #loadClip(signal) {
-    const clip = h("img", { class: "viewer-clip", alt: "", src: pictureUrl(this.#api, "large", this.tile, this.#retry) });
+    const clip = h("img", { class: "viewer-clip", alt: "" });
     this.frame.append(clip);
     const remove = () => {
-      clip.removeAttribute("src");
+      sources.drop(clip);
       clip.remove();
     };
     clip.addEventListener("error", remove);
     signal.addEventListener("abort", remove);
-    return isDecoded(clip);
+    return sources.show(clip, pictureUrl(this.#api, "large", this.tile, this.#retry)).then(() => isDecoded(clip));
   }
 
   /** @param {AbortSignal} signal */

@@ -1,0 +1,24 @@
+// How the timeline and the viewer get what is at an address. A published album replaces these, since its files must be decrypted.
+
+/** @typedef {{onCopying: (share: number | null) => void, signal: AbortSignal}} FilmOptions */
+
+export const sources = {
+  /** Resolves when the picture has its `src`. @type {(picture: HTMLImageElement, address: string) => Promise<void>} */
+  show: async (picture, address) => void (picture.src = address),
+
+  /** Ends the picture's download. @type {(picture: HTMLImageElement) => void} */
+  drop: (picture) => picture.removeAttribute("src"),
+
+  /** @type {(address: string, options?: import("./api.js").PostOptions) => Promise<Blob>} */
+  async blob(address, { signal } = {}) {
+    const answer = await fetch(address, { signal });
+    if (!answer.ok) throw new Error(`refused with status ${answer.status}`);
+    return answer.blob();
+  },
+
+  /**
+   * The addresses at which a film is tried, one after the other. Null where the node serves films.
+   * @type {((hash: string, options: FilmOptions) => AsyncIterable<string>) | null}
+   */
+  film: null,
+};
