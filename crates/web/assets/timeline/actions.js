@@ -1,9 +1,10 @@
 // What can be done with one photo or many. The bar of the timeline and the viewer offer the same.
 
 import { chooseAlbum } from "../core/dialogs.js";
-import { change, progress, showError, toast, withProgress } from "../core/feedback.js";
+import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { isAtLeast } from "../core/rights.js";
 import { count, listed } from "../core/text.js";
+import { guestActions } from "../guest/save.js";
 import { askDate, askPlace, askTag } from "./questions.js";
 
 /**
@@ -14,8 +15,6 @@ import { askDate, askPlace, askTag } from "./questions.js";
  *   resolves to the node's answer, or to nothing if the user cancelled or it failed.
  */
 
-const DOWNLOAD_PAUSE = 400; // ms; browsers drop downloads that begin in a burst
-
 const idsOf = (/** @type {Image[]} */ images) => images.map(({ hash, name }) => ({ hash, name }));
 const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0].name : count(images.length, "photo"));
 
@@ -23,9 +22,7 @@ const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0
 export function actionsFor(targets) {
   const { api, me, images } = targets;
   if (!images.length) return [];
-  if (me.guest) {
-    return me.may_download ? [{ id: "download", label: "Download", icon: "download", onClick: () => downloadEach(targets) }] : [];
-  }
+  if (me.guest) return guestActions(targets);
   const isOne = images.length === 1;
   const mayChange = isAtLeast(me, "contributor");
   // A tile does not tell who has restored its photo, so the node has the last word on those of others.
@@ -74,19 +71,6 @@ async function download({ api, images }, stacks) {
   const { missing } = answer;
   if (missing.length) toast(`Not here yet, so left out: ${missing.length > 3 ? count(missing.length, "file") : listed(missing)}`);
   return answer;
-}
-
-/** A guest gets no archives. @param {Targets} targets */
-async function downloadEach({ api, images }) {
-  const stop = new AbortController();
-  const shown = images.length > 1 ? progress(`Downloading ${named(images)}`, () => stop.abort()) : null;
-  for (const [index, { hash }] of images.entries()) {
-    if (index) await new Promise((resolve) => setTimeout(resolve, DOWNLOAD_PAUSE));
-    if (stop.signal.aborted) break;
-    save(api.url(`original/${hash}`));
-    shown?.set(index + 1, images.length);
-  }
-  shown?.end();
 }
 
 /** @param {Targets} targets */

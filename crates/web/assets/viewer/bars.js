@@ -92,8 +92,6 @@ export function makeBars(actions) {
     fill(caption, image ? image.caption : tile?.caption);
     [previous.hidden, next.hidden] = [!hasPrevious, !hasNext];
     [edit.hidden, info.hidden, more.hidden, live.hidden] = [!mayEdit, !tile, !tile, !tile?.live];
-    // Such a guest's menu has only what a narrow screen has no room for.
-    more.classList.toggle("viewer-narrow", Boolean(me.guest && !me.may_download));
     info.ariaPressed = String(showsDetails);
     relabel(slideshow, runsSlideshow ? "Stop the slideshow" : "Slideshow", runsSlideshow ? "pause" : "slideshow");
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);

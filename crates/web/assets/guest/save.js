@@ -1,0 +1,52 @@
+// How a guest keeps photos: the originals if the link gives them, or else the picture or film as it is shown.
+
+import { showError, toast, withProgress } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { sources } from "../core/sources.js";
+
+/** @import { Action, Targets } from "../timeline/actions.js" */
+
+const DOWNLOAD_PAUSE = 400; // ms; browsers drop downloads that begin in a burst
+const BLOB_LIFE = 60_000; // ms; Safari asks the user before it reads the blob
+/** @type {Record<string, string | undefined>} */
+const ENDINGS = { "image/jpeg": "jpg", "image/png": "png", "image/gif": "gif", "image/webp": "webp", "video/mp4": "mp4" };
+
+/** @type {(address: string, name?: string) => void} */
+const download = (address, name = "") => Object.assign(document.createElement("a"), { href: address, download: name }).click();
+
+/** @param {Blob} blob @param {string} name The original's, which may be of another type. */
+function saveBlob(blob, name) {
+  const [address, ending] = [URL.createObjectURL(blob), ENDINGS[blob.type]];
+  download(address, ending ? `${name.replace(/\.\w+$/, "")}.${ending}` : name);
+  setTimeout(() => URL.revokeObjectURL(address), BLOB_LIFE);
+}
+
+/** A guest gets no archives. @param {Targets} targets @param {import("../core/api.js").PostOptions} options */
+async function saveOriginals({ api, me, images }, { signal, onProgress }) {
+  for (const [index, { hash, name }] of images.entries()) {
+    if (index) await new Promise((resolve) => setTimeout(resolve, DOWNLOAD_PAUSE));
+    signal?.throwIfAborted();
+    const report = (/** @type {number} */ share) => onProgress?.({ doing: "", done: index + share, total: images.length });
+    const address = api.url(`original/${hash}`);
+    if (me.published) saveBlob(await sources.blob(address, { signal, onProgress: ({ done, total }) => report(done / total) }), name);
+    else download(address);
+    report(1);
+  }
+}
+
+/** @param {Targets} targets @param {import("../core/api.js").PostOptions} options */
+async function saveAsShown({ api, images: [image] }, options) {
+  const blob = await sources.blob(image.kind === "film" ? api.url(`film/${image.hash}`) : api.picture("large", image), options);
+  // While the node makes its copy of a film, it answers with how far that is.
+  if (ENDINGS[blob.type]) saveBlob(blob, image.name);
+  else toast(t("This is not ready yet. Try again later."));
+}
+
+/** @param {Targets} targets @returns {Action[]} */
+export function guestActions(targets) {
+  const { me, images } = targets;
+  const label = me.may_download ? t("Download") : images[0].kind === "film" ? t("Save the film") : t("Save the picture");
+  const save = me.may_download ? saveOriginals : saveAsShown;
+  const onClick = () => withProgress(t("Downloading…"), (options) => save(targets, options)).catch(showError);
+  return [{ id: "download", label, icon: "download", onClick }];
+}
