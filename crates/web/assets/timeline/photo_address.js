@@ -3,7 +3,8 @@
 import { showError } from "../core/feedback.js";
 import { go } from "../core/router.js";
 
-const PHOTO_AT_END = /\/photo\/([0-9a-f]{64})$/;
+/** A published album has shorter ids in place of hashes. */
+const PHOTO_AT_END = /\/photo\/([0-9a-f]{22,64})$/;
 
 export class PhotoAddress {
   /** @type {{show(hash: string): unknown, close(): unknown} | null} */

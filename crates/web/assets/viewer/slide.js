@@ -289,7 +289,7 @@ export class Slide {
   }
 
   #downloadLink() {
-    if (this.#me.guest && !this.#me.may_download) return "";
+    if (this.#me.published || (this.#me.guest && !this.#me.may_download)) return "";
     return h("a", { class: "button primary", href: this.#api.url(`original/${this.tile.hash}`), download: "" }, "Download it");
   }
 

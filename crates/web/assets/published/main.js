@@ -1,0 +1,116 @@
+// The page of a published album: a guest's page that reads sealed files from a web space, with the key after the link's `#`.
+
+import { button, fill, h } from "../core/dom.js";
+import { errorText, showError } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { sources } from "../core/sources.js";
+import { clean } from "../core/text.js";
+import { GuestPage } from "../guest/page.js";
+import { Edition } from "./edition.js";
+import { filmSource, startWorker } from "./films.js";
+import { keepPage } from "./kept.js";
+import { Keys } from "./keys.js";
+import { pictureSources } from "./pictures.js";
+import { Problem, kindOf } from "./problems.js";
+import { PublishedApi } from "./routes.js";
+import { Space } from "./space.js";
+
+/** What follows the key does no harm: a full stop that was copied along, or what an app has appended. */
+const keyInAddress = () => location.hash.match(/^#([0-9a-f]{32})/i)?.[1];
+
+const page = new GuestPage();
+const linkKey = keyInAddress();
+
+/** @param {string} complaint About the last attempt. */
+function askPassword(complaint) {
+  const input = h("input", { type: "password", required: true, autocomplete: "current-password" });
+  const open = button({ label: t("Open the album"), kind: "primary", submits: true });
+  const submit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    open.replaceWith(h("progress", { "aria-label": t("Open the album") }));
+    input.disabled = true;
+    show(input.value);
+  };
+  const fields = [h("label", { class: "field" }, t("Password"), input), h("p", { class: "problem", role: "alert" }, complaint)];
+  const words = { icon: "lock", title: t("This album has a password"), text: t("Whoever sent you the link knows it.") };
+  page.say(words, h("form", { class: "column", on: { submit } }, fields, open));
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const [kind, text] = [kindOf(error), errorText(error)];
+  if (kind === "ended") return page.say({ icon: "lock", title: t("This link has ended"), text });
+  if (kind === "cut" || kind === "key" || kind === "http") return page.say({ icon: "link", title: t("This link does not work"), text });
+  const again = () => location.reload();
+  page.say({ icon: "warning", title: t("The album cannot be shown now"), text }, button({ label: t("Try again"), onClick: again }));
+  addEventListener("online", again);
+}
+
+/** The newest edition, with its first photos loaded. @param {Space} space */
+async function firstEdition(space) {
+  const load = async () => {
+    const edition = new Edition(space, await space.root());
+    await edition.range(0, 1);
+    return edition;
+  };
+  // An update may come between the root and its first part.
+  return load().catch((error) => (kindOf(error) === "missing" ? load() : Promise.reject(error)));
+}
+
+/** @param {Space} space */
+async function showAlbum(space) {
+  const api = new PublishedApi(await firstEdition(space));
+  Object.assign(sources, pictureSources(api, space), { film: filmSource(api, space) });
+  const shown = page.showAlbum(api, `#${linkKey}`);
+  const note = h("p", { class: "album-standing", role: "status" });
+
+  async function showHead() {
+    const [{ head }, { album, description }] = [await shown, api.edition.root];
+    document.title = clean(album);
+    fill(head.title, album);
+    fill(head.about, description);
+    fill(note, space.rootProblem?.message);
+  }
+
+  async function update() {
+    const root = await space.root();
+    if (root !== api.edition.root) {
+      api.edition = new Edition(space, root);
+      await (await shown).tiles.reload().catch(showError);
+    }
+    await showHead();
+  }
+
+  /** @type {Promise<void> | null} */
+  let updating = null;
+  const look = () => (updating ??= update().catch(showFailure).finally(() => (updating = null)));
+  const { signal } = page;
+  space.onProblem = async (problem, { isList, isNew }) => {
+    const { edition } = api;
+    // What an update has deleted is not missed.
+    if (isNew) await look();
+    // Where a list is missing the screen is blank, so that is said for as long as it is tried.
+    if (edition === api.edition && !signal.aborted && (isNew || isList)) showError(problem);
+  };
+  page.keepLooking(look);
+  const { head, settled } = await shown;
+  head.notes.append(note);
+  await showHead();
+  settled.then(startWorker).then((hasWorker) => hasWorker && keepPage());
+}
+
+async function show(password = "") {
+  try {
+    if (!isSecureContext || location.protocol === "file:") throw new Problem("http");
+    if (!linkKey) throw new Problem("cut");
+    await showAlbum(new Space(new Keys(linkKey, password)));
+  } catch (error) {
+    if (kindOf(error) === "password") askPassword(password && errorText(error));
+    else showFailure(error);
+  }
+}
+
+// A browser does not load the page anew when the whole link is pasted over a cut one.
+addEventListener("hashchange", () => keyInAddress() === linkKey || location.reload());
+document.querySelector(".unless-started")?.remove();
+show();
