@@ -17,7 +17,10 @@ test("a guest looks at one album, until the link is ended", async ({ page, alice
   await expect(page).toHaveURL(/#\/photo\/[0-9a-f]{64}$/);
   await page.reload();
   await expect(page.getByRole("dialog")).toBeVisible();
-  await expect(page.getByRole("button", { name: "Download" })).toHaveCount(0);
+  await page.getByRole("button", { name: "More" }).click();
+  await expect(page.getByRole("menuitem", { name: "Download" })).toHaveCount(0);
+  const [picture] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Save the picture" }).click()]);
+  expect(picture.suggestedFilename()).toBe("tower.jpg");
   await page.keyboard.press("Escape");
   await expect(tower).toBeFocused();
 
@@ -35,7 +38,9 @@ test("a guest adds and downloads if the link allows it @phone", async ({ page, a
   await alice.gallery();
   const link = await album.run(alice, "--no-lan", "guest-link", "--add", "--originals");
   await page.goto(link.url);
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.getByRole("button", { name: "Add", exact: true }).tap()]);
+  const add = page.getByRole("button", { name: "Add", exact: true });
+  expect(await add.evaluate((it) => innerWidth - it.getBoundingClientRect().right), "room beside the button").toBeGreaterThanOrEqual(8);
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), add.tap()]);
   await chooser.setFiles(await makePhotos([{ name: "from-a-guest.jpg", picture: 1 }]));
   await expect(page.getByRole("link", { name: /^from-a-guest\.jpg/ })).toBeVisible();
 

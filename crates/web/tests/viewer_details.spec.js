@@ -155,7 +155,7 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await expect(details).toContainText("The last evening");
   await expect(details).not.toContainText(/alice|carol|machine/);
   await expect(details.getByRole("textbox")).toHaveCount(0);
-  for (const name of ["Edit", "Rename", "5 stars", "More"]) await expect(control(name)).toHaveCount(0);
+  for (const name of ["Edit", "Rename", "5 stars"]) await expect(control(name)).toHaveCount(0);
   // A guest who gets no originals gets a copy of a film.
   await page.evaluate(([from, to]) => (location.hash = location.hash.replace(from, to)), [lake, waves]);
   await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);

@@ -32,7 +32,7 @@ export class Space {
   #keys;
   /** The newest that this browser has seen. @type {Root | null} */
   #root = null;
-  /** Files that did not come or open. The browser's own cache may hold the bad answer. @type {Set<string>} */
+  /** Files that did not come or open. @type {Set<string>} */
   #failed = new Set();
   /** Why the last root was not the web space's. @type {Problem | null} */
   rootProblem = null;
@@ -98,7 +98,8 @@ export class Space {
     const isNew = !this.#failed.has(name);
     try {
       const kept = shelf && isNew ? await readKept(shelf, name) : null;
-      const file = kept ?? (await download(name, { signal, cache: isNew ? "default" : "reload" }));
+      // The browser's own cache would keep a bad answer for as long as the host says.
+      const file = kept ?? (await download(name, { signal, cache: "no-store" }));
       const padded = await this.#keys.openPiece(name, file);
       if (shelf && !kept) keep(shelf, name, file);
       this.#failed.delete(name);
