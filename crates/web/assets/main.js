@@ -19,7 +19,7 @@ const HOME_VIEWS = new Map([["albums", "albums"], ["welcome", "welcome"], ["brow
 /** The views of an album besides its timeline. Address and folder have the same name. */
 const ALBUM_VIEWS = ["members", "activity", "trash", "storage", "stage", "map", "duplicates"];
 /** News after which the user's role or the album's name may be another. */
-const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited"];
+const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited"];
 
 const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 /** @type {{address: string, leave: AbortController, view: Promise<import("./core/types.js").View | void>} | null} */

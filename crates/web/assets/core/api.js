@@ -1,5 +1,7 @@
 // Requests to the program that serves the page.
 
+import { learnNames } from "./names.js";
+
 /** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
 /** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal}} PostOptions */
@@ -72,6 +74,7 @@ async function getJson(url, signal) {
   if (hasWord && !url.startsWith("albums/")) wordUrl = url;
   const reply = await readJson(await send(url, { signal }), signal);
   if (hasWord) secretWord = reply.word;
+  if (hasWord) learnNames(reply.names);
   return reply;
 }
 
@@ -111,11 +114,12 @@ export class Api {
   }
 
   /**
-   * The address of an image's picture. It changes with the turn, so that the browser asks again.
+   * The address of an image's picture, or of the version that it shows. It changes with the turn, so that the browser asks again.
    * @param {"small" | "large"} size
-   * @param {{hash: string, turn?: number | null}} image
+   * @param {{hash: string, turn?: number | null, shows?: {hash: string, turn: number} | null}} image
    */
-  picture(size, { hash, turn }) {
+  picture(size, image) {
+    const { hash, turn } = image.shows ?? image;
     return this.url(`${size}/${hash}`, { turn: turn || null });
   }
 

@@ -1,0 +1,19 @@
+// The names that members have chosen to be shown by. Replies, news and commands have the names of their accounts.
+
+/** As in the crate `crdt`. */
+const NAME_BYTES_MAX = 64;
+
+/** @type {Map<string, string>} */
+let names = new Map();
+
+/** @param {Record<string, string>} [known] By account. The node has marked those that read alike. */
+export function learnNames(known = {}) {
+  names = new Map(Object.entries(known));
+}
+
+/** What people call the member with this account. @param {string} user */
+export const nameOf = (user) => names.get(user) ?? user;
+
+/** Whether the node will take this as a name to show. @param {string} text */
+export const isNameToShow = (text) =>
+  /^[\p{L}\p{N}\p{M}\s.,'’&·-]+$/u.test(text) && /[\p{L}\p{N}]/u.test(text) && new Blob([text.trim().normalize()]).size <= NAME_BYTES_MAX;
