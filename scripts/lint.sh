@@ -26,7 +26,7 @@ case "${1:-}" in
     needs ruff
     needs mypy
     files '*.py' | xargs -r ruff check --quiet --no-cache --extend-select ANN
-    files '*.py' | { grep -v /tests/ || true; } |
+    files '*.py' | { grep -v -e /tests/ -e lint/texts.js || true; } |
       xargs -r mypy --cache-dir /dev/null --ignore-missing-imports --follow-imports silent
     ;;
   javascript)
@@ -34,8 +34,8 @@ case "${1:-}" in
     needs "$tools/eslint"
     files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
     python3 scripts/lint/reply_types.py >crates/web/replies.ts
-    # tsc also reads the older files that new ones import; what it says of those is dropped.
-    complaints="$(files '*.js' | grep -v /tests/ |
+    # tsc also reads the older files that new ones import; what it says of those is dropped. It has no types for what node runs.
+    complaints="$(files '*.js' | grep -v -e /tests/ -e lint/texts.js |
       xargs "$tools/tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module preserve |
       grep -v '^ ' | grep -vFf scripts/lint/unlinted.txt || true)"
     [ -z "$complaints" ] || { echo "$complaints"; exit 1; }
