@@ -56,7 +56,7 @@ export async function serveAssets(context) {
       if (!response) return route.abort();
       const html = await response.text();
       if (!response.ok() || !html.includes("<script")) return route.fulfill({ response });
-      const body = readFileSync(join(ASSETS, /src="[^"]*guest/.test(html) ? "guest.html" : "index.html"));
+      const body = readFileSync(join(ASSETS, /"guest\/main/.test(html) ? "guest.html" : "index.html"));
       return route.fulfill({ response, body, headers: { ...response.headers(), "content-length": String(body.length) } });
     },
   );
