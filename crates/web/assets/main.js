@@ -4,20 +4,18 @@ import { albumApi, ApiError, home } from "./core/api.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
+import { t } from "./core/language.js";
 import { recall, remember } from "./core/memory.js";
 import { showNavigation } from "./core/navigation.js";
 import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
+import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
 import { addressParts, go } from "./core/router.js";
 import { clean } from "./core/text.js";
 
 /** @typedef {import("./core/types.js").Me} Me */
-/** @typedef {{address: string, folder: string, albumId: string | null, parts: string[]}} Place */
+/** @typedef {{address: string, name: string, folder: string, albumId: string | null, parts: string[]}} Place */
 
-/** The folders of the views outside an album, by address. */
-const HOME_VIEWS = new Map([["albums", "albums"], ["welcome", "welcome"], ["browsers", "sharing"]]);
-/** The views of an album besides its timeline. Address and folder have the same name. */
-const ALBUM_VIEWS = ["members", "activity", "trash", "storage", "stage", "map", "duplicates"];
 /** News after which the user's role or the album's name may be another. */
 const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited"];
 
@@ -28,12 +26,12 @@ let shown = null;
 /** @returns {Place | null} */
 function placeOfAddress() {
   const [first, ...rest] = addressParts();
-  const folder = HOME_VIEWS.get(first);
-  if (folder) return { address: `#/${first}`, folder, albumId: null, parts: rest };
+  const outside = HOME_PLACES.find((place) => place.name === first);
+  if (outside) return { ...outside, address: addressOf(outside, null), albumId: null, parts: rest };
   const [albumId, name, ...parts] = rest;
   if (first !== "album" || !albumId) return null;
-  if (ALBUM_VIEWS.includes(name)) return { address: `#/album/${albumId}/${name}`, folder: name, albumId, parts };
-  return { address: `#/album/${albumId}`, folder: "timeline", albumId, parts: rest.slice(1) };
+  const inside = ALBUM_PLACES.find((place) => place.name === name) ?? ALBUM_PLACES[0];
+  return { ...inside, address: addressOf(inside, albumId), albumId, parts: inside.name ? parts : rest.slice(1) };
 }
 
 /**
@@ -73,7 +71,7 @@ function followAlbum({ api, me, signal }) {
 }
 
 /** @type {(root: HTMLElement, place: Place, signal: AbortSignal) => Promise<import("./core/types.js").View | void>} */
-async function openView(root, { folder, albumId, parts }, signal) {
+async function openView(root, { name, folder, albumId, parts }, signal) {
   const api = albumId ? albumApi(albumId) : home;
   const [view, me] = await Promise.all([loadView(folder), api.get(albumId ? "api/me" : "api/home", {}, signal)]);
   if (signal.aborted) return;
@@ -82,7 +80,7 @@ async function openView(root, { folder, albumId, parts }, signal) {
     remember("album", albumId);
     followAlbum({ api, me, signal });
   }
-  return view.show(root, { api, me, parts, signal });
+  return view.show(root, { api, me, name, parts, signal });
 }
 
 /** @type {(root: HTMLElement, error: unknown, signal: AbortSignal) => void} */
@@ -94,9 +92,9 @@ function showFailure(root, error, signal) {
   onReconnect(again, signal);
   const isMissing = error instanceof ApiError && error.status === 404;
   const state = isMissing
-    ? { icon: "albums", title: "This album is not here", text: "It may have been quit on this machine." }
-    : { icon: "warning", title: "This cannot be shown now", text: errorText(error) };
-  const action = isMissing ? { label: "All albums", onClick: () => go("#/albums") } : { label: "Try again", onClick: again };
+    ? { icon: "albums", title: t("This album is not here"), text: t("You may have left it on this computer.") }
+    : { icon: "warning", title: t("This cannot be shown now"), text: errorText(error) };
+  const action = isMissing ? { label: t("All albums"), onClick: () => go("#/albums") } : { label: t("Try again"), onClick: again };
   fill(root, emptyState(state, button(action)));
 }
 

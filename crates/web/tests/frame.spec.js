@@ -48,10 +48,10 @@ test("the page says that the node is gone, keeps what was typed, and goes on whe
 
   // A view that could not be loaded meanwhile comes by itself.
   await alice.stop("SIGKILL");
-  await page.getByRole("link", { name: "Trash" }).click();
+  await page.getByRole("link", { name: "Albums" }).click();
   await expect(page.getByRole("heading", { name: "This cannot be shown now" })).toBeVisible();
   await alice.start();
-  await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Albums", exact: true })).toBeVisible();
 });
 
 test("a page whose pairing is ended says so @desktop", async ({ page, open, carol, consoleErrors }) => {
@@ -59,6 +59,6 @@ test("a page whose pairing is ended says so @desktop", async ({ page, open, caro
   await open(carol, "#/browsers");
   await expect(page.getByText("(this one)")).toBeVisible();
   for (const { id } of (await carol.run("browsers")).browsers) await carol.run("browsers", "--end", id);
-  await expect(page.getByText("This browser is no longer paired")).toBeVisible();
+  await expect(page.getByText("This browser is no longer connected")).toBeVisible();
   await shot(page, "unpaired");
 });

@@ -116,6 +116,7 @@
  * @typedef {object} ViewContext
  * @property {Api} api
  * @property {Me} me
+ * @property {string} [name] That of its place.
  * @property {string[]} parts The address after the part that names the view.
  * @property {AbortSignal} signal Aborts when the view is left.
  */
