@@ -1,5 +1,6 @@
 // Requests to the program that serves the page.
 
+import { t } from "./language.js";
 import { learnNames } from "./names.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
@@ -41,7 +42,7 @@ export const refreshWord = () => getJson(wordUrl);
 function noAnswer(signal) {
   if (signal?.aborted) return new ApiError({ code: "stopped", message: "stopped" });
   requests.dispatchEvent(new Event("trouble"));
-  return new ApiError({ code: "offline", message: "there is no answer from calotype", hint: "try again when it is back" });
+  return new ApiError({ code: "offline", message: t("There is no answer from calotype."), hint: t("Try again when it is back.") });
 }
 
 /** @type {(url: string, options: RequestInit) => Promise<Response>} */
@@ -64,7 +65,7 @@ async function readJson(response, signal) {
   // The guard refuses in plain words, the node in JSON.
   const code = [401, 403, 404, 410].includes(status) ? "ended" : "refused";
   if (code === "ended") requests.dispatchEvent(new Event("trouble"));
-  throw new ApiError({ code, status, message: (type.startsWith("text/plain") && text.trim()) || `refused with status ${status}` });
+  throw new ApiError({ code, status, message: (type.startsWith("text/plain") && text.trim()) || `refused with status ${status}` }); // untranslated
 }
 
 /** @type {(url: string, signal?: AbortSignal) => Promise<any>} */

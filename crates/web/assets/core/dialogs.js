@@ -3,8 +3,8 @@
 import { albumApi, home } from "./api.js";
 import { button, h, icon } from "./dom.js";
 import { showError } from "./feedback.js";
+import { t, tn } from "./language.js";
 import { isAtLeast } from "./rights.js";
-import { count } from "./text.js";
 import { thumbnail } from "./thumbnail.js";
 
 /** @typedef {import("./dom.js").Child} Child */
@@ -50,7 +50,7 @@ export function dialog({ title, body, buttons = [] }) {
       h("h2", null, title),
       h("div", { class: "sheet-body" }, body),
       row.length > 0 && h("div", { class: "sheet-buttons" }, row),
-      h("div", { class: "sheet-close" }, closing({ label: "Close", icon: "close", iconOnly: true, kind: "plain" })),
+      h("div", { class: "sheet-close" }, closing({ label: t("Close"), icon: "close", iconOnly: true, kind: "plain" })),
     ),
   );
   closeAtBackdrop(element);
@@ -64,12 +64,12 @@ export const closed = (element) => new Promise((resolve) => element.addEventList
  * Asks a question. The focus is on Cancel if the answer can do harm.
  * @param {{title: string, text?: Child, yes?: string, danger?: boolean}} options
  */
-export async function confirm({ title, text, yes = "OK", danger = false }) {
+export async function confirm({ title, text, yes = t("OK"), danger = false }) {
   let agreed = false;
   const element = dialog({
     title,
     body: typeof text === "string" ? h("p", null, text) : text,
-    buttons: [{ label: "Cancel" }, { label: yes, kind: danger ? "danger" : "primary", onClick: () => (agreed = true) }],
+    buttons: [{ label: t("Cancel") }, { label: yes, kind: danger ? "danger" : "primary", onClick: () => (agreed = true) }],
   });
   if (!danger) /** @type {HTMLElement | null} */ (element.querySelector(".primary"))?.focus();
   await closed(element);
@@ -81,7 +81,7 @@ export async function confirm({ title, text, yes = "OK", danger = false }) {
  * @param {{title: string, label: string, value?: string | null, type?: string, yes?: string, text?: string}} options
  * @returns {Promise<string | null>}
  */
-export async function ask({ title, label, value, type = "text", yes = "Save", text }) {
+export async function ask({ title, label, value, type = "text", yes = t("Save"), text }) {
   let answer = null;
   const input = h("input", { type, value: value ?? "", autocomplete: "off", dir: "auto" });
   const submit = (/** @type {Event} */ event) => {
@@ -90,7 +90,7 @@ export async function ask({ title, label, value, type = "text", yes = "Save", te
     element.close();
   };
   const form = h("form", { on: { submit } }, h("label", { class: "field" }, label, input));
-  const buttons = [{ label: "Cancel" }, button({ label: yes, kind: "primary", onClick: submit })];
+  const buttons = [{ label: t("Cancel") }, button({ label: yes, kind: "primary", onClick: submit })];
   const element = dialog({ title, body: [text && h("p", null, text), form], buttons });
   input.select();
   await closed(element);
@@ -139,7 +139,7 @@ export function menu(anchor, items) {
  * @param {string} [title]
  * @returns {Promise<import("./types.js").Album | null>}
  */
-export async function chooseAlbum(exceptId, title = "Choose an album") {
+export async function chooseAlbum(exceptId, title = t("Choose an album")) {
   /** @type {import("./types.js").Home | undefined} */
   const known = await home.get("api/home").catch(showError);
   if (!known) return null;
@@ -150,10 +150,10 @@ export async function chooseAlbum(exceptId, title = "Choose an album") {
       chosen = album;
       element.close();
     };
-    const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, count(album.count, "photo")));
+    const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, tn(album.count, "{n} photo", "{n} photos")));
     return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
   });
-  const none = h("p", null, "There is no other album that you may add to. Make one under Albums.");
+  const none = h("p", null, t("There is no other album that you may add to. Make one under Albums."));
   const element = dialog({ title, body: choices.length ? h("div", null, choices) : none });
   await closed(element);
   return chosen;

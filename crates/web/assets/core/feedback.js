@@ -2,6 +2,7 @@
 
 import { ApiError } from "./api.js";
 import { button, fill, h, icon } from "./dom.js";
+import { isEnglish, t } from "./language.js";
 import { sentence } from "./text.js";
 import { progressSlot, raiseTray, toastSlot } from "./tray.js";
 
@@ -36,14 +37,41 @@ export function toast(text, { action, kind } = {}) {
   setTimeout(hide, action || kind === "error" ? LONG_TOAST_MS : TOAST_MS);
 }
 
+/** What each code of a failure means. @type {Record<string, string>} */
+const FAILURES = {
+  usage: t("That does not work. Check what you entered."),
+  auth: t("The password, code or name is not right."),
+  not_found: t("That was not found. It may have been removed, or not have arrived yet."),
+  denied: t("That is not allowed."),
+  unreachable: t("The other side cannot be reached. Try again later."),
+  partial: t("Only a part was done."),
+  ambiguous: t("Several have this name."),
+  not_an_image: t("That is no photo or film that calotype can use."),
+  too_large: t("That is too large."),
+  damaged: t("The file is damaged."),
+  disk_full: t("There is no room left on the disk."),
+  busy: t("The computer is busy. Try again in a moment."),
+  exists: t("That exists already."),
+  internal: t("Something went wrong."),
+  refused: t("That is not allowed."),
+  ended: t("This browser is no longer connected."),
+};
+
 /**
- * A failure's message and hint, as sentences.
+ * A failure's message and hint, as sentences. The node speaks English, so in another language the meaning of the code comes first.
  * @param {unknown} error
  */
 export function errorText(error) {
-  const { message, hint } = /** @type {{message?: string, hint?: string}} */ (error ?? {});
-  return [message ?? String(error), hint ?? ""].filter(Boolean).map(sentence).join(" ");
+  const { code = "", message, hint } = /** @type {{code?: string, message?: string, hint?: string}} */ (error ?? {});
+  const details = [message ?? String(error), hint ?? ""].filter(Boolean).map(sentence).join(" ");
+  return isEnglish || !FAILURES[code] ? details : `${FAILURES[code]} (${details})`;
 }
+
+/**
+ * What the node says that it is doing; in another language only that it works.
+ * @param {string} doing
+ */
+export const progressText = (doing) => (isEnglish ? sentence(`${doing}…`) : t("Working…"));
 
 /**
  * Shows why something failed. What was stopped on purpose is no failure.
@@ -74,16 +102,17 @@ export const noteUndoable = (entry) => undoable.push(entry);
  */
 export async function undo(entry = undoable.at(-1)) {
   if (!entry) {
-    toast("There is nothing to undo");
+    toast(t("There is nothing to undo"));
     return false;
   }
   const { api, commands } = entry;
   try {
     const answer = await api.run("undo", { commands });
     if (undoable.includes(entry)) undoable.splice(undoable.indexOf(entry), 1);
-    const redo = () => change(api, api.run("undo", { commands: answer.commands }), "Done again");
-    const text = answer.did ? `Undone: ${answer.did}` : "Nothing was left to undo";
-    toast(withFailures(text, answer), { action: answer.commands?.length ? { label: "Redo", onClick: redo } : null });
+    const redo = () => change(api, api.run("undo", { commands: answer.commands }), t("Done again"));
+    const undone = isEnglish ? `${t("Undone")}: ${answer.did}` : t("Undone");
+    const text = answer.did ? undone : t("Nothing was left to undo");
+    toast(withFailures(text, answer), { action: answer.commands?.length ? { label: t("Redo"), onClick: redo } : null });
     return true;
   } catch (error) {
     showError(error);
@@ -94,9 +123,9 @@ export async function undo(entry = undoable.at(-1)) {
 /** @type {(text: string, answer: {failed?: unknown}) => string} */
 function withFailures(text, { failed }) {
   if (!Array.isArray(failed) || !failed.length) return text;
-  const named = failed.slice(0, 2).map((image) => `${image.name}: ${image.message}`);
-  const more = failed.length > named.length ? `, and ${failed.length - named.length} more` : "";
-  return `${text && `${text} · `}Not done: ${named.join("; ")}${more}`;
+  const named = failed.slice(0, 2).map((image) => `${image.name}: ${(!isEnglish && FAILURES[image.code]) || image.message}`);
+  if (failed.length > named.length) named.push(t("and {n} more", { n: failed.length - named.length }));
+  return [text, t("Not done: {reasons}", { reasons: named.join("; ") })].filter(Boolean).join(" · ");
 }
 
 /**
@@ -104,7 +133,7 @@ function withFailures(text, { failed }) {
  * @template {object & Partial<Pick<import("./types.js").Commands["undo"], "commands" | "did" | "done">> & {failed?: unknown[]}} T
  * @param {Api} api
  * @param {T | Promise<T>} promiseOfAnswer
- * @param {string | ((answer: T) => string)} [doneText] By default the node's own words.
+ * @param {string | ((answer: T) => string)} [doneText] By default the node's own words, if the page is in English.
  * @returns {Promise<T | null>} The answer, or null after a failure.
  */
 export async function change(api, promiseOfAnswer, doneText) {
@@ -112,10 +141,10 @@ export async function change(api, promiseOfAnswer, doneText) {
     const answer = await promiseOfAnswer;
     const entry = answer.commands?.length ? { api, commands: answer.commands } : null;
     if (entry) undoable.push(entry);
-    const done = typeof doneText === "function" ? doneText(answer) : (doneText ?? sentence(answer.did ?? ""));
-    const text = withFailures(answer.failed?.length && answer.done === 0 ? "" : done || (entry ? "Done" : ""), answer);
+    const done = typeof doneText === "function" ? doneText(answer) : (doneText ?? (isEnglish ? sentence(answer.did ?? "") : ""));
+    const text = withFailures(answer.failed?.length && answer.done === 0 ? "" : done || (entry ? t("Done") : ""), answer);
     const kind = answer.failed?.length ? "error" : undefined;
-    if (text) toast(text, { kind, action: entry && { label: "Undo", onClick: () => undo(entry) } });
+    if (text) toast(text, { kind, action: entry && { label: t("Undo"), onClick: () => undo(entry) } });
     return answer;
   } catch (error) {
     showError(error);
@@ -131,7 +160,7 @@ export async function change(api, promiseOfAnswer, doneText) {
 export function progress(label, onCancel) {
   const text = h("p", null, label);
   const bar = h("progress", { "aria-label": label });
-  const stop = onCancel && button({ label: "Stop", kind: "plain", onClick: onCancel });
+  const stop = onCancel && button({ label: t("Stop"), kind: "plain", onClick: onCancel });
   const element = h("div", { class: "toast working" }, h("div", null, text, bar), stop);
   raiseTray();
   progressSlot.append(element);
@@ -155,7 +184,7 @@ export async function withProgress(label, work) {
   const stop = new AbortController();
   const shown = progress(label, () => {
     stop.abort();
-    toast("Stopped. What is done stays.");
+    toast(t("Stopped. What is done stays."));
   });
   try {
     return await work({ signal: stop.signal, onProgress: ({ done, total }) => shown.set(done, total) });

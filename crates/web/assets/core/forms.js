@@ -2,8 +2,8 @@
 
 import { closed, dialog } from "./dialogs.js";
 import { button, fill, h } from "./dom.js";
-import { errorText, toast } from "./feedback.js";
-import { sentence } from "./text.js";
+import { errorText, progressText, toast } from "./feedback.js";
+import { t } from "./language.js";
 
 /**
  * @typedef {object} FormOptions
@@ -38,7 +38,7 @@ export function form({ fields, yes, submit, back, signal, error }) {
     const values = {};
     new FormData(element).forEach((value, name) => (values[name] = String(value)));
     try {
-      await submit(values, { signal, onProgress: (progress) => fill(doing, sentence(`${progress.doing}…`)) });
+      await submit(values, { signal, onProgress: (progress) => fill(doing, progressText(progress.doing)) });
     } catch (failure) {
       fill(problem, errorText(failure));
     }
@@ -63,7 +63,7 @@ export async function formDialog({ title, fields, yes, submit }) {
     fields,
     yes,
     signal: stop.signal,
-    back: { label: "Cancel", onClick: () => element.close() },
+    back: { label: t("Cancel"), onClick: () => element.close() },
     submit: async (values, options) => {
       result = await submit(values, options);
       element.close();
@@ -85,9 +85,9 @@ export function copyButton(label, text) {
   const onClick = async () => {
     try {
       await navigator.clipboard.writeText(text);
-      toast("Copied");
+      toast(t("Copied"));
     } catch {
-      toast("This browser does not let the page copy. Select the text and copy it yourself.", { kind: "error" });
+      toast(t("This browser does not let the page copy. Select the text and copy it yourself."), { kind: "error" });
     }
   };
   return button({ label, icon: "copy", onClick });

@@ -27,9 +27,8 @@ export function number(n) {
 
 /**
  * A value is never searched for placeholders, so a name with braces stays as it is.
- * @template Value
  * @param {string} text
- * @param {Record<string, Value>} values
+ * @param {Record<string, any>} values
  */
 const filled = (text, values) =>
   text.split(/\{(\w+)\}/).map((part, index) => {
@@ -39,9 +38,8 @@ const filled = (text, values) =>
 
 /**
  * As `t`, for values that are elements: the parts of the text, as children for `h`.
- * @template Value
  * @param {string} english
- * @param {Record<string, Value>} values
+ * @param {Record<string, unknown>} values
  */
 export function tParts(english, values) {
   const translation = catalog.texts?.[english];

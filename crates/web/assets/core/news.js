@@ -2,6 +2,7 @@
 
 import { ApiError, refreshWord, requests } from "./api.js";
 import { fill, h, icon } from "./dom.js";
+import { t } from "./language.js";
 import { bannerSlot } from "./tray.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
@@ -75,11 +76,11 @@ function showBanner(iconName, title, text) {
   fill(bannerSlot, h("p", { class: "banner" }, icon(iconName), h("span", null, h("strong", null, title), " ", text)));
 }
 
-const showAway = () => showBanner("offline", "calotype does not answer.", "This page goes on by itself when it is back.");
+const showAway = () => showBanner("offline", t("calotype does not answer."), t("This page goes on by itself when it is back."));
 
 function showEnded() {
-  if (followsNews) showBanner("lock", "This browser is no longer paired.", "Run “calotype gallery” to pair it again.");
-  else showBanner("lock", "This link has ended.", "Ask whoever sent it for a new one.");
+  if (followsNews) showBanner("lock", t("This browser is no longer connected."), t("Open calotype on the computer to connect it again."));
+  else showBanner("lock", t("This link has ended."), t("Ask whoever sent it for a new one."));
 }
 
 function goOn() {

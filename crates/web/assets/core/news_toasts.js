@@ -1,23 +1,23 @@
 // Says in passing what others do in the album that is shown.
 
 import { toast } from "./feedback.js";
+import { t, tn } from "./language.js";
 import { markUnread } from "./navigation.js";
-import { count } from "./text.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
 /** @type {Record<string, (notice: Notice) => string | false>} */
 const TEXTS = {
-  "image-added": ({ author, name }) => `${author} added ${name}`,
-  "image-removed": ({ by, name }) => `${by} removed ${name}`,
-  "more-changes": ({ by, count: n }) => `${by} made ${count(n, "more change")}`,
-  "version-false": ({ name }) => `${name} is not what its recipe gives`,
-  rated: ({ by, name }) => `${by} rated ${name}`,
-  noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && `${by} commented on ${name}`,
+  "image-added": ({ author, name }) => t("{who} added {name}", { who: author, name }),
+  "image-removed": ({ by, name }) => t("{who} removed {name}", { who: by, name }),
+  "more-changes": ({ by, count: n }) => tn(n, "{who} made {n} more change", "{who} made {n} more changes", { who: by }),
+  "version-false": ({ name }) => t("{name} does not match its edits", { name }),
+  rated: ({ by, name }) => t("{who} rated {name}", { who: by, name }),
+  noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: by, name }),
   chat: ({ user, text }) => !location.hash.endsWith("/activity") && `${user}: ${text}`,
-  "member-added": ({ user }) => `${user} is a member now`,
-  "member-removed": ({ user }) => `${user} is no member any more`,
-  "peer-joined": ({ user }) => `${user} is here`,
+  "member-added": ({ user }) => t("{who} is a member now", { who: user }),
+  "member-removed": ({ user }) => t("{who} is no longer a member", { who: user }),
+  "peer-joined": ({ user }) => t("{who} is here", { who: user }),
 };
 
 /**

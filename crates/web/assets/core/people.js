@@ -1,6 +1,7 @@
 // How the page shows a person.
 
 import { h } from "./dom.js";
+import { t } from "./language.js";
 
 /** Steps of this many degrees keep the colours of different initials far apart. */
 const GOLDEN_ANGLE = 137.5;
@@ -12,7 +13,7 @@ const GOLDEN_ANGLE = 137.5;
  */
 export function avatar(name, { online = false } = {}) {
   const letters = [...name];
-  const label = online ? `${name}, here now` : name;
+  const label = online ? t("{name}, here now", { name }) : name;
   const initial = letters[0]?.toUpperCase() ?? "?";
   const element = h("span", { class: `avatar${online ? " online" : ""}`, role: "img", "aria-label": label, title: label, "data-initial": initial });
   element.style.setProperty("--hue", String(Math.round(letters.reduce((sum, letter, at) => sum + (letter.codePointAt(0) ?? 0) * (at ? 7 : GOLDEN_ANGLE), 0)) % 360));
@@ -24,4 +25,4 @@ export function avatar(name, { online = false } = {}) {
  * @param {string} user
  * @param {string | null} label
  */
-export const machineName = (user, label) => `${user}’s ${label ?? "machine"}`;
+export const machineName = (user, label) => (label ? t("{who}’s {computer}", { who: user, computer: label }) : t("{who}’s computer", { who: user }));

@@ -12,7 +12,7 @@ export const sources = {
   /** @type {(address: string, options?: import("./api.js").PostOptions) => Promise<Blob>} */
   async blob(address, { signal } = {}) {
     const answer = await fetch(address, { signal });
-    if (!answer.ok) throw new Error(`refused with status ${answer.status}`);
+    if (!answer.ok) throw new Error(`refused with status ${answer.status}`); // untranslated
     return answer.blob();
   },
 

@@ -1,5 +1,7 @@
 // Numbers, dates and users' texts as the page writes them.
 
+import { isEnglish, locale, number, t } from "./language.js";
+
 /** Control characters except tab and line feed, and characters that override the direction of a text. */
 const UNSAFE = /[^\P{Cc}\t\n]|[\u202a-\u202e\u2066-\u2069]/gu;
 
@@ -10,10 +12,10 @@ const UNSAFE = /[^\P{Cc}\t\n]|[\u202a-\u202e\u2066-\u2069]/gu;
 export const clean = (text) => text.replace(UNSAFE, "");
 
 /**
- * `1,200`. The browser's first `toLocaleString` would delay the first pictures.
- * @param {number} n A whole number.
+ * `1,200`.
+ * @param {number} n
  */
-export const grouped = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
+export const grouped = (n) => number(n);
 
 /**
  * `1 photo`, `1,200 photos`.
@@ -29,14 +31,45 @@ export const count = (n, one, many = `${one}s`) => `${grouped(n)} ${n === 1 ? on
  */
 export function bytes(size) {
   const rounded = Number(size.toPrecision(3));
-  if (rounded < 1000) return `${rounded} B`;
-  const unit = Math.min(5, Math.floor(Math.log10(rounded) / 3));
-  return `${Number((rounded / 1000 ** unit).toPrecision(3))} ${["", "kB", "MB", "GB", "TB", "PB"][unit]}`;
+  const unit = rounded < 1000 ? 0 : Math.min(5, Math.floor(Math.log10(rounded) / 3));
+  const amount = Number((rounded / 1000 ** unit).toPrecision(3));
+  return `${isEnglish ? amount : number(amount)} ${["", "k", "M", "G", "T", "P"][unit]}${t("B|bytes")}`;
 }
 
-// Names are listed here because the browser's first `Intl.DateTimeFormat` delays the first pictures.
-const MONTHS = "January February March April May June July August September October November December".split(" ");
-const WEEKDAYS = "Sun Mon Tue Wed Thu Fri Sat".split(" ");
+// English names are listed here because the browser's first `Intl.DateTimeFormat` delays the first pictures.
+const MONTHS = "January February March April May June July August September October November December".split(" "); // untranslated
+const WEEKDAYS = "Sun Mon Tue Wed Thu Fri Sat".split(" "); // untranslated
+
+/**
+ * A format that is made at its first use.
+ * @param {Intl.DateTimeFormatOptions} options
+ */
+function dateFormat(options) {
+  /** @type {Intl.DateTimeFormat | undefined} */
+  let format;
+  return (/** @type {string | number | Date} */ time) => {
+    const moment = new Date(time);
+    return Number.isNaN(moment.getTime()) ? "" : (format ??= new Intl.DateTimeFormat(locale, options)).format(moment);
+  };
+}
+
+const dayFormat = dateFormat({ weekday: "short", day: "numeric", month: "long", year: "numeric", timeZone: "UTC" });
+const monthFormat = dateFormat({ month: "long", year: "numeric", timeZone: "UTC" });
+const nameFormats = { long: dateFormat({ month: "long", timeZone: "UTC" }), short: dateFormat({ month: "short", timeZone: "UTC" }) };
+
+/** `3 July 2024`, in the browser's time zone. */
+export const date = dateFormat({ dateStyle: "long" });
+
+/** `3 July 2024 at 14:05`, in the browser's time zone. */
+export const dateTime = dateFormat({ dateStyle: "long", timeStyle: "short" });
+
+/**
+ * `July` or `Jul`.
+ * @param {number} n From 1 to 12.
+ * @param {"long" | "short"} [length]
+ */
+export const monthName = (n, length = "long") =>
+  isEnglish ? MONTHS[n - 1].slice(0, length === "short" ? 3 : undefined) : nameFormats[length](Date.UTC(2000, n - 1));
 
 /**
  * `Wed, 3 July 2024`. The day is the one in the text, whatever the browser's time zone is.
@@ -44,7 +77,8 @@ const WEEKDAYS = "Sun Mon Tue Wed Thu Fri Sat".split(" ");
  */
 export function day(taken) {
   const date = new Date(`${taken?.slice(0, 10)}T00:00:00Z`);
-  if (Number.isNaN(date.getTime())) return "No date";
+  if (Number.isNaN(date.getTime())) return t("No date");
+  if (!isEnglish) return dayFormat(date);
   return `${WEEKDAYS[date.getUTCDay()]}, ${date.getUTCDate()} ${MONTHS[date.getUTCMonth()]} ${date.getUTCFullYear()}`;
 }
 
@@ -54,22 +88,26 @@ export function day(taken) {
  */
 export function month(text) {
   const name = MONTHS[Number(text?.slice(5, 7)) - 1];
-  return name ? `${name} ${text?.slice(0, 4)}` : "No date";
+  if (!name) return t("No date");
+  return isEnglish ? `${name} ${text?.slice(0, 4)}` : monthFormat(`${text?.slice(0, 7)}-01`);
 }
+
+/** @type {Intl.RelativeTimeFormat | undefined} */
+let relative;
 
 /**
  * `just now`, `5 minutes ago`; after a week the date.
  * @param {string | number | Date} time
  */
 export function ago(time) {
-  const date = new Date(time);
-  const minutes = Math.floor((Date.now() - date.getTime()) / 60_000);
+  const minutes = Math.floor((Date.now() - new Date(time).getTime()) / 60_000);
   if (Number.isNaN(minutes)) return "";
-  if (minutes < 1) return "just now";
-  if (minutes < 60) return `${count(minutes, "minute")} ago`;
-  if (minutes < 24 * 60) return `${count(Math.floor(minutes / 60), "hour")} ago`;
-  if (minutes < 7 * 24 * 60) return `${count(Math.floor(minutes / (24 * 60)), "day")} ago`;
-  return `${date.getDate()} ${MONTHS[date.getMonth()]} ${date.getFullYear()}`;
+  if (minutes < 1) return t("just now");
+  relative ??= new Intl.RelativeTimeFormat(locale);
+  if (minutes < 60) return relative.format(-minutes, "minute");
+  if (minutes < 24 * 60) return relative.format(-Math.floor(minutes / 60), "hour");
+  if (minutes < 7 * 24 * 60) return relative.format(-Math.floor(minutes / (24 * 60)), "day");
+  return date(time);
 }
 
 /**
@@ -87,10 +125,10 @@ export function duration(milliseconds) {
  * `ann`, `ann and ben`, `ann, ben and cy`.
  * @param {string[]} words
  */
-export const listed = (words) => (words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`);
+export const listed = (words) => (words.length < 2 ? words.join("") : new Intl.ListFormat(locale).format(words));
 
 /**
  * A message of the node, which begins in lower case and has no full stop, as a sentence.
  * @param {string} text
  */
-export const sentence = (text) => text && text[0].toUpperCase() + text.slice(1) + (/[.!?…]$/.test(text) ? "" : ".");
+export const sentence = (text) => text && text[0].toUpperCase() + text.slice(1) + (/[.!?…。！？]$/.test(text) ? "" : ".");
