@@ -1,11 +1,11 @@
 // Copies and room.
 import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 
-test("the page names the machines that keep an album", async ({ page, open, carol, sample }) => {
+test("the page names the computers that keep an album", async ({ page, open, carol, sample }) => {
   await open(carol, `#/album/${sample.id}/storage`);
-  await expect(page.getByRole("heading", { name: "Every photo is safe on three machines or more" })).toBeVisible();
-  const machines = page.getByRole("list", { name: "Machines" }).getByRole("listitem");
-  await expect(machines).toHaveText([/alice’s laptop\s*Here now/, /bob’s laptop\s*Here now/, /carol’s laptop\s*This machine/]);
+  await expect(page.getByRole("heading", { name: "Every photo is safe on three computers or more" })).toBeVisible();
+  const computers = page.getByRole("list", { name: "Computers" }).getByRole("listitem");
+  await expect(computers).toHaveText([/alice’s laptop\s*Here now/, /bob’s laptop\s*Here now/, /carol’s laptop\s*This computer/]);
   await checkAccessible(page);
   await shot(page, "storage");
 });
@@ -17,8 +17,8 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await bob.stop();
   await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
   await open(alice, `#/album/${album.id}/storage`);
-  await expect(page.getByRole("heading", { name: "1 photo is only on this machine" })).toBeVisible();
-  await expect(page.getByRole("list", { name: "Photos without a second copy" }).getByRole("link")).toHaveText([`${MARKUP}.jpgOnly on this machine`]);
+  await expect(page.getByRole("heading", { name: "1 photo is only on this computer" })).toBeVisible();
+  await expect(page.getByRole("list", { name: "Photos without a second copy" }).getByRole("link")).toHaveText([`${MARKUP}.jpgOnly on this computer`]);
   await expect(page.getByText("75 %")).toBeVisible();
   await checkAccessible(page);
   await shot(page, "storage-at-risk");
@@ -31,12 +31,12 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await free();
   await expect(page.getByText("Nothing was freed. Kept 4 originals")).toBeVisible();
   await bob.start();
-  await expect(page.getByRole("heading", { name: "Every photo is safe on two machines" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Every photo is safe on two computers" })).toBeVisible();
   await free();
-  await expect(page.getByText("0 of 4 on this machine")).toBeVisible();
+  await expect(page.getByText("0 of 4 on this computer")).toBeVisible();
   await expect(page.getByText("Only on bob’s laptop")).toHaveCount(4);
-  await page.getByRole("button", { name: "Fetch all originals" }).click();
-  await expect(page.getByText("4 of 4 on this machine")).toBeVisible();
+  await page.getByRole("button", { name: "Download all originals" }).click();
+  await expect(page.getByText("4 of 4 on this computer")).toBeVisible();
 
   for (const [typed, shown, limit] of [["1.5", "of 1.5 GB used", 1.5e9], ["", "used, no limit", null]]) {
     await page.getByRole("button", { name: "Set a limit" }).click();

@@ -3,6 +3,7 @@
 import { dialog } from "../core/dialogs.js";
 import { fill, h } from "../core/dom.js";
 import { field, formDialog } from "../core/forms.js";
+import { t } from "../core/language.js";
 import { bytes } from "../core/text.js";
 
 /** @typedef {import("./vaults.js").Vault} Vault */
@@ -16,28 +17,28 @@ const SECRET = { ...OPTIONAL, type: "password", autocomplete: "new-password" };
 /** @type {Record<string, {label: string, icon: string, fields: (value: string) => HTMLElement[]}>} */
 export const KINDS = {
   folder: {
-    label: "A folder: stick, NAS or synced folder",
+    label: t("A folder: stick, NAS or synced folder"),
     icon: "storage",
-    fields: (value) => [exactField("Full path, on the computer that runs calotype", "place", { value, placeholder: "/media/stick/album" })],
+    fields: (value) => [exactField(t("Full path, on the computer that runs calotype"), "place", { value, placeholder: "/media/stick/album" })],
   },
   webdav: {
-    label: "Nextcloud or other WebDAV",
+    label: t("Nextcloud or other WebDAV"),
     icon: "cloud",
     fields: (value) => [
-      exactField("WebDAV address, or the link of a Nextcloud share", "place", { value, type: "url", placeholder: "https://" }),
-      exactField("User", "user", OPTIONAL),
-      exactField("Password", "secret", SECRET),
+      exactField(t("WebDAV address, or the link of a Nextcloud share"), "place", { value, type: "url", placeholder: "https://" }),
+      exactField(t("User"), "user", OPTIONAL),
+      exactField(t("Password"), "secret", SECRET),
     ],
   },
   s3: {
-    label: "An S3 bucket",
+    label: t("An S3 bucket"),
     icon: "cloud",
     fields: (value) => [
-      exactField("Bucket and folder", "place", { value, placeholder: "s3://bucket/album" }),
-      exactField("Endpoint (empty for Amazon)", "endpoint", { ...OPTIONAL, placeholder: "https://" }),
-      exactField("Region, if the provider names one", "region", OPTIONAL),
-      exactField("Key ID", "user", OPTIONAL),
-      exactField("Secret key", "secret", SECRET),
+      exactField(t("Bucket and folder"), "place", { value, placeholder: "s3://bucket/album" }),
+      exactField(t("Endpoint (empty for Amazon)"), "endpoint", { ...OPTIONAL, placeholder: "https://" }),
+      exactField(t("Region, if the provider names one"), "region", OPTIONAL),
+      exactField(t("Key ID"), "user", OPTIONAL),
+      exactField(t("Secret key"), "secret", SECRET),
     ],
   },
 };
@@ -47,16 +48,18 @@ export const checkbox = (name, text) => h("label", { class: "vault-option" }, h(
 
 /** @param {Vault} vault */
 function showAdded({ name, kind, place, previews_only: previewsOnly, bytes: size, lacking_bytes: lacking }) {
+  const room = bytes(size + lacking);
   const isFolder = kind === "folder";
   dialog({
-    title: `${name} is a vault of this album`,
+    title: t("{name} is a vault of this album", { name }),
     body: [
-      h("p", null, `It will hold ${previewsOnly ? "the previews, but no originals" : "the whole album"}, encrypted: about ${bytes(size + lacking)}.`),
-      h("p", null, isFolder ? "Whoever can write to the folder can delete it." : "Whoever has its secret can delete it, and every member gets the secret."),
-      h("p", null, `Write this down beside your 24 recovery words${isFolder ? "" : ", with the user and the secret"}. Together they bring the album back when all machines are lost:`),
+      h("p", null, previewsOnly ? t("It will hold only the previews, encrypted: about {room}.", { room }) : t("It will hold the whole album, encrypted: about {room}.", { room })),
+      h("p", null, isFolder ? t("Whoever can write to the folder can delete it.") : t("Whoever has its secret can delete it, and every member gets the secret.")),
+      h("p", null, t("Write this down beside your 24 recovery words. Together they bring the album back when all computers are lost:")),
       h("p", { class: "vault-place" }, place),
+      !isFolder && h("p", null, t("Write the user and the secret down too.")),
     ],
-    buttons: [{ label: "Done", kind: "primary" }],
+    buttons: [{ label: t("Done"), kind: "primary" }],
   });
 }
 
@@ -72,11 +75,11 @@ export async function addVault(api, known) {
   const kind = h("select", { on: { change: showFields } }, choices);
   showFields();
   const added = await formDialog({
-    title: known ? `Connect to ${known.name}` : "Add a vault",
+    title: known ? t("Connect to {name}", { name: known.name }) : t("Add a vault"),
     fields: known
-      ? [ofKind, known.kind !== "folder" && h("p", { class: "muted" }, "Leave user and secret empty to use those that the album has.")]
-      : [h("label", { class: "field" }, "Kind of storage", kind), ofKind, field("Name (optional)", "name", OPTIONAL), checkbox("previews_only", "Previews only, no originals")],
-    yes: known ? "Connect" : "Add the vault",
+      ? [ofKind, known.kind !== "folder" && h("p", { class: "muted" }, t("Leave user and secret empty to use those that the album has."))]
+      : [h("label", { class: "field" }, t("Kind of storage"), kind), ofKind, field(t("Name (optional)"), "name", OPTIONAL), checkbox("previews_only", t("Previews only, no originals"))],
+    yes: known ? t("Connect") : t("Add the vault"),
     submit: (values, options) => {
       const given = Object.fromEntries(Object.entries(values).filter(([, value]) => value));
       const place = values.place.trim().replace(/^"(.*)"$/, "$1");

@@ -3,9 +3,9 @@
 import { home } from "../core/api.js";
 import { button, fill, fillList, h, icon } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { machineName } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { count } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
 
@@ -14,10 +14,10 @@ import { openInvite } from "../members/invite.js";
 const PHOTOS_AT_ONCE = 12;
 /** The classes of photos by their number of copies, from none to three or more. */
 const LEVELS = [
-  { label: "On no known machine", colour: "var(--danger)" },
-  { label: "On one machine only", colour: "var(--at-risk)" },
-  { label: "On two machines", colour: "var(--twice)" },
-  { label: "On three or more", colour: "var(--thrice)" },
+  { label: t("On no known computer"), colour: "var(--danger)" },
+  { label: t("On one computer only"), colour: "var(--at-risk)" },
+  { label: t("On two computers"), colour: "var(--twice)" },
+  { label: t("On three or more"), colour: "var(--thrice)" },
 ];
 
 /**
@@ -26,12 +26,15 @@ const LEVELS = [
  * @returns {[string, string]} A heading, and what follows from it.
  */
 function verdict([none, one, two, three], areAllHere) {
-  const are = (/** @type {number} */ n) => count(n, "photo is", "photos are");
-  if (none) return [`${are(none)} on no known machine`, "The files arrive when a member who has them is online."];
-  if (one) return [`${are(one)} only on ${areAllHere ? "this" : "one"} machine`, "A second copy is made as soon as another member’s machine is online."];
-  if (two) return [`Every photo is safe on two machines${three ? " or more" : ""}`, "One of them can break, and nothing is lost."];
-  if (three) return ["Every photo is safe on three machines or more", "Two of them can break, and nothing is lost."];
-  return ["No photos yet", "Each member’s machine keeps a copy of what is added."];
+  const once = areAllHere
+    ? tn(one, "{n} photo is only on this computer", "{n} photos are only on this computer")
+    : tn(one, "{n} photo is only on one computer", "{n} photos are only on one computer");
+  const twice = three ? t("Every photo is safe on two computers or more") : t("Every photo is safe on two computers");
+  if (none) return [tn(none, "{n} photo is on no known computer", "{n} photos are on no known computer"), t("The files arrive when a member who has them is online.")];
+  if (one) return [once, t("A second copy is made as soon as another member’s computer is online.")];
+  if (two) return [twice, t("One of them can break, and nothing is lost.")];
+  if (three) return [t("Every photo is safe on three computers or more"), t("Two of them can break, and nothing is lost.")];
+  return [t("No photos yet"), t("Each member’s computer keeps a copy of what is added.")];
 }
 
 /** @param {{name: string, online: boolean, here: boolean}} machine */
@@ -40,7 +43,7 @@ const machineChip = ({ name, online, here }) =>
     "li",
     { class: `machine${online || here ? " online" : ""}` },
     icon("laptop"),
-    h("span", null, h("bdi", null, name), h("small", { class: "muted" }, here ? "This machine" : online ? "Here now" : "Away")),
+    h("span", null, h("bdi", null, name), h("small", { class: "muted" }, here ? t("This computer") : online ? t("Here now") : t("Away"))),
   );
 
 /** @param {{label: string, colour: string, text: string}} part */
@@ -56,16 +59,16 @@ export function safety(context) {
   let limit = PHOTOS_AT_ONCE;
   const ring = h("div", { class: "ring" });
   const [heading, advice] = [h("h2"), h("p", { class: "muted" })];
-  const legend = h("ul", { class: "legend", "aria-label": "Photos by their number of copies" });
-  const machines = h("ul", { class: "machines", "aria-label": "Machines" });
-  const invite = button({ label: "Invite somebody", icon: "invite", kind: "primary", onClick: () => openInvite(context) });
-  const atRisk = h("ul", { class: "at-risk", "aria-label": "Photos without a second copy" });
+  const legend = h("ul", { class: "legend", "aria-label": t("Photos by their number of copies") });
+  const machines = h("ul", { class: "machines", "aria-label": t("Computers") });
+  const invite = button({ label: t("Invite somebody"), icon: "invite", kind: "primary", onClick: () => openInvite(context) });
+  const atRisk = h("ul", { class: "at-risk", "aria-label": t("Photos without a second copy") });
   const showMore = () => {
     limit *= 4;
     load().catch(showError);
   };
-  const more = button({ label: "Show more", onClick: showMore });
-  const atRiskPart = h("div", { class: "column" }, h("h3", null, "Without a second copy"), atRisk, h("div", null, more));
+  const more = button({ label: t("Show more"), onClick: showMore });
+  const atRiskPart = h("div", { class: "column" }, h("h3", null, t("Without a second copy")), atRisk, h("div", null, more));
 
   /** @param {{name: string, hash: string, place: string}} image */
   const photo = (image) =>
@@ -73,9 +76,9 @@ export function safety(context) {
 
   /** @param {Held} image */
   function placeOf({ local, holders: [holder], vaults }) {
-    if (vaults) return `${local || holder ? "Also" : "Only"} in the vault ${vaults[0].name}`;
-    if (local) return "Only on this machine";
-    return holder ? `Only on ${machineName(holder.user, holder.label)}` : "Nobody is known to have it";
+    if (vaults) return local || holder ? t("Also in the vault {name}", vaults[0]) : t("Only in the vault {name}", vaults[0]);
+    if (local) return t("Only on this computer");
+    return holder ? t("Only on {computer}", { computer: machineName(holder.user, holder.label) }) : t("Nobody is known to have it");
   }
 
   async function load() {
@@ -95,12 +98,12 @@ export function safety(context) {
     const stops = levels.map(({ colour, photos }) => `${colour} ${start / total}turn ${(start += photos) / total}turn`);
     ring.style.setProperty("--parts", total ? `conic-gradient(${stops.join(", ")})` : "var(--surface)");
     const share = Math.floor((100 * (counts[2] + counts[3])) / total);
-    fill(ring, icon(one.total ? "unsafe" : "safe"), total > 0 && [h("strong", null, `${share} %`), h("small", { class: "muted" }, "safe")]);
+    fill(ring, icon(one.total ? "unsafe" : "safe"), total > 0 && [h("strong", null, `${share} %`), h("small", { class: "muted" }, t("safe"))]);
     ring.classList.toggle("is-safe", total > 0 && !one.total);
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
     [heading.textContent, advice.textContent] = verdict(counts, areAllHere);
-    if (one.images.some(({ vaults }) => vaults)) advice.append(" Copies in vaults are not counted here.");
-    fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: count(photos, "file") })), legendRow);
+    if (one.images.some(({ vaults }) => vaults)) advice.append(" ", t("Copies in vaults are not counted here."));
+    fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);
     fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);
     invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
@@ -109,6 +112,6 @@ export function safety(context) {
   }
 
   const words = h("div", { class: "verdict" }, heading, advice, legend, invite);
-  const element = h("section", { class: "card safety", "aria-label": "Copies" }, h("div", { class: "safety-head" }, ring, words), machines, atRiskPart);
+  const element = h("section", { class: "card safety", "aria-label": t("Copies") }, h("div", { class: "safety-head" }, ring, words), machines, atRiskPart);
   return { element, load };
 }

@@ -1,6 +1,7 @@
 // Storage: on how many machines the album is safe, its vaults, and what takes the room on this one.
 
 import { h, useStyle } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { room } from "./room.js";
 import { safety } from "./safety.js";
@@ -28,7 +29,7 @@ export async function show(root, context) {
     }
   }
   await Promise.all([useStyle(import.meta.url, "storage.css"), load()]);
-  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, "Storage"), h("p", { class: "muted" }, h("bdi", null, me.album))));
+  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Storage")), h("p", { class: "muted" }, h("bdi", null, me.album))));
   root.classList.add("scrolls");
   root.append(h("div", { class: "page" }, head, parts.map((part) => part.element)));
   keepCurrent(load, ({ kind }) => /^(peer-|member-)/.test(kind), signal);

@@ -3,9 +3,10 @@
 import { confirm } from "../core/dialogs.js";
 import { button, fillList, h } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
+import { locale, t, tn } from "../core/language.js";
 import { machineName } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { ago, count, listed } from "../core/text.js";
+import { ago, listed } from "../core/text.js";
 
 /** @typedef {{user: string, label: string | null, state: string}} Device */
 /** @typedef {{id: string, user: string, at: string, images: {name: string}[], seconds_left: number, devices: Device[]}} Purge */
@@ -15,15 +16,16 @@ const IN_ALBUM_SHOWN = 20;
 const PURGES_SHOWN = 5;
 
 /** @param {number} seconds */
-export function periodText(seconds) {
-  if (seconds >= 86_400) return count(Math.round(seconds / 86_400), "day");
-  return seconds >= 3600 ? count(Math.round(seconds / 3600), "hour") : count(Math.ceil(seconds / 60), "minute");
+export function expiryText(seconds) {
+  const [n, unit] = seconds >= 86_400 ? [seconds / 86_400, "day"] : seconds >= 3600 ? [seconds / 3600, "hour"] : [Math.ceil(seconds / 60), "minute"];
+  const period = Math.round(n).toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" });
+  return t("Photos stay here for {period}, and are then deleted for good.", { period });
 }
 
 /** @param {{name: string}[]} images */
 function namesOf(images, shown = NAMES_SHOWN) {
   const names = images.slice(0, shown).map(({ name }) => name);
-  return listed(images.length > shown ? [...names, `${images.length - shown} more`] : names);
+  return listed(images.length > shown ? [...names, t("{n} more", { n: images.length - shown })] : names);
 }
 
 /**
@@ -34,19 +36,28 @@ function namesOf(images, shown = NAMES_SHOWN) {
 export async function deleteForGood(api, images) {
   const question = await api.run("purge", {}, images).catch(showError);
   if (!question) return;
-  if (!question.fingerprint) return toast("Nothing here can be deleted by you: others added it, or the album still needs it");
+  if (!question.fingerprint) return toast(t("Nothing here can be deleted by you: others added it, or the album still needs it"));
   const versions = question.images.filter((/** @type {{is_version: boolean}} */ image) => image.is_version).length;
   const inAlbum = question.images.filter((/** @type {{in_album: boolean}} */ image) => image.in_album);
+  const names = namesOf(inAlbum, IN_ALBUM_SHOWN);
+  const alsoGoing = tn(
+    inAlbum.length,
+    "{names} is in the album, not in the trash, and will be deleted too.",
+    "{names} are in the album, not in the trash, and will be deleted too.",
+    { names },
+  );
   const text = [
-    h("p", null, `${namesOf(question.images)} will be deleted for all members${versions ? `, among them ${count(versions, "edited version")}` : ""}.`),
-    inAlbum.length > 0 && h("p", { class: "problem" }, `${namesOf(inAlbum, IN_ALBUM_SHOWN)} ${inAlbum.length > 1 ? "are" : "is"} in the album, not in the trash, and will be deleted too.`),
-    h("p", null, "This machine deletes the files at once. The others hide them at once and delete them later; until then you can call it back."),
-    question.last_copies > 0 && h("p", { class: "problem" }, `No other machine has ${count(question.last_copies, "of them", "of them")}, so nothing can bring that back.`),
+    h("p", null, t("{names} will be deleted for all members.", { names: namesOf(question.images) })),
+    versions > 0 && h("p", null, tn(versions, "That includes {n} edited version.", "That includes {n} edited versions.")),
+    inAlbum.length > 0 && h("p", { class: "problem" }, alsoGoing),
+    h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
+    question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
-  const title = `Delete ${count(question.images.length, "photo")} for good?`;
-  if (!(await confirm({ title, text, yes: "Delete for good", danger: true }))) return;
+  const title = tn(question.images.length, "Delete {n} photo for good?", "Delete {n} photos for good?");
+  if (!(await confirm({ title, text, yes: t("Delete for good"), danger: true }))) return;
   const doneText = (/** @type {{purged: unknown[], left: number}} */ { purged, left }) =>
-    `Deleted ${count(purged.length, "photo")} for good${left ? `. ${left} left: others added them, or the album still needs them` : ""}`;
+    tn(purged.length, "Deleted {n} photo for good", "Deleted {n} photos for good") +
+    (left ? ` · ${t("{n} left: others added them, or the album still needs them", { n: left })}` : "");
   await change(api, api.run("purge", { consent: { listed: question.fingerprint } }, images), doneText);
 }
 
@@ -57,15 +68,19 @@ export async function deleteForGood(api, images) {
 export function withoutCopyText(images) {
   const lacking = images.filter(({ copies }) => !copies);
   if (!lacking.length) return "";
-  const state = lacking.every(({ lost }) => lost) ? "lost: no member has the original" : "no copy is known";
-  return `Listed again, but ${state} of ${namesOf(lacking)}`;
+  const names = namesOf(lacking);
+  if (lacking.every(({ lost }) => lost)) return t("Listed again, but lost: no member has the original of {names}", { names });
+  return t("Listed again, but no copy is known of {names}", { names });
 }
 
 /** @param {Device[]} devices */
 function stateOf(devices) {
   const waiting = devices.filter(({ state }) => state !== "deleted").map(({ user, label }) => machineName(user, label));
-  return waiting.length ? `may still be on ${listed(waiting)}` : "gone from every machine";
+  return waiting.length ? t("may still be on {computers}", { computers: listed(waiting) }) : t("gone from every computer");
 }
+
+/** @type {(user: string, me: import("../core/types.js").Me) => string} */
+export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who}", { who: user }));
 
 /**
  * @param {import("../core/types.js").ViewContext} context
@@ -73,12 +88,12 @@ function stateOf(devices) {
  */
 export function purgeList({ api, me, signal }, onChange) {
   const list = h("ul", { class: "card list purges" });
-  const element = h("section", { class: "column" }, h("h2", null, "Deleted for good"), list);
+  const element = h("section", { class: "column" }, h("h2", null, t("Deleted for good")), list);
   /** @param {{id: string, text: string, detail: string, mayCallBack: boolean}} purge */
   const row = ({ id, text, detail, mayCallBack }) => {
-    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || "Called back").then(onChange);
+    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Called back")).then(onChange);
     const words = h("div", { class: "grows" }, h("p", null, text), h("small", { class: "muted" }, detail));
-    return h("li", null, words, mayCallBack && button({ label: "Call back", onClick }));
+    return h("li", null, words, mayCallBack && button({ label: t("Call back"), onClick }));
   };
   async function load() {
     /** @type {{purges: Purge[]}} */
@@ -86,7 +101,7 @@ export function purgeList({ api, me, signal }, onChange) {
     const rows = purges.map(({ id, user, at, images, seconds_left, devices }) => ({
       id,
       text: namesOf(images),
-      detail: `by ${user === me.user ? "you" : user}, ${ago(at)} · ${stateOf(devices)}`,
+      detail: `${byText(user, me)}, ${ago(at)} · ${stateOf(devices)}`,
       mayCallBack: seconds_left > 0 && devices.some(({ state }) => state !== "deleted") && isAtLeast(me, user === me.user ? "contributor" : "curator"),
     }));
     fillList(list, rows, row);

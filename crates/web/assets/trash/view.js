@@ -2,11 +2,12 @@
 
 import { button, emptyState, fill, fillList, h, isTyping, useStyle } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
+import { number, t, tn, tParts } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
-import { ago, count } from "../core/text.js";
+import { ago } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { deleteForGood, periodText, purgeList, withoutCopyText } from "./purges.js";
+import { byText, deleteForGood, expiryText, purgeList, withoutCopyText } from "./purges.js";
 
 /** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null}} Removed */
 
@@ -18,8 +19,8 @@ export async function show(root, context) {
   let images = [];
   let pagesWanted = 1;
   const summary = h("p", { class: "muted" });
-  const grid = h("ul", { class: "trash-grid", "aria-label": "Removed photos", on: { change: showChoice } });
-  const none = emptyState({ icon: "trash", title: "The trash is empty", text: "Removed photos wait here, and can be restored." });
+  const grid = h("ul", { class: "trash-grid", "aria-label": t("Removed photos"), on: { change: showChoice } });
+  const none = emptyState({ icon: "trash", title: t("The trash is empty"), text: t("Removed photos wait here, and can be restored.") });
   const purges = purgeList(context, reload);
 
   const boxes = () => [...grid.querySelectorAll("input")];
@@ -34,34 +35,34 @@ export async function show(root, context) {
       const held = await api.run("holders", {}, wanted).catch(() => ({ images: [] }));
       return { ...report, warning: withoutCopyText(held.images) };
     });
-    await change(api, answer, ({ done, warning }) => warning || `Restored ${count(done, "photo")}`);
+    await change(api, answer, ({ done, warning }) => warning || tn(done, "Restored {n} photo", "Restored {n} photos"));
     reload();
   };
   const showMore = () => {
     pagesWanted += 1;
     reload();
   };
-  const more = button({ label: "Show more", onClick: showMore });
+  const more = button({ label: t("Show more"), onClick: showMore });
   const forAll = h(
     "div",
     { class: "row" },
-    button({ label: "Choose all", onClick: () => chooseAll(true) }),
-    button({ label: "Empty the trash", kind: "danger", onClick: () => deleteForGood(api, null).then(reload) }),
+    button({ label: t("Choose all"), onClick: () => chooseAll(true) }),
+    button({ label: t("Empty the trash"), kind: "danger", onClick: () => deleteForGood(api, null).then(reload) }),
   );
   const chosenCount = h("strong", { class: "grows", role: "status" });
   const bar = h(
     "div",
-    { class: "trash-bar", role: "group", "aria-label": "Chosen photos" },
-    button({ label: "End the choice", icon: "close", iconOnly: true, kind: "plain", onClick: () => chooseAll(false) }),
+    { class: "trash-bar", role: "group", "aria-label": t("Chosen photos") },
+    button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: () => chooseAll(false) }),
     chosenCount,
-    button({ label: "Restore", kind: "primary", onClick: restore }),
-    button({ label: "Delete for good", kind: "danger", onClick: () => deleteForGood(api, chosen()).then(reload) }),
+    button({ label: t("Restore"), kind: "primary", onClick: restore }),
+    button({ label: t("Delete for good"), kind: "danger", onClick: () => deleteForGood(api, chosen()).then(reload) }),
   );
 
   function showChoice() {
     const { length } = chosen();
     bar.hidden = !length;
-    fill(chosenCount, length, h("span", null, " chosen"));
+    fill(chosenCount, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));
   }
 
   /** @param {Removed} image */
@@ -75,7 +76,7 @@ export async function show(root, context) {
         mayChange && h("input", { type: "checkbox" }),
         thumbnail(api, image),
         h("bdi", null, image.name),
-        h("small", { class: "muted" }, `by ${image.removed_by === me.user ? "you" : image.removed_by}`, image.removed && `, ${ago(image.removed)}`),
+        h("small", { class: "muted" }, byText(image.removed_by, me), image.removed && `, ${ago(image.removed)}`),
       ),
     );
 
@@ -88,9 +89,9 @@ export async function show(root, context) {
     }
     images = loaded;
     fillList(grid, images, tile);
-    const stays = first.expires_after ? `Photos are deleted for good after ${periodText(first.expires_after)} here` : "Photos stay here until somebody deletes them for good";
-    const rights = mayChange ? "" : " Only contributors and curators can restore them.";
-    fill(summary, h("bdi", null, me.album), first.total > 0 && ` · ${count(first.total, "photo")}. ${stays}.${rights}`);
+    const stays = first.expires_after ? expiryText(first.expires_after) : t("Photos stay here until somebody deletes them for good.");
+    const rights = mayChange ? "" : t("Only members who can add or edit can restore them.");
+    fill(summary, h("bdi", null, me.album), first.total > 0 && ` · ${tn(first.total, "{n} photo", "{n} photos")} · ${stays} ${rights}`);
     more.hidden = images.length >= first.total;
     none.hidden = first.total > 0;
     forAll.hidden = !first.total || !mayChange;
@@ -103,7 +104,7 @@ export async function show(root, context) {
   }
 
   await Promise.all([useStyle(import.meta.url, "trash.css"), load()]);
-  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, "Trash"), summary), forAll);
+  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Trash")), summary), forAll);
   root.classList.add("scrolls");
   root.append(h("div", { class: "page trash", tabindex: mayChange ? null : 0 }, head, none, grid, more, purges.element, bar));
   const keydown = (/** @type {KeyboardEvent} */ event) => {
