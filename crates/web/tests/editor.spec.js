@@ -17,7 +17,7 @@ async function edit({ page, open }, album, name) {
   const editor = page.locator("dialog.editor");
   return {
     editor,
-    recipe: editor.getByRole("textbox", { name: "Recipe" }),
+    recipe: editor.getByRole("textbox", { name: "As text" }),
     button: (name) => editor.getByRole("button", { name, exact: true }),
     tab: (name) => editor.getByRole("tab", { name }).click(),
     settled: () => expect(editor.locator("[aria-busy]")).toHaveCount(0),

@@ -35,9 +35,9 @@ test("the owner sees who is here, gives roles, removes, and ends a code", async 
   expect((await alice.run("invites")).invites.map((invite) => invite.code)).not.toContain(code);
 
   // A curator may change contributors and viewers, but not the owner.
-  await page.getByLabel("Role of carol").selectOption("Curator");
+  await page.getByLabel("Role of carol").selectOption("Can edit");
   await expect(carols.getByRole("combobox")).toHaveCount(1);
-  await expect(carols.getByLabel("Role of bob").getByRole("option")).toHaveText(["Viewer", "Contributor"]);
+  await expect(carols.getByLabel("Role of bob").getByRole("option")).toHaveText(["Can look", "Can add"]);
   await page.getByRole("button", { name: "Remove bob" }).click();
   await page.getByRole("button", { name: "Remove", exact: true }).click();
   await expect(bobs).toHaveCount(0);
@@ -57,7 +57,7 @@ test("photos that only a member has are named and fetched before the removal", a
   await expect(page.getByRole("dialog")).toContainText(`Only bob has the original of 1 photo: ${MARKUP}.jpg`);
   await checkAccessible(page);
   await shot(page, "remove-last-holder");
-  await page.getByRole("button", { name: "Fetch first" }).click();
+  await page.getByRole("button", { name: "Download first" }).click();
   await page.getByRole("button", { name: "Remove", exact: true }).click();
   await expect(page.getByText("1 member,")).toBeVisible();
   expect(await bobs()).toMatchObject([{ local: true }]);

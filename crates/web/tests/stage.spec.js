@@ -9,7 +9,7 @@ import { inWorld } from "./harness/world.js";
 /** @type {(page: Page, name: string) => import("@playwright/test").Locator} */
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 /** @type {(page: Page, name: string) => import("@playwright/test").Locator} */
-const proposal = (page, name) => page.getByRole("group", { name: "Proposals" }).getByRole("button", { name });
+const proposal = (page, name) => page.getByRole("group", { name: "Suggestions" }).getByRole("button", { name });
 /** @type {(page: Page, name: string | RegExp) => Promise<void>} */
 const expectHeading = (page, name) => expect(page.getByRole("heading", { name })).toBeVisible();
 /** @type {(page: Page) => Promise<void>} */
@@ -22,7 +22,7 @@ const namesIn = async (album) => Object.keys(await album.hashes()).sort();
  * @param {...string} looks
  */
 async function propose(page, ...looks) {
-  await button(page, "Propose").press("Enter");
+  await button(page, "Suggest").press("Enter");
   for (const [index, look] of looks.entries()) {
     if (index) await button(page, "And another").press("Enter");
     await button(page, look).press("Enter");
@@ -34,7 +34,7 @@ async function propose(page, ...looks) {
 /** @param {Page} page with the viewer open */
 async function putOnStage(page) {
   await page.getByRole("dialog").getByRole("button", { name: /^More/ }).click();
-  await page.getByRole("menuitem", { name: "On the stage" }).click();
+  await page.getByRole("menuitem", { name: "Edit together" }).click();
 }
 
 test("two members vote, the vote ends when both have, and the winner is kept when asked", async ({ page, open, newPage, alice, bob, newAlbum }) => {
@@ -45,7 +45,7 @@ test("two members vote, the vote ends when both have, and the winner is kept whe
   await putOnStage(page);
   await expectHeading(page, "How should it look?");
   await shot(page, "stage-open");
-  const banner = bobs.getByRole("link", { name: /lake\.jpg is on the stage/ });
+  const banner = bobs.getByRole("link", { name: /lake\.jpg is being edited together/ });
   await expect(banner).toBeVisible();
   await shot(bobs, "stage-banner");
   await banner.press("Enter");
@@ -79,8 +79,8 @@ test("two members vote, the vote ends when both have, and the winner is kept whe
   await button(page, "Keep it").press("Enter");
   await expectHeading(bobs, /^Kept as lake\.pencil/);
   expect((await album.run(alice, "get-images")).images.filter((image) => image.version_of).map(({ source }) => source)).toEqual(["lake.jpg"]);
-  await button(page, "Close the stage").press("Enter");
-  await expectHeading(bobs, "Nothing is on the stage");
+  await button(page, "End the editing").press("Enter");
+  await expectHeading(bobs, "Nothing is being edited together");
   await checkAccessible(bobs);
   await shot(bobs, "stage-empty");
 });
@@ -92,7 +92,7 @@ test("a proposal waits for its turn, and leaving the photo as it is can win @des
   await open(alice, `#/album/${album.id}/stage`);
   await expectHeading(page, MARKUP);
   await propose(page, "Negative");
-  await expect(page.getByText("Your proposals come next")).toBeVisible();
+  await expect(page.getByText("Your suggestions come next")).toBeVisible();
   await album.run(bob, "stage", "propose", "sepia", "--time", "1s");
   await proposal(page, "Leave it as it is").click();
   await expect.poll(async () => (await album.run(bob, "stage")).round.proposed).toEqual(["invert", "rotate:0"]);

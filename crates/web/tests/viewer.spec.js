@@ -191,10 +191,10 @@ test("a photo or a film that is not here says from whom it will come, and comes 
   await bob.stop();
   const { slide } = viewerOf(page);
   await open(alice, photoAt(album, (await album.hashes())["far.jpg"]));
-  await expect(slide).toContainText("the original is not downloaded yet. It will come from bob's laptop when that is online.");
+  await expect(slide).toContainText("the original is not downloaded yet. It will come from bob’s laptop when that is online.");
   await shot(page, "viewer-preview");
   await page.keyboard.press("ArrowLeft");
-  await expect(slide).toContainText("Not downloaded yetIt will come from bob's laptop");
+  await expect(slide).toContainText("Not downloaded yetIt will come from bob’s laptop");
   await bob.start();
   await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);
   await page.keyboard.press("ArrowRight");

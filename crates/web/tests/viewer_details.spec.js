@@ -10,7 +10,7 @@ test("the details tell of camera, copies, stars and versions", async ({ page, op
   await expect(details).toBeHidden();
   await control("Details").click();
   const facts = ["Sun, 14 July 2024", "Fujifilm X-T4", "XF23mmF2", "1/250 s · f/5.6 · ISO 160 · 23 mm", /\d+ × \d+ · [\d.]+ .B · JPEG/];
-  const people = ["Added by alice", "Safe on 3 machines", "bob's laptop", "4.5 from 2 members", "I want this one on my wall"];
+  const people = ["Added by alice", "Safe on 3 computers", "bob’s laptop", "4.5 from 2 members", "I want this one on my wall"];
   for (const text of [...facts, ...people]) await expect(details).toContainText(text);
   await expect(details.getByRole("listitem").filter({ hasText: /^bob$/ }).getByRole("img", { name: "4 stars" })).toBeVisible();
   await checkAccessible(page);
@@ -18,10 +18,10 @@ test("the details tell of camera, copies, stars and versions", async ({ page, op
 
   await details.getByRole("button", { name: /lake-sepia\.jpg/ }).click();
   await shows(hashes["lake-sepia.jpg"]);
-  await expect(details.getByRole("heading", { name: "Recipe" })).toBeVisible();
+  await expect(details.getByRole("heading", { name: "Edits" })).toBeVisible();
   // The node also verifies by itself, when it has time.
-  await control("Verify now").evaluateAll((buttons) => buttons[0]?.click());
-  await expect(details.getByText("Verified", { exact: true })).toBeVisible();
+  await control("Check now").evaluateAll((buttons) => buttons[0]?.click());
+  await expect(details.getByText("Checked", { exact: true })).toBeVisible();
   await expect(slide.getByRole("img", { name: "Before" })).toHaveAttribute("src", new RegExp(hashes["lake.jpg"]));
   await checkAccessible(page);
   await shot(page, "viewer-version");
@@ -145,7 +145,7 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await expect(details.getByRole("textbox")).toHaveAccessibleName("Write a comment");
   for (const name of ["Edit", "Rename", "Remove the tag holiday"]) await expect(control(name)).toHaveCount(0);
   await control("More").click();
-  await expect(page.getByRole("menuitem")).toHaveText(["Download", "Download all its files", "Similar photos", "On the stage", "Copy to another album"]);
+  await expect(page.getByRole("menuitem")).toHaveText(["Download", "Download all its files", "Similar photos", "Edit together", "Copy to another album"]);
 
   const { id, url } = await sample.run(alice, "guest-link");
   await page.goto(url);
@@ -153,7 +153,7 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await shows(lake);
   await control("Details").click();
   await expect(details).toContainText("The last evening");
-  await expect(details).not.toContainText(/alice|carol|machine/);
+  await expect(details).not.toContainText(/alice|carol|computer|Fingerprint/);
   await expect(details.getByRole("textbox")).toHaveCount(0);
   for (const name of ["Edit", "Rename", "5 stars"]) await expect(control(name)).toHaveCount(0);
   // A guest who gets no originals gets a copy of a film.

@@ -96,7 +96,7 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   await page.getByRole("menuitem", { name: "Turn right" }).click();
   await expect.poll(() => slide.locator("video.shown").boundingBox().then((box) => box && Math.round((10 * box.height) / box.width))).toBe(15);
   await control("More").click();
-  await page.getByRole("menuitem", { name: "On the stage" }).click();
+  await page.getByRole("menuitem", { name: "Edit together" }).click();
   await page.getByRole("dialog", { name: "Add a clip" }).getByRole("button", { name: "Cancel" }).click();
 
   // The node's answers while it converts, and when it has no ffmpeg.

@@ -66,7 +66,7 @@ test("a new home joins with the code that another page shows", async ({ page, op
   const [album, user, host] = [await newAlbum({ photos: 2 }), await newHome(), await newPage()];
   await open(alice, `#/album/${album.id}/members`, host);
   await host.getByRole("button", { name: "Invite" }).click();
-  await host.getByRole("radio", { name: /Viewer/ }).check();
+  await host.getByRole("radio", { name: /Can look/ }).check();
   await host.getByRole("button", { name: "Make a code" }).click();
   const code = await host.locator(".code").textContent();
 

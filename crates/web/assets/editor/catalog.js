@@ -1,6 +1,7 @@
 // The program's catalog of filters, and the sliders that follow from it: it has each filter's parameters as a text, such as
 // `R (1-20) [, LEVELS (2-64)], 20 levels if left out`.
 
+import { t } from "../core/language.js";
 import { clamp } from "./geometry.js";
 import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
 
@@ -20,17 +21,22 @@ import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
 /** By the catalog's name of a parameter, or by `filter NAME` where it has a meaning of its own. */
 const LABELS = new Map(
   Object.entries({
-    N: "Amount",
-    G: "Amount",
-    T: "Level",
-    R: "Radius",
-    SIGMA: "Radius",
-    GAMMA: "Midtones",
-    DEG: "Degrees",
-    "autolevels CLIP": "Cut off",
-    "clahe CLIP": "Amount",
-    "posterize N": "Levels",
-    "pixelate N": "Block size",
+    N: t("Amount"),
+    G: t("Amount"),
+    AMOUNT: t("Amount"),
+    BLACK: t("Black"),
+    WHITE: t("White"),
+    LEVELS: t("Levels"),
+    TILES: t("Areas"),
+    T: t("Level"),
+    R: t("Radius"),
+    SIGMA: t("Radius"),
+    GAMMA: t("Midtones"),
+    DEG: t("Degrees"),
+    "autolevels CLIP": t("Cut off"),
+    "clahe CLIP": t("Amount"),
+    "posterize N": t("Levels"),
+    "pixelate N": t("Block size"),
   }),
 );
 const RANGE = /([A-Z]+) \((-?[\d.]+)(?:-| to )([\d.]+)/g;

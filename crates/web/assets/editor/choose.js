@@ -1,6 +1,7 @@
 // The editor as a way to choose recipes, which adds nothing to the album.
 
 import { button, fill, h, icon } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { recipeName, stepsOf } from "./names.js";
 import { quickRecipe } from "./pictures.js";
 import { openWorkbench } from "./workbench.js";
@@ -15,7 +16,7 @@ const CHOSEN_SIDE = 160;
  * @param {Options} options
  * @returns {Promise<string | null>}
  */
-export function chooseRecipe({ api, image, title = "Choose filters", yes = "Apply" }) {
+export function chooseRecipe({ api, image, title = t("Choose filters"), yes = t("Apply") }) {
   return openWorkbench(api, image, { title, yes, mayCrop: false, finish: (draft) => draft.recipe });
 }
 
@@ -42,7 +43,7 @@ export function chooseRecipes({ api, image, title, yes, countMax }) {
         another.focus();
         draft.select(draft.selected);
       };
-      const label = `Remove ${recipeName(recipe)}`;
+      const label = t("Remove {name}", { name: recipeName(recipe) });
       const entry = h("button", { type: "button", class: "editor-sample", "aria-label": label, title: label, on: { click } }, picture, icon("close"));
       if (!chosen.has(recipe)) {
         list.append(entry);
@@ -51,11 +52,11 @@ export function chooseRecipes({ api, image, title, yes, countMax }) {
       chosen.add(recipe);
       draft.set([]);
     };
-    const another = button({ label: "And another", icon: "plus", onClick: putAside });
+    const another = button({ label: t("And another"), icon: "plus", onClick: putAside });
     draft.follow(() => {
       const isFull = chosen.size + 1 >= countMax;
       another.setAttribute("aria-disabled", String(!draft.recipe || isFull));
-      fill(note, isFull && "The vote has room for no further one.");
+      fill(note, isFull && t("The vote has room for no further one."));
     });
     return h("div", { class: "editor-chosen" }, list, another, note);
   };

@@ -3,6 +3,7 @@
 import { dialog } from "../core/dialogs.js";
 import { button, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t } from "../core/language.js";
 
 /** @import { Tile } from "../core/types.js" */
 
@@ -18,8 +19,8 @@ const [NAME_LENGTH_MAX, HASH_DIGITS] = [40, 24];
 export function choosePhoto(api, title) {
   return new Promise((resolve) => {
     const list = h("div", { class: "editor-photos" });
-    const search = h("input", { type: "search", placeholder: "Name", "aria-label": "Find by name" });
-    const empty = h("p", { class: "muted", hidden: true }, "No such photo is on this machine.");
+    const search = h("input", { type: "search", placeholder: t("Name"), "aria-label": t("Find by name") });
+    const empty = h("p", { class: "muted", hidden: true }, t("No such photo is on this computer."));
     let [offset, request] = [0, new AbortController()];
 
     /** @param {Tile} tile */
@@ -48,7 +49,7 @@ export function choosePhoto(api, title) {
         if (!signal.aborted) showError(error);
       }
     };
-    const more = button({ label: "Show more", onClick: loadMore });
+    const more = button({ label: t("Show more"), onClick: loadMore });
     more.hidden = true;
     search.addEventListener("input", () => {
       offset = 0;

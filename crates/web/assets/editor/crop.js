@@ -1,11 +1,13 @@
 // The tool that turns, mirrors, straightens and crops. The browser draws all that by itself, so it follows the hand at once.
 
 import { button, h } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { cropHandles, withRatio } from "./crop_frame.js";
 import { innerSize, mirrored, resultSize, turned, writeGeometry } from "./geometry.js";
 import { slider } from "./slider.js";
 
-const RATIOS = ["Free", "Original", "Square", "4:3", "3:2", "16:9", "3:4", "2:3", "9:16"];
+const [FREE, ORIGINAL, SQUARE] = [t("Free|proportions"), t("Original"), t("Square")];
+const RATIOS = [FREE, ORIGINAL, SQUARE, "4:3", "3:2", "16:9", "3:4", "2:3", "9:16"];
 /** Degrees by which a photo can be straightened: -30 to 30, in tenths. */
 const TILTS = Array.from({ length: 601 }, (_, index) => (index - 300) / 10);
 
@@ -17,14 +19,14 @@ export function cropTool({ api, draft }) {
   const { photo } = draft;
   // The draft has the frame in whole pixels. This keeps it exact, so that it does not creep.
   let geometry = draft.geometry;
-  let ratioName = "Free";
+  let ratioName = FREE;
 
   /** @type {(changed: import("./geometry.js").Geometry, gesture?: string) => void} */
   const set = (changed, gesture) => draft.setGeometry((geometry = changed), gesture);
   const ratio = () => {
-    if (ratioName === "Free") return null;
+    if (ratioName === FREE) return null;
     const { width, height } = innerSize(photo, geometry);
-    const [across, down] = { Original: [width, height], Square: [1, 1] }[ratioName] ?? ratioName.split(":").map(Number);
+    const [across, down] = { [ORIGINAL]: [width, height], [SQUARE]: [1, 1] }[ratioName] ?? ratioName.split(":").map(Number);
     return across / down / (width / height);
   };
   /** @param {number} quarters */
@@ -51,7 +53,7 @@ export function cropTool({ api, draft }) {
   bounds.append(h("div", { class: "crop-frame" }, handles));
 
   const ratioButtons = RATIOS.map((name) => h("button", { type: "button", class: "chip", on: { click: () => chooseRatio(name) } }, name));
-  const tiltSlider = slider({ label: "Straighten", stops: TILTS, unit: "°", onInput: (tilt) => set({ ...geometry, tilt }, "tilt") });
+  const tiltSlider = slider({ label: t("Straighten"), stops: TILTS, unit: "°", onInput: (tilt) => set({ ...geometry, tilt }, "tilt") });
   const size = h("span", { role: "status" });
   const controls = h(
     "div",
@@ -59,18 +61,18 @@ export function cropTool({ api, draft }) {
     h(
       "div",
       { class: "crop-turns" },
-      button({ label: "Turn left", icon: "turn-left", onClick: () => turn(-1) }),
-      button({ label: "Turn right", icon: "turn", onClick: () => turn(1) }),
-      button({ label: "Mirror", icon: "mirror", onClick: () => set(mirrored(geometry)) }),
+      button({ label: t("Turn left"), icon: "turn-left", onClick: () => turn(-1) }),
+      button({ label: t("Turn right"), icon: "turn", onClick: () => turn(1) }),
+      button({ label: t("Mirror"), icon: "mirror", onClick: () => set(mirrored(geometry)) }),
     ),
-    h("div", { class: "crop-ratios", role: "group", "aria-label": "Proportions" }, ratioButtons),
+    h("div", { class: "crop-ratios", role: "group", "aria-label": t("Proportions") }, ratioButtons),
     tiltSlider.element,
-    h("p", { class: "muted" }, size, h("span", { id: "crop-keys" }, "Drag the frame and its corners, or move them with the arrow keys.")),
+    h("p", { class: "muted" }, size, h("span", { id: "crop-keys" }, t("Drag the frame and its corners, or move them with the arrow keys."))),
   );
 
   draft.follow(() => {
     // Typing and undoing change the geometry from outside.
-    if (writeGeometry(photo, geometry).join("+") !== draft.geometrySteps.join("+")) [geometry, ratioName] = [draft.geometry, "Free"];
+    if (writeGeometry(photo, geometry).join("+") !== draft.geometrySteps.join("+")) [geometry, ratioName] = [draft.geometry, FREE];
     const { isMirrored, quarters, tilt, frame } = geometry;
     const [inner, result] = [innerSize(photo, geometry), resultSize(photo, geometry)];
     for (const [name, value] of Object.entries({ ...frame, ratio: inner.width / inner.height })) {
@@ -80,7 +82,7 @@ export function cropTool({ api, draft }) {
     picture.style.transform = `translate(-50%, -50%) rotate(${quarters * 90 + tilt}deg) scaleX(${isMirrored ? -1 : 1})`;
     ratioButtons.forEach((element, index) => element.setAttribute("aria-pressed", String(RATIOS[index] === ratioName)));
     tiltSlider.show(tilt);
-    size.textContent = `${result.width} × ${result.height} pixels`;
+    size.textContent = t("{size} pixels", { size: `${result.width} × ${result.height}` });
   });
   return { area: h("div", { class: "crop-area" }, bounds), controls };
 }

@@ -1,6 +1,7 @@
 // The frame that is drawn over the photo to crop it. It is moved and resized by mouse, finger and arrow keys.
 
 import { h } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { clamp, moveInside } from "./geometry.js";
 
 /** @import { Frame } from "./geometry.js" */
@@ -14,15 +15,15 @@ import { clamp, moveInside } from "./geometry.js";
 const [SIDE_MIN, KEY_STEP] = [0.05, 0.01];
 /** @type {[string, Edges, string?][]} Those with a name can be reached by keys. */
 const HANDLES = [
-  ["all", [0, 0], "Move the frame"],
+  ["all", [0, 0], t("Move the frame")],
   ["top", [0, -1]],
   ["right", [1, 0]],
   ["bottom", [0, 1]],
   ["left", [-1, 0]],
-  ["top left", [-1, -1], "Upper left corner"],
-  ["top right", [1, -1], "Upper right corner"],
-  ["bottom right", [1, 1], "Lower right corner"],
-  ["bottom left", [-1, 1], "Lower left corner"],
+  ["top left", [-1, -1], t("Upper left corner")],
+  ["top right", [1, -1], t("Upper right corner")],
+  ["bottom right", [1, 1], t("Lower right corner")],
+  ["bottom left", [-1, 1], t("Lower left corner")],
 ];
 /** @type {Record<string, [number, number] | undefined>} */
 const ARROWS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };

@@ -1,6 +1,7 @@
 // Edits one photo, and saves the result as a version of it.
 
 import { change, progress, toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
@@ -13,7 +14,7 @@ import { openWorkbench } from "./workbench.js";
 export async function openEditor({ api, image }) {
   const saved = await openWorkbench(api, image, {
     title: image.name,
-    yes: "Save",
+    yes: t("Save"),
     mayCrop: true,
     finish: (draft, signal) => save(api, draft, signal),
   });
@@ -32,13 +33,13 @@ async function save(api, { photo, recipe }, closed) {
   const images = [{ hash: photo.hash, name: photo.name }];
   // The album can show a photo turned, which costs no second file.
   const degrees = /^rotate:(90|180|270)$/.exec(recipe)?.[1];
-  if (degrees) return { answer: await api.run("turn", { quarters: Number(degrees) / 90 }, images), text: `Turned ${photo.name}`, hash: null };
+  if (degrees) return { answer: await api.run("turn", { quarters: Number(degrees) / 90 }, images), text: t("Turned {name}", { name: photo.name }), hash: null };
 
   const stop = new AbortController();
   closed.addEventListener("abort", () => stop.abort());
-  const bar = progress("Saving the version", () => {
+  const bar = progress(t("Saving the version"), () => {
     stop.abort();
-    toast("Saving was stopped");
+    toast(t("Saving was stopped"));
   });
   /** @param {import("../core/types.js").Progress} report */
   const onProgress = ({ done, total }) => bar.set(done, total);

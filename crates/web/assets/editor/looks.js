@@ -2,6 +2,7 @@
 
 import { h, icon } from "../core/dom.js";
 import { toast } from "../core/feedback.js";
+import { isEnglish, t } from "../core/language.js";
 import { choosePhoto } from "./choose_photo.js";
 import { STEPS_MAX } from "./draft.js";
 import { mirrored, turned } from "./geometry.js";
@@ -15,9 +16,13 @@ import { BEHIND, filterOf, stepName } from "./names.js";
  * @property {string} step Only the filter's name if it takes another photo, which is chosen first.
  */
 
-export const GROUPS = ["Filters", "Styles", "Adjust", "Background"];
+export const GROUPS = [t("Filters"), t("Styles"), t("Adjust"), t("Background")];
+const [FILTERS, STYLES, ADJUST, BACKGROUND] = GROUPS;
 /** Filters that add up. Of each other kind, a new choice replaces the one before. */
-const ADJUSTMENTS = "autolevels brightness contrast gamma levels clahe equalize vignette sharpen median blur box flip rotate crop resize".split(" ");
+const ADJUSTMENTS = [
+  "auto", "brightness", "contrast", "saturation", "warmth", "shadows", "highlights", "sharpen", "vignette", "autolevels", "gamma",
+  "levels", "clahe", "equalize", "median", "blur", "box", "flip", "rotate", "crop", "resize",
+];
 const TAKE_A_PHOTO = ["transfer", "style", "background"];
 const GOOD_BEHIND = ["grayscale", "pencil", "style:starry"];
 /** Long side of the small pictures, in pixels. */
@@ -28,8 +33,8 @@ const EXAMPLE_SIDE = 1000;
 /** @param {string} step */
 function groupOf(step) {
   const filter = filterOf(step);
-  if (ADJUSTMENTS.includes(filter)) return "Adjust";
-  return { style: "Styles", backdrop: "Background", background: "Background" }[filter] ?? "Filters";
+  if (ADJUSTMENTS.includes(filter)) return ADJUST;
+  return { style: STYLES, backdrop: BACKGROUND, background: BACKGROUND }[filter] ?? FILTERS;
 }
 
 /**
@@ -37,7 +42,7 @@ function groupOf(step) {
  * @param {string} step
  */
 function kindOf(step) {
-  return { Adjust: filterOf(step), Background: "behind" }[/** @type {string} */ (groupOf(step))] ?? "look";
+  return { [ADJUST]: filterOf(step), [BACKGROUND]: "behind" }[groupOf(step)] ?? "look";
 }
 
 /**
@@ -60,7 +65,7 @@ function looksOf(filter) {
  */
 export function lookList(session, group, openCrop) {
   const looks = session.catalog.filters.flatMap(looksOf).filter(({ step }) => groupOf(step) === group && (openCrop || filterOf(step) !== "crop"));
-  if (group === "Adjust") looks.sort((a, b) => ADJUSTMENTS.indexOf(a.filter.name) - ADJUSTMENTS.indexOf(b.filter.name));
+  if (group === ADJUST) looks.sort((a, b) => ADJUSTMENTS.indexOf(a.filter.name) - ADJUSTMENTS.indexOf(b.filter.name));
   const buttons = looks.map((look) => lookButton(session, look, openCrop));
   return h("div", { class: "editor-looks" }, buttons);
 }
@@ -87,7 +92,7 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openC
     const index = sameKind.includes(selected) ? selected : sameKind.at(-1);
     if (selected >= 0 && index !== undefined) draft.replace(index, chosen);
     else if (steps.length < STEPS_MAX) draft.set([...steps, chosen]);
-    else toast(`A recipe has at most ${STEPS_MAX} steps`);
+    else toast(t("No further step can be added"));
   };
   const choose = async () => {
     const present = draft.steps.findIndex((other) => stepName(other) === name);
@@ -108,7 +113,7 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openC
 
   const element = h(
     "button",
-    { type: "button", class: "editor-look", title: filter.description, "data-filter": filter.name, on: { click: choose } },
+    { type: "button", class: "editor-look", title: isEnglish ? filter.description : null, "data-filter": filter.name, on: { click: choose } },
     h("span", { class: "editor-sample" }, picture, takesPhoto && icon("plus")),
     takesPhoto ? `${name}…` : name,
   );

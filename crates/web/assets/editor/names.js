@@ -1,27 +1,90 @@
 // What steps and recipes are called on the page. A filter that is not listed here is called as in a recipe.
 
+import { t } from "../core/language.js";
+
 /** The filter that applies another one only to what is behind people, as it begins a step. */
 export const BEHIND = "backdrop:";
 
 /** @type {Map<string, string>} */
 const NAMES = new Map(
   Object.entries({
-    grayscale: "Black and white",
-    invert: "Negative",
-    gamma: "Midtones",
-    autolevels: "Auto levels",
-    clahe: "Local contrast",
-    posterize: "Few colours",
-    threshold: "Two tones",
-    transfer: "Colours of a photo",
-    style: "Style of a photo",
-    box: "Box blur",
-    median: "Remove specks",
-    oil: "Oil paint",
-    kuwahara: "Flat strokes",
-    flip: "Mirror",
-    rotate: "Turn",
-    background: "Other background",
+    auto: t("Auto"),
+    brightness: t("Brightness"),
+    contrast: t("Contrast"),
+    saturation: t("Saturation"),
+    warmth: t("Warmth"),
+    shadows: t("Shadows"),
+    highlights: t("Highlights|light parts"),
+    levels: t("Levels"),
+    equalize: t("Equalize"),
+    vignette: t("Vignette"),
+    sharpen: t("Sharpen"),
+    blur: t("Blur"),
+    sepia: t("Sepia"),
+    cartoon: t("Cartoon"),
+    pencil: t("Pencil"),
+    edges: t("Edges"),
+    pixelate: t("Pixelate"),
+    crop: t("Crop"),
+    resize: t("Resize"),
+    grayscale: t("Black and white"),
+    invert: t("Negative"),
+    gamma: t("Midtones"),
+    autolevels: t("Auto levels"),
+    clahe: t("Local contrast"),
+    posterize: t("Few colours"),
+    threshold: t("Two tones"),
+    transfer: t("Colours of a photo"),
+    style: t("Style of a photo"),
+    box: t("Box blur"),
+    median: t("Remove specks"),
+    oil: t("Oil paint"),
+    kuwahara: t("Flat strokes"),
+    flip: t("Mirror"),
+    rotate: t("Turn"),
+    background: t("Other background"),
+  }),
+);
+
+/** The words that `style` and `background` take. */
+const CHOICES = new Map(
+  Object.entries({
+    pastel: t("Pastel"),
+    poster: t("Poster"),
+    ink: t("Ink"),
+    neon: t("Neon"),
+    canvas: t("Canvas"),
+    fresco: t("Fresco"),
+    cells: t("Cells"),
+    velvet: t("Velvet"),
+    watercolor: t("Watercolour"),
+    leaves: t("Leaves"),
+    copper: t("Copper"),
+    woodcut: t("Woodcut"),
+    haze: t("Haze"),
+    jungle: t("Jungle"),
+    frost: t("Frost"),
+    glass: t("Glass"),
+    crayon: t("Crayon"),
+    weave: t("Weave"),
+    sand: t("Sand"),
+    starry: t("Starry"),
+    ember: t("Ember"),
+    patches: t("Patches"),
+    charcoal: t("Charcoal"),
+    dusk: t("Dusk"),
+    wave: t("Wave"),
+    mosaic: t("Mosaic"),
+    white: t("White"),
+    gray: t("Grey"),
+    black: t("Black"),
+    red: t("Red"),
+    orange: t("Orange"),
+    yellow: t("Yellow"),
+    green: t("Green"),
+    blue: t("Blue"),
+    purple: t("Purple"),
+    pink: t("Pink"),
   }),
 );
 
@@ -39,12 +102,13 @@ export const stepsOf = (recipe) => recipe.split("+").flatMap((step) => step.trim
  * @returns {string}
  */
 export function stepName(step) {
-  if (step.startsWith(BEHIND)) return `${stepName(withoutBehind(step))} behind`;
+  if (step.startsWith(BEHIND)) return t("{look} behind", { look: stepName(withoutBehind(step)) });
   const filter = filterOf(step);
   // A longer word, or one with other signs, names or describes a photo.
   const word = /^\w+:([a-z]{1,12})$/.exec(step)?.[1];
-  if (word && filter === "style") return capitalize(word);
-  if (word && filter === "background") return `${word === "none" ? "No" : capitalize(word)} background`;
+  const choice = word && (CHOICES.get(word) ?? capitalize(word));
+  if (choice && filter === "style") return choice;
+  if (word && filter === "background") return word === "none" ? t("No background") : t("Background: {colour}", { colour: choice });
   return NAMES.get(filter) ?? capitalize(filter);
 }
 

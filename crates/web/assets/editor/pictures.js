@@ -20,7 +20,7 @@ const REQUESTS_MAX = 2;
  * @returns {Promise<string>} An object URL, which the caller revokes.
  */
 export async function fetchFiltered(api, { hash, turn }, { recipe, side, signal }) {
-  const noAnswer = () => Promise.reject(new ApiError({ code: signal.aborted ? "stopped" : "offline", message: "calotype does not answer" }));
+  const noAnswer = () => Promise.reject(new ApiError({ code: signal.aborted ? "stopped" : "offline", message: "calotype does not answer" })); // untranslated
   const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn }), { signal }).catch(noAnswer);
   if (!response.ok) throw new ApiError((await response.json().catch(noAnswer)).error);
   return URL.createObjectURL(await response.blob().catch(noAnswer));

@@ -3,6 +3,7 @@
 
 import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { onReconnect } from "../core/news.js";
 import { compareSlider } from "../viewer/compare.js";
 import { clamp, resultSize } from "./geometry.js";
@@ -114,7 +115,7 @@ export class Preview {
     const { draft } = this.#session;
     URL.revokeObjectURL(this.#picture.src);
     this.#picture.src = url;
-    this.#picture.alt = recipe ? `${draft.photo.name} with ${recipeName(recipe)}` : draft.photo.name;
+    this.#picture.alt = recipe ? t("{name} with {look}", { name: draft.photo.name, look: recipeName(recipe) }) : draft.photo.name;
     await this.#render(draft.geometrySteps.join("+"));
   }
 

@@ -1,6 +1,7 @@
 // The steps of the draft: a button for each, the sliders of the one that is selected, and the recipe as text.
 
 import { h, icon } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { stopsOf, withValues } from "./catalog.js";
 import { BEHIND, filterOf, stepName, stepsOf, withoutBehind } from "./names.js";
 import { slider } from "./slider.js";
@@ -19,14 +20,14 @@ const RESIZE_MIN = 16;
  * @param {() => void} onGeometry Is called when the button of the crop is pressed.
  */
 export function stepList({ draft }, onGeometry) {
-  const list = h("div", { class: "editor-steps", role: "group", "aria-label": "Steps" });
+  const list = h("div", { class: "editor-steps", role: "group", "aria-label": t("Steps") });
   /** @type {(name: string, isSelected: boolean, onSelect: () => void, rest: string[]) => HTMLElement} */
   const chip = (name, isSelected, onSelect, rest) =>
     h(
       "span",
       { class: "editor-step" },
       h("button", { type: "button", "aria-pressed": String(isSelected), on: { click: onSelect } }, name),
-      h("button", { type: "button", "aria-label": `Remove ${name}`, on: { click: () => draft.set(rest) } }, icon("close")),
+      h("button", { type: "button", "aria-label": t("Remove {name}", { name }), on: { click: () => draft.set(rest) } }, icon("close")),
     );
 
   draft.follow(() => {
@@ -39,11 +40,11 @@ export function stepList({ draft }, onGeometry) {
     if (chips.length) {
       const toggle = () => draft.select(selected < 0 ? steps.length - 1 : -1);
       const props = { type: "button", class: "chip", "aria-pressed": String(selected < 0), on: { click: toggle } };
-      chips.push(h("button", props, icon("plus"), "Add a step"));
+      chips.push(h("button", props, icon("plus"), t("Add a step")));
     }
     if (first) chips.unshift(chip(geometrySteps.map(stepName).join(", "), false, onGeometry, steps.slice(first)));
     const focused = [...list.querySelectorAll("button")].findIndex((element) => element === document.activeElement);
-    list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, "Choose a picture to try it.")]));
+    list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, t("Choose a picture to try it."))]));
     if (focused < 0) return;
     const buttons = [...list.querySelectorAll("button")];
     (buttons[focused] ?? buttons.at(-1) ?? list.closest("dialog")?.querySelector("[aria-selected=true]"))?.focus();
@@ -61,7 +62,7 @@ export function stepSliders({ catalog, draft }) {
   const parameters = () => {
     const side = /^resize:(\d+)$/.exec(step())?.[1];
     if (!side) return catalog.parametersOf(step());
-    return [{ label: "Long side", value: Number(side), min: RESIZE_MIN, max: Math.max(RESIZE_MIN, draft.side), isWhole: true, isPixels: true }];
+    return [{ label: t("Long side"), value: Number(side), min: RESIZE_MIN, max: Math.max(RESIZE_MIN, draft.side), isWhole: true, isPixels: true }];
   };
 
   const make = () => {
@@ -77,8 +78,8 @@ export function stepSliders({ catalog, draft }) {
     behind.addEventListener("change", () => draft.replace(draft.selected, (behind.checked ? BEHIND : "") + withoutBehind(step())));
     const filter = catalog.filterFor(step());
     element.replaceChildren(...sliders.map((each) => each.element));
-    if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, "Only behind people"));
-    if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, "The picture that you choose next is added on top."));
+    if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, t("Only behind people")));
+    if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, t("The picture that you choose next is added on top.")));
     showValues = () => {
       parameters().forEach(({ value }, index) => sliders[index].show(value));
       behind.checked = step().startsWith(BEHIND);
@@ -99,7 +100,7 @@ export function stepSliders({ catalog, draft }) {
  * @returns {{element: HTMLElement, input: HTMLInputElement, read: () => void}} `read` takes what was typed without the usual pause.
  */
 export function recipeField({ draft, signal }) {
-  const props = { type: "text", placeholder: "such as sepia+blur:2", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
+  const props = { type: "text", placeholder: "sepia+blur:2", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
   const input = h("input", props);
   input.spellcheck = false;
   let timer = 0;
@@ -116,5 +117,5 @@ export function recipeField({ draft, signal }) {
   draft.follow(() => {
     if (stepsOf(input.value).join("+") !== draft.recipe) input.value = draft.recipe;
   });
-  return { element: h("label", { class: "editor-recipe" }, h("span", { class: "muted" }, "Recipe"), input), input, read };
+  return { element: h("label", { class: "editor-recipe" }, h("span", { class: "muted" }, t("As text")), input), input, read };
 }

@@ -4,6 +4,7 @@
 import { confirm } from "../core/dialogs.js";
 import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
 import { errorText, showError, toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { Catalog } from "./catalog.js";
 import { cropTool } from "./crop.js";
 import { Draft } from "./draft.js";
@@ -32,7 +33,7 @@ import { recipeField, stepList, stepSliders } from "./steps.js";
  * @property {(session: Session, isReady: () => boolean) => HTMLElement} [extra] Makes what stands below the photo.
  */
 
-const CROP = "Crop";
+const CROP = t("Crop");
 let isOpen = false;
 
 /**
@@ -50,7 +51,7 @@ export async function openWorkbench(api, image, purpose) {
   try {
     const [catalog, photo] = await Promise.all([Catalog.load(api), loadPhoto(api, image), useStyle(import.meta.url, "editor.css")]);
     if (!photo.width) {
-      toast(`${photo.name} cannot be filtered: it is no photo that calotype can read.`, { kind: "error" });
+      toast(t("{name} cannot be edited: it is no photo that calotype can read.", { name: photo.name }), { kind: "error" });
       return null;
     }
     const { signal } = end;
@@ -96,13 +97,13 @@ function run(session, { title, yes, mayCrop, finish, hasMore, extra }) {
     showDraft();
   });
 
-  const undoButton = button({ label: "Undo the last change", icon: "undo", iconOnly: true, kind: "plain", onClick: () => draft.undo() });
-  const compareButton = button({ label: "Before and after", icon: "compare", iconOnly: true, kind: "plain", onClick: toggleComparing });
+  const undoButton = button({ label: t("Undo the last change"), icon: "undo", iconOnly: true, kind: "plain", onClick: () => draft.undo() });
+  const compareButton = button({ label: t("Before and after"), icon: "compare", iconOnly: true, kind: "plain", onClick: toggleComparing });
   const yesButton = button({ label: yes, kind: "primary", onClick: tryFinishing });
   const bar = h(
     "div",
     { class: "editor-bar" },
-    button({ label: "Close the editor", icon: "close", iconOnly: true, kind: "plain", onClick: tryLeaving }),
+    button({ label: t("Close the editor"), icon: "close", iconOnly: true, kind: "plain", onClick: tryLeaving }),
     h("h2", null, title),
     [undoButton, compareButton, yesButton],
   );
@@ -150,8 +151,8 @@ function run(session, { title, yes, mayCrop, finish, hasMore, extra }) {
   async function tryLeaving() {
     if (isAsking) return;
     isAsking = true;
-    const text = "What you have chosen here will be lost. The photo stays as it is.";
-    const mayLeave = !hasWork() || (await confirm({ title: "Leave without your changes?", text, yes: "Leave", danger: true }));
+    const text = t("What you have chosen here will be lost. The photo stays as it is.");
+    const mayLeave = !hasWork() || (await confirm({ title: t("Leave without your changes?"), text, yes: t("Leave|the editor"), danger: true }));
     isAsking = false;
     if (mayLeave) element.close();
   }
@@ -217,5 +218,5 @@ function tabList(panels, onShow) {
     panel.scrollTo(0, 0);
     onShow(name);
   };
-  return { list: h("div", { class: "editor-tabs", role: "tablist", "aria-label": "Tools" }, tabs), panel, show };
+  return { list: h("div", { class: "editor-tabs", role: "tablist", "aria-label": t("Tools") }, tabs), panel, show };
 }

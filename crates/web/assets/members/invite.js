@@ -4,8 +4,10 @@ import { closed, dialog } from "../core/dialogs.js";
 import { button, fill, h, icon, useStyle } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
+import { isEnglish, locale, t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { onNews } from "../core/news.js";
-import { count, sentence } from "../core/text.js";
+import { sentence } from "../core/text.js";
 import { loadVaults } from "../storage/vaults.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
@@ -15,32 +17,34 @@ import { ROLES, rolesToGive } from "./roles.js";
 
 /** @param {Pick<Invite, "role" | "uses" | "expires">} invite */
 export function termsOf({ role, uses, expires }) {
-  const until = new Date(expires).toLocaleString("en-GB", { weekday: "short", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
-  return `For ${count(uses, "person", "people")}, as ${role}, until ${until}.`;
+  const until = new Date(expires).toLocaleString(locale, { weekday: "short", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
+  return `${ROLES[role]?.label ?? role} · ${tn(uses, "For {n} person, until {until}.", "For {n} people, until {until}.", { until })}`;
 }
 
 /** @param {Network} network */
 function reachOf({ closed, addresses, internet }) {
-  if (closed) return sentence(`it works on this machine only: ${closed}`);
-  if (!addresses.length) return "This machine is in no network, so the code works only here.";
-  return `It works in your local network${internet ? " and across the internet" : ""}, while calotype runs here.`;
+  if (closed) return `${t("It works on this computer only.")} ${isEnglish ? sentence(closed) : ""}`;
+  if (!addresses.length) return t("This computer is in no network, so the code works only here.");
+  if (internet) return t("It works in your local network and across the internet, while calotype runs here.");
+  return t("It works in your local network, while calotype runs here.");
 }
 
 /** @type {(api: Api, invite: {number: number, code?: string | null}) => Promise<unknown>} */
-export const cancelInvite = (api, { number, code }) => change(api, api.run("cancel-invite", { number }), `The ${code ? "code" : "link"} works no more`);
+export const cancelInvite = (api, { number, code }) =>
+  change(api, api.run("cancel-invite", { number }), code ? t("The code works no more") : t("The link works no more"));
 
 /** @type {(api: Api, invite: import("../../replies.js").MadeLink) => Promise<unknown>} */
 function showLink(api, invite) {
-  const place = invite.needs_place && ` They also have to say where the vault ${invite.vault} is.`;
+  const place = invite.needs_place && [" ", t("They also have to say where {name} is.", { name: invite.vault })];
   const element = dialog({
-    title: "Send them this link",
+    title: t("Send them this link"),
     body: [
-      h("div", { class: "code-box" }, h("p", { class: "code long" }, invite.link), copyButton("Copy", invite.link)),
-      h("p", null, "They paste it into calotype under “Join with a code”, and see the album at once, also while you are off.", place),
-      h("p", null, "Send it privately: whoever sees it can read the album unnoticed, and delete the vault."),
+      h("div", { class: "code-box" }, h("p", { class: "code long" }, invite.link), copyButton(t("Copy"), invite.link)),
+      h("p", null, t("They paste it into calotype under “Join with a code”, and see the album at once, also while you are off."), place),
+      h("p", null, t("Send it privately: whoever sees it can read the album unnoticed, and empty its storage.")),
       h("p", { class: "muted" }, termsOf(invite)),
     ],
-    buttons: [{ label: "End the link", onClick: async () => Boolean(await cancelInvite(api, invite)) }, { label: "Done", kind: "primary" }],
+    buttons: [{ label: t("End the link"), onClick: async () => Boolean(await cancelInvite(api, invite)) }, { label: t("Done"), kind: "primary" }],
   });
   return closed(element);
 }
@@ -52,25 +56,26 @@ function showLink(api, invite) {
 function showCode(api, invite) {
   const { code, network } = invite;
   const server = invite.central ?? network?.central;
+  const command = `calotype join ${code}@${server}`; // untranslated
   const arrivals = h("p", { class: "arrivals", role: "status" });
-  const cancel = button({ label: "End the code", onClick: async () => (await cancelInvite(api, invite)) && element.close() });
+  const cancel = button({ label: t("End the code"), onClick: async () => (await cancelInvite(api, invite)) && element.close() });
   /** @type {HTMLDialogElement} */
   const element = dialog({
-    title: "Tell them this code",
+    title: t("Tell them this code"),
     body: [
-      h("div", { class: "code-box" }, h("p", { class: "code" }, code), copyButton("Copy", code)),
-      h("p", null, "They open calotype on their machine and choose “Join with a code”. Whoever has the code is let in, so tell nobody else."),
-      server && h("p", null, `If their calotype does not know your server, they run “calotype join ${code}@${server}”.`),
+      h("div", { class: "code-box" }, h("p", { class: "code" }, code), copyButton(t("Copy"), code)),
+      h("p", null, t("They open calotype on their computer and choose “Join with a code”. Whoever has the code is let in, so tell nobody else.")),
+      server && h("p", null, t("If their calotype does not know your server, they run “{command}”.", { command })),
       h("p", { class: "muted" }, termsOf(invite), " ", network && reachOf(network)),
       arrivals,
     ],
-    buttons: [cancel, { label: "Done", kind: "primary" }],
+    buttons: [cancel, { label: t("Done"), kind: "primary" }],
   });
   const open = new AbortController();
   onNews(({ kind, number, user }) => {
     if (number !== invite.number) return;
-    if (kind === "code-used") fill(arrivals, icon("select"), `${user} has joined`);
-    if (kind === "code-burnt") fill(arrivals, icon("warning"), "Somebody typed wrong words, which took one place of this code");
+    if (kind === "code-used") fill(arrivals, icon("select"), t("{who} has joined", { who: nameOf(user) }));
+    if (kind === "code-burnt") fill(arrivals, icon("warning"), t("Somebody typed wrong words, which took one place of this code"));
   }, open.signal);
   return new Promise((resolve) => element.addEventListener("close", () => resolve(open.abort())));
 }
@@ -79,7 +84,7 @@ function showCode(api, invite) {
 export async function openInvite({ api, me }) {
   const [vaults] = await Promise.all([loadVaults(api).catch(() => []), useStyle(import.meta.url, "members.css")]);
   const hasVault = vaults.some(({ state }) => state !== "unused");
-  const aboutLink = h("span", null, h("strong", null, "A link instead of a code"), h("small", { class: "muted" }, "It goes through the vault, and works while you are off."));
+  const aboutLink = h("span", null, h("strong", null, t("A link instead of a code")), h("small", { class: "muted" }, t("It goes through the album’s storage, and works while you are off.")));
   const choice = (/** @type {string} */ role) =>
     h(
       "label",
@@ -88,13 +93,13 @@ export async function openInvite({ api, me }) {
       h("span", null, h("strong", null, ROLES[role].label), h("small", { class: "muted" }, ROLES[role].may)),
     );
   const invite = await formDialog({
-    title: `Invite to ${me.album}`,
+    title: t("Invite to {album}", { album: me.album }),
     fields: [
-      h("div", { class: "role-choices", role: "radiogroup", "aria-label": "What they may do" }, rolesToGive(me).map(choice)),
-      field("For how many people", "uses", { type: "number", min: 1, value: "1" }),
+      h("div", { class: "role-choices", role: "radiogroup", "aria-label": t("What they may do") }, rolesToGive(me).map(choice)),
+      field(t("For how many people"), "uses", { type: "number", min: 1, value: "1" }),
       hasVault && h("label", { class: "role-choice" }, h("input", { type: "checkbox", name: "link" }), aboutLink),
     ],
-    yes: hasVault ? "Invite" : "Make a code",
+    yes: hasVault ? t("Invite") : t("Make a code"),
     submit: ({ role, uses, link }, options) => api.run(link ? "invite-link" : "invite", { role, uses: Number(uses) }, null, options),
   });
   if (invite) await ("link" in invite ? showLink(api, invite) : showCode(api, invite));

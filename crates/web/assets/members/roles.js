@@ -1,11 +1,13 @@
 // The roles, as the page explains them.
 
+import { t } from "../core/language.js";
+
 /** @type {Record<string, {label: string, may: string}>} */
 export const ROLES = {
-  viewer: { label: "Viewer", may: "Looks, gives stars and talks" },
-  contributor: { label: "Contributor", may: "Also adds and edits photos, and removes their own" },
-  curator: { label: "Curator", may: "Also removes any photo, and lets people in" },
-  owner: { label: "Owner", may: "May do everything" },
+  viewer: { label: t("Can look"), may: t("Looks, gives stars and talks") },
+  contributor: { label: t("Can add"), may: t("Also adds and edits photos, and removes their own") },
+  curator: { label: t("Can edit"), may: t("Also removes any photo, and lets people in") },
+  owner: { label: t("Owner"), may: t("May do everything") },
 };
 
 /**

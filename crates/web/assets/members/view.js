@@ -3,31 +3,33 @@
 import { home } from "../core/api.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
+import { isEnglish, t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
-import { count, sentence } from "../core/text.js";
+import { sentence } from "../core/text.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
 import { removeMember } from "./remove.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/types.js").ViewContext} ViewContext */
-/** @typedef {{user: string, role: string, online: boolean, images: number, machines: string[], isChangeable: boolean}} Row */
+/** @typedef {{user: string, name: string, role: string, online: boolean, images: number, machines: string[], isChangeable: boolean}} Row */
 
 /** @type {(member: Row, context: ViewContext, reload: () => unknown) => HTMLElement} */
-function memberRow({ user, role, online, images, machines, isChangeable }, { api, me }, reload) {
+function memberRow({ user, name, role, online, images, machines, isChangeable }, { api, me }, reload) {
   const setRole = async (/** @type {{target: HTMLSelectElement}} */ { target }) => {
-    if (!(await change(api, api.run("set-role", { user, role: target.value }), `${user} is a ${target.value} now`))) target.value = role;
+    if (!(await change(api, api.run("set-role", { user, role: target.value }), `${name} · ${ROLES[target.value].label}`))) target.value = role;
     reload();
   };
   const remove = () => removeMember(api, user).catch(showError).then(reload);
   const options = rolesToGive(me).map((value) => h("option", { value }, ROLES[value].label));
   const controls = isChangeable
     ? [
-        h("select", { "aria-label": `Role of ${user}`, value: role, on: { change: setRole } }, options),
-        button({ label: `Remove ${user}`, icon: "close", iconOnly: true, kind: "plain", onClick: remove }),
+        h("select", { "aria-label": t("Role of {name}", { name }), value: role, on: { change: setRole } }, options),
+        button({ label: t("Remove {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: remove }),
       ]
     : h("span", { class: "chip" }, ROLES[role]?.label ?? role);
-  const facts = [images > 0 && count(images, "photo"), ...machines].filter(Boolean).map((fact) => ` · ${fact}`);
+  const facts = [name !== user && t("Account: {user}", { user }), images > 0 && tn(images, "{n} photo", "{n} photos"), ...machines].filter(Boolean).map((fact) => ` · ${fact}`);
   return h(
     "li",
     { class: "member" },
@@ -35,8 +37,8 @@ function memberRow({ user, role, online, images, machines, isChangeable }, { api
     h(
       "div",
       { class: "grows" },
-      h("p", null, h("strong", null, h("bdi", null, user)), user === me.user && h("span", { class: "muted" }, " (you)")),
-      h("small", { class: "muted" }, h("span", { class: online ? "is-here" : null }, online ? "Here now" : "Away"), facts),
+      h("p", null, h("strong", null, h("bdi", null, name)), user === me.user && h("span", { class: "muted" }, " ", t("(you)"))),
+      h("small", { class: "muted" }, h("span", { class: online ? "is-here" : null }, online ? t("Here now") : t("Away")), facts),
     ),
     h("div", { class: "member-controls" }, controls),
   );
@@ -46,10 +48,10 @@ function memberRow({ user, role, online, images, machines, isChangeable }, { api
 export async function show(root, context) {
   const { api, me, signal } = context;
   const summary = h("p", { class: "muted" });
-  const members = h("ul", { class: "card list members", "aria-label": "Members" });
+  const members = h("ul", { class: "card list members", "aria-label": t("Members") });
   const codes = h("ul", { class: "card list members" });
-  const codesSection = h("section", { class: "column" }, h("h2", null, "Open codes"), codes);
-  const invite = button({ label: "Invite", icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
+  const codesSection = h("section", { class: "column" }, h("h2", null, t("Open codes")), codes);
+  const invite = button({ label: t("Invite"), icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
   const reload = () => load().catch(showError);
 
   /** @param {import("../../replies.js").InviteEntry} code */
@@ -58,8 +60,8 @@ export async function show(root, context) {
       "li",
       null,
       icon(code.code ? "key" : "link"),
-      h("div", { class: "grows" }, h("p", null, h("strong", null, code.code ?? `Link ${code.number}`)), h("small", { class: "muted" }, termsOf(code))),
-      button({ label: code.code ? "End the code" : "End the link", onClick: () => cancelInvite(api, code).then(reload) }),
+      h("div", { class: "grows" }, h("p", null, h("strong", null, code.code ?? t("Link {number}", { number: String(code.number) }))), h("small", { class: "muted" }, termsOf(code))),
+      button({ label: code.code ? t("End the code") : t("End the link"), onClick: () => cancelInvite(api, code).then(reload) }),
     );
 
   async function loadCodes() {
@@ -76,10 +78,11 @@ export async function show(root, context) {
     const changeable = album?.deleted ? [] : rolesToGive(me);
     const rows = list.members.map(({ user, role, online, images }) => {
       const machines = album?.members.find(({ name }) => name === user)?.machines.filter(({ label }) => label) ?? [];
-      return { user, role, online, images, machines: machines.map(({ label }) => machineName(user, label)), isChangeable: changeable.includes(role) };
+      return { user, name: nameOf(user), role, online, images, machines: machines.map(({ label }) => machineName(user, label)), isChangeable: changeable.includes(role) };
     });
     fillList(members, rows, (row) => memberRow(row, context, reload));
-    fill(summary, h("bdi", null, me.album), ` · ${count(rows.length, "member")}, ${rows.filter(({ online }) => online).length} here now`);
+    const here = rows.filter(({ online }) => online).length;
+    fill(summary, h("bdi", null, me.album), " · ", tn(rows.length, "{n} member, {here} here now", "{n} members, {here} here now", { here }));
     invite.hidden = !changeable.length;
     if (changeable.length) loadCodes();
   }
@@ -92,11 +95,11 @@ export async function show(root, context) {
     h(
       "div",
       { class: "page narrow" },
-      h("header", { class: "page-head" }, h("div", null, h("h1", null, "Members"), summary), invite),
-      me.why && h("p", { class: "problem" }, sentence(me.why)),
+      h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Members")), summary), invite),
+      me.why && h("p", { class: "problem" }, isEnglish ? sentence(me.why) : t("You can no longer change this album.")),
       members,
       codesSection,
-      h("section", { class: "column", tabindex: 0, "aria-label": "Roles" }, h("h2", null, "Roles"), h("dl", { class: "roles" }, explained)),
+      h("section", { class: "column", tabindex: 0, "aria-label": t("Roles") }, h("h2", null, t("Roles")), h("dl", { class: "roles" }, explained)),
     ),
   );
   keepCurrent(load, ({ kind }) => /^(member-|role-|peer-|code-|album-|more-changes)/.test(kind), signal);

@@ -1,6 +1,7 @@
 // The link to the stage in an album's head.
 
 import { fill, h, icon, useStyle } from "../core/dom.js";
+import { t, tParts } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { isStageNews, stageAddress } from "./state.js";
 
@@ -14,8 +15,8 @@ export function stageBanner({ api, me, signal }) {
     /** @type {import("./state.js").Stage} */
     const { image, round } = await api.get("api/stage", {}, signal);
     if (image) await useStyle(import.meta.url, "stage.css");
-    const call = round?.deadline && !round.mine ? "Vote now" : "Join";
-    fill(element, icon("stage"), h("span", null, h("bdi", null, image), " is on the stage"), h("strong", null, call));
+    const call = round?.deadline && !round.mine ? t("Vote now") : t("Join in");
+    fill(element, icon("stage"), h("span", null, tParts("{name} is being edited together", { name: h("bdi", null, image) })), h("strong", null, call));
     element.hidden = !image;
   };
   keepCurrent(load, (notice) => isStageNews(notice, { api, me }), signal);

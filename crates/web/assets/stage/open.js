@@ -2,6 +2,7 @@
 
 import { confirm } from "../core/dialogs.js";
 import { progress, showError } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { go } from "../core/router.js";
 import { stageAddress } from "./state.js";
 
@@ -19,7 +20,7 @@ export async function putOnStage({ api, image }) {
       if (isFilm && !(await askAboutClip())) return false;
       if (stage.image && !(await askAboutClosing(stage.image))) return false;
       if (stage.image) await api.run("stage", { act: "close" });
-      bar = progress(isFilm ? "Making a clip of the film" : "Opening the stage");
+      bar = progress(isFilm ? t("Making a clip of the film") : t("Edit together"));
       await api.run("stage", { act: { open: { name: details.image.name } } });
     }
     go(stageAddress(api));
@@ -34,16 +35,16 @@ export async function putOnStage({ api, image }) {
 
 const askAboutClip = () =>
   confirm({
-    title: "Add a clip of this film to the album?",
-    text: "A film comes onto the stage as a clip of its first 20 seconds, without sound. All members get that clip.",
-    yes: "Add the clip",
+    title: t("Add a clip of this film to the album?"),
+    text: t("A film is edited as a clip of its first 20 seconds, without sound. All members get that clip."),
+    yes: t("Add the clip"),
   });
 
 /** @param {string} name */
 const askAboutClosing = (name) =>
   confirm({
-    title: "Another photo is on the stage",
-    text: `If this one takes its place, the stage of ${name} ends for everybody.`,
-    yes: "Take its place",
+    title: t("Another photo is being edited together"),
+    text: t("If this one takes its place, the editing of {name} ends for everybody.", { name }),
+    yes: t("Take its place"),
     danger: true,
   });

@@ -1,8 +1,8 @@
 // The proposals of a vote. Each is a picture, and the button that votes for it.
 
 import { fill, h, icon } from "../core/dom.js";
+import { t, tn } from "../core/language.js";
 import { avatar } from "../core/people.js";
-import { count } from "../core/text.js";
 import { stepsOf } from "../editor/names.js";
 import { QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
@@ -13,7 +13,7 @@ import { AS_IT_IS, ballotsOf } from "./state.js";
  * @param {(recipe: string) => void} onVote
  */
 export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
-  const element = h("div", { class: "stage-proposals", role: "group", "aria-label": "Proposals" });
+  const element = h("div", { class: "stage-proposals", role: "group", "aria-label": t("Suggestions") });
   element.style.setProperty("--ratio", String(photo.width / photo.height || 1.5));
   /** @type {Map<string, {button: HTMLButtonElement, tally: HTMLElement}>} They stay, and so do their pictures and the focus. */
   const cards = new Map();
@@ -42,7 +42,7 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
       const card = cards.get(recipe) ?? cardOf(recipe);
       cards.set(recipe, card);
       const voters = ballots.filter(([, chosen]) => chosen === recipe).map(([user]) => avatar(user));
-      fill(card.tally, voters.slice(0, 4), h("span", null, count(round.ballots[recipe] ?? 0, "vote")));
+      fill(card.tally, voters.slice(0, 4), h("span", null, tn(round.ballots[recipe] ?? 0, "{n} vote", "{n} votes")));
       card.button.disabled = !round.deadline || !mayVote;
       card.button.setAttribute("aria-pressed", String(round.mine === recipe));
       card.button.classList.toggle("won", round.winner === recipe);

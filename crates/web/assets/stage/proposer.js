@@ -2,6 +2,7 @@
 // and proposes when it comes.
 
 import { toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { AS_IT_IS } from "./state.js";
 
 /**
@@ -43,9 +44,9 @@ export class Proposer {
   async choose() {
     const { api, photo, signal } = this.#scene;
     const { chooseRecipes } = await import("../editor/choose.js");
-    const recipes = await chooseRecipes({ api, image: photo, title: "Propose", yes: "Let all vote", countMax: PROPOSALS_MAX - 1 });
+    const recipes = await chooseRecipes({ api, image: photo, title: t("Suggest"), yes: t("Let all vote"), countMax: PROPOSALS_MAX - 1 });
     if (!recipes || !this.#stage) return;
-    if (signal.aborted) return toast("Nothing was proposed: the stage has changed meanwhile.", { kind: "error" });
+    if (signal.aborted) return toast(t("Nothing was suggested: the photo has changed meanwhile."), { kind: "error" });
     // Of equal votes the first proposal wins, so a tie goes to a change, which somebody still has to keep.
     this.#waiting = [...new Set([...recipes, AS_IT_IS])];
     this.show(this.#stage);

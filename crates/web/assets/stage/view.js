@@ -4,6 +4,8 @@ import { home } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, h, icon, useStyle } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
@@ -87,11 +89,11 @@ const unlessMissing = (error) => (error.code === "not_found" ? null : Promise.re
  */
 function noPhoto(api, { image }, act) {
   const state = image
-    ? { title: `${image} is not in the album`, text: "It is on the stage, but it was removed, or has not reached this machine yet." }
-    : { title: "Nothing is on the stage", text: "Open a photo and put it on the stage. Everybody who is here can then propose looks for it, and vote." };
-  const back = button({ label: "Back to the photos", kind: "primary", onClick: () => go(`#/album/${api.id}`) });
-  const close = !!image && button({ label: "Close the stage", onClick: () => act("close") });
-  return [h("h1", { class: "visually-hidden" }, "Stage"), emptyState({ icon: "stage", ...state }, back, close)];
+    ? { title: t("{name} is not in the album", { name: image }), text: t("It was removed, or has not reached this computer yet.") }
+    : { title: t("Nothing is being edited together"), text: t("Open a photo and choose “Edit together”. Everybody who is here can then suggest looks for it, and vote.") };
+  const back = button({ label: t("Back to the photos"), kind: "primary", onClick: () => go(`#/album/${api.id}`) });
+  const close = !!image && button({ label: t("End the editing"), onClick: () => act("close") });
+  return [h("h1", { class: "visually-hidden" }, t("Edit together")), emptyState({ icon: "stage", ...state }, back, close)];
 }
 
 /**
@@ -112,30 +114,30 @@ function openStage(scene, me, act) {
   let hasSomethingToLose = false;
 
   async function keep() {
-    const bar = progress("Adding the result to the album");
+    const bar = progress(t("Adding the result to the album"));
     keepButton.disabled = true;
-    if (await act({ keep: { new_name: null } })) toast("The result is in the album");
+    if (await act({ keep: { new_name: null } })) toast(t("The result is in the album"));
     keepButton.disabled = false;
     bar.end();
   }
 
   async function close() {
-    const text = deadline ? "The vote ends without a result." : "The result has not been kept.";
-    if (hasSomethingToLose && !(await confirm({ title: "Close the stage for everybody?", text, yes: "Close the stage", danger: true }))) return;
+    const text = deadline ? t("The vote ends without a result.") : t("The result has not been kept.");
+    if (hasSomethingToLose && !(await confirm({ title: t("End the editing for everybody?"), text, yes: t("End the editing"), danger: true }))) return;
     if (await act("close")) go(`#/album/${api.id}`);
   }
 
-  const people = h("ul", { class: "stage-people", "aria-label": "Who is here" });
+  const people = h("ul", { class: "stage-people", "aria-label": t("Who is here") });
   const [title, text] = [h("h2", { tabindex: -1 }), h("p", { class: "muted" })];
   const clock = h("span", { class: "chip stage-clock", role: "timer" });
-  const keepButton = button({ label: "Keep it", icon: "check", kind: "primary", onClick: keep });
-  const proposeButton = button({ label: "Propose", icon: "sparkle", onClick: () => proposer.choose() });
-  const closeButton = button({ label: "Close the stage", onClick: close });
+  const keepButton = button({ label: t("Keep it"), icon: "check", kind: "primary", onClick: keep });
+  const proposeButton = button({ label: t("Suggest"), icon: "sparkle", onClick: () => proposer.choose() });
+  const closeButton = button({ label: t("End the editing"), onClick: close });
   const head = h(
     "header",
     { class: "stage-head" },
-    button({ label: "Back to the photos", icon: "back", iconOnly: true, kind: "plain", onClick: () => go(`#/album/${api.id}`) }),
-    h("h1", null, h("small", { class: "muted" }, "On the stage "), h("bdi", null, photo.name)),
+    button({ label: t("Back to the photos"), icon: "back", iconOnly: true, kind: "plain", onClick: () => go(`#/album/${api.id}`) }),
+    h("h1", null, h("small", { class: "muted" }, t("Edit together"), " "), h("bdi", null, photo.name)),
     people,
   );
   const call = h("div", { class: "stage-call" }, h("div", { role: "status" }, title, text), h("div", { class: "row" }, clock, keepButton, proposeButton));
@@ -144,7 +146,7 @@ function openStage(scene, me, act) {
 
   const showClock = () => {
     clock.hidden = !deadline;
-    if (deadline) fill(clock, deadline > Date.now() ? `${duration(deadline - Date.now())} left` : "Counting…");
+    if (deadline) fill(clock, deadline > Date.now() ? t("{time} left", { time: duration(deadline - Date.now()) }) : t("Counting…"));
   };
   const timer = setInterval(showClock, CLOCK_MS);
   signal.addEventListener("abort", () => clearInterval(timer));
@@ -161,7 +163,7 @@ function openStage(scene, me, act) {
     element.classList.toggle("voting", isVoting);
     proposer.show(stage);
     const words = stageWords(stage, { user, here, mayKeep });
-    if (proposer.isWaiting) words.text += " Your proposals come next: stay on this page.";
+    if (proposer.isWaiting) words.text += ` ${t("Your suggestions come next: stay on this page.")}`;
     // A screen reader would repeat words that are set anew.
     if (title.textContent !== words.title) fill(title, words.title);
     if (text.textContent !== words.text) fill(text, words.text);
@@ -186,7 +188,7 @@ function openStage(scene, me, act) {
  */
 function showPeople(list, here, ballots) {
   const entries = here.slice(0, SHOWN_MEMBERS_MAX).map((name) => {
-    const mark = ballots.has(name) && h("span", { class: "stage-voted", role: "img", "aria-label": `${name} has voted` }, icon("check"));
+    const mark = ballots.has(name) && h("span", { class: "stage-voted", role: "img", "aria-label": t("{who} has voted", { who: nameOf(name) }) }, icon("check"));
     return h("li", null, avatar(name, { online: true }), mark);
   });
   fill(list, entries, here.length > entries.length && h("li", { class: "muted" }, `+${here.length - entries.length}`));

@@ -3,6 +3,7 @@
 
 import { fill, h } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { stepsOf } from "../editor/names.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
@@ -20,6 +21,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   /** @type {string | null} What the layers are made for. */
   let shown = null;
   let stop = new AbortController();
+  signal.addEventListener("abort", () => stop.abort());
   /** @type {((made: NonNullable<Stage["made"]>) => void) | null} */
   let drawStrips = null;
 
@@ -34,7 +36,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   async function sketch(below, recipe) {
     const quick = quickRecipe(catalog, photo, stepsOf(recipe));
     if (!quick || quick === recipe) return;
-    const wanted = { recipe: quick, side: QUICK_SIDE, signal: AbortSignal.any([signal, stop.signal]) };
+    const wanted = { recipe: quick, side: QUICK_SIDE, signal: stop.signal };
     const url = await fetchFiltered(api, photo, wanted).catch(() => null);
     if (!url) return;
     below.addEventListener("load", () => URL.revokeObjectURL(url));
@@ -58,8 +60,8 @@ export function winnerPicture({ api, catalog, photo, signal }) {
     const picture = h("img", { src: api.url(`filtered/${photo.hash}`, query), alt: "", on: { load } });
     picture.addEventListener("error", error, { once: true });
     // Ends the request, and with it the work.
-    for (const end of [signal, stopped]) end.addEventListener("abort", () => picture.removeAttribute("src"));
-    fill(status, "Making the picture…");
+    stopped.addEventListener("abort", () => picture.removeAttribute("src"));
+    fill(status, t("Making the picture…"));
     return picture;
   }
 
@@ -77,11 +79,11 @@ export function winnerPicture({ api, catalog, photo, signal }) {
       drawStrips = canvas && stripDrawer(canvas, (row) => api.url(`made/${photo.hash}/${row}`), photo.turn, () => below.remove());
       if (recipe) sketch(below, recipe);
       fill(element, below, canvas ?? (recipe ? madeHere(recipe, below) : null));
-      element.setAttribute("aria-label", recipe ? `${photo.name} with ${proposalName(recipe)}` : photo.name);
+      element.setAttribute("aria-label", recipe ? t("{name} with {look}", { name: photo.name, look: proposalName(recipe) }) : photo.name);
     }
     if (!drawStrips || !made) return;
     drawStrips(made);
-    fill(status, made.percent < 100 && `Making the picture together · ${made.percent} %`);
+    fill(status, made.percent < 100 && `${t("Making the picture together")} · ${made.percent} %`);
   }
   return { element: h("div", { class: "stage-winner" }, element, status), show };
 }

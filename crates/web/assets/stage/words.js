@@ -1,7 +1,9 @@
 // What the stage says about its state.
 
-import { count, listed } from "../core/text.js";
-import { proposalName } from "./events.js";
+import { t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
+import { listed } from "../core/text.js";
+import { proposalName, wonText } from "./events.js";
 import { AS_IT_IS, ballotsOf } from "./state.js";
 
 /** Names in a list of those who have not voted; more are counted. */
@@ -17,16 +19,17 @@ export function stageWords(stage, { user, here, mayKeep }) {
   if (round?.deadline) {
     const ballots = ballotsOf(stage);
     const missing = here.filter((name) => !ballots.has(name));
-    const names = missing.length > NAMED_MAX ? count(missing.length, "member") : listed(missing);
-    if (!round.mine) return { title: "Which one do you like best?", text: "Choose a picture to vote for it." };
-    if (!missing.length) return { title: "Everybody has voted", text: "The vote ends in a moment." };
-    return { title: `Waiting for ${names}`, text: "You can still change your vote." };
+    const names = missing.length > NAMED_MAX ? tn(missing.length, "{n} member", "{n} members") : listed(missing.map(nameOf));
+    if (!round.mine) return { title: t("Which one do you like best?"), text: t("Choose a picture to vote for it.") };
+    if (!missing.length) return { title: t("Everybody has voted"), text: t("The vote ends in a moment.") };
+    return { title: t("Waiting for {names}", { names }), text: t("You can still change your vote.") };
   }
-  const next = performer && performer !== user ? `It is ${performer}’s turn to propose.` : "Propose a few looks, and everybody who is here votes.";
-  if (!style) return { title: round ? "Nobody voted" : "How should it look?", text: next };
-  if (style === AS_IT_IS) return { title: "It stays as it is", text: next };
-  if (result) return { title: `Kept as ${result}`, text: "It is in the album, on top of its original." };
-  const votes = round?.winner ? ` with ${count(round.ballots[round.winner], "vote")}` : " before; this time nobody voted";
-  const text = mayKeep ? "Keep it in the album? Nothing is added unless somebody does." : "A contributor can keep it in the album.";
-  return { title: `${proposalName(style)} won${votes}`, text };
+  const isAnothersTurn = performer && performer !== user;
+  const next = isAnothersTurn ? t("It is {who}’s turn to suggest.", { who: nameOf(performer) }) : t("Suggest a few looks, and everybody who is here votes.");
+  if (!style) return { title: round ? t("Nobody voted") : t("How should it look?"), text: next };
+  if (style === AS_IT_IS) return { title: t("It stays as it is"), text: next };
+  if (result) return { title: t("Kept as {name}", { name: result }), text: t("It is in the album, and so is its original.") };
+  const look = proposalName(style);
+  const text = mayKeep ? t("Keep it in the album? Nothing is added unless somebody does.") : t("A member who can add photos can keep it in the album.");
+  return { title: round?.winner ? wonText(look, round.ballots[round.winner]) : t("{look} won before; this time nobody voted", { look }), text };
 }

@@ -1,7 +1,8 @@
 // The controls that lie over the picture, and their fading.
 
 import { button, fill, h, icon } from "../core/dom.js";
-import { count, day } from "../core/text.js";
+import { t, tn } from "../core/language.js";
+import { day } from "../core/text.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
 import { verifiedMark } from "./stack.js";
@@ -53,15 +54,15 @@ const pill = (onClick, ...children) => h("button", { type: "button", class: "vie
 /** @param {BarActions} actions */
 export function makeBars(actions) {
   const [title, subtitle] = [h("h2"), h("p")];
-  const edit = control("Edit", "edit", actions.edit);
-  const slideshow = control("Slideshow", "slideshow", actions.toggleSlideshow, "viewer-wide");
-  const fullScreen = control("Full screen", "fullscreen", actions.toggleFullScreen, "viewer-wide");
-  const info = control("Details", "info", actions.toggleDetails);
-  const more = control("More", "more", () => actions.showMenu(more));
-  const previous = control("Previous", "left", () => actions.step(-1), "viewer-previous");
-  const next = control("Next", "right", () => actions.step(1), "viewer-next");
-  const live = pill(() => actions.playLive(true), icon("live"), "Live");
-  const compare = pill(actions.toggleCompare, icon("compare"), "Compare");
+  const edit = control(t("Edit"), "edit", actions.edit);
+  const slideshow = control(t("Slideshow"), "slideshow", actions.toggleSlideshow, "viewer-wide");
+  const fullScreen = control(t("Full screen"), "fullscreen", actions.toggleFullScreen, "viewer-wide");
+  const info = control(t("Details"), "info", actions.toggleDetails);
+  const more = control(t("More"), "more", () => actions.showMenu(more));
+  const previous = control(t("Previous"), "left", () => actions.step(-1), "viewer-previous");
+  const next = control(t("Next"), "right", () => actions.step(1), "viewer-next");
+  const live = pill(() => actions.playLive(true), icon("live"), t("Live"));
+  const compare = pill(actions.toggleCompare, icon("compare"), t("Compare"));
   const [stack, comments] = [pill(actions.toggleDetails), pill(actions.showComments)];
   const mark = h("span", { class: "viewer-pill" });
   const caption = h("p", { class: "viewer-caption", dir: "auto" });
@@ -76,7 +77,7 @@ export function makeBars(actions) {
   const element = h(
     "div",
     { class: "viewer-bars" },
-    h("div", { class: "viewer-top" }, control("Close", "back", actions.close), heading, edit, slideshow, fullScreen, info, more),
+    h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, edit, slideshow, fullScreen, info, more),
     previous,
     next,
     h("div", { class: "viewer-foot" }, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, compare, mark, stack, comments)),
@@ -93,7 +94,7 @@ export function makeBars(actions) {
     [previous.hidden, next.hidden] = [!hasPrevious, !hasNext];
     [edit.hidden, info.hidden, more.hidden, live.hidden] = [!mayEdit, !tile, !tile, !tile?.live];
     info.ariaPressed = String(showsDetails);
-    relabel(slideshow, runsSlideshow ? "Stop the slideshow" : "Slideshow", runsSlideshow ? "pause" : "slideshow");
+    relabel(slideshow, runsSlideshow ? t("Stop the slideshow") : t("Slideshow"), runsSlideshow ? "pause" : "slideshow");
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);
     compare.hidden = !details?.source;
     compare.ariaPressed = String(compares);
@@ -101,10 +102,10 @@ export function makeBars(actions) {
     fill(mark, image?.recipe && verifiedMark(image));
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
     stack.hidden = beneath < 1 || showsDetails;
-    fill(stack, icon("stack"), beneath === tile?.versions ? count(beneath, "version") : count(beneath + 1, "file"));
+    fill(stack, icon("stack"), beneath === tile?.versions ? tn(beneath, "{n} version", "{n} versions") : tn(beneath + 1, "{n} file", "{n} files"));
     const said = image?.comments?.length ?? tile?.comments ?? 0;
     stars.element.hidden = comments.hidden = !tile || !isMember(me, "viewer");
-    comments.ariaLabel = comments.title = said ? count(said, "comment") : "Comment";
+    comments.ariaLabel = comments.title = said ? tn(said, "{n} comment", "{n} comments") : t("Comment");
     fill(comments, icon("comment"), said || null);
     stars.show(image?.rating?.mine ?? null);
   }

@@ -1,6 +1,7 @@
 // Two pictures over each other, with a line between them that can be moved.
 
 import { h, useStyle } from "../core/dom.js";
+import { t } from "../core/language.js";
 
 await useStyle(import.meta.url, "compare.css");
 
@@ -12,14 +13,14 @@ await useStyle(import.meta.url, "compare.css");
  */
 export function compareSlider(beforeUrl, afterUrl) {
   // Keys and screen readers use this input. It is invisible, because its own knob cannot be as tall as the picture.
-  const slider = h("input", { type: "range", min: "0", max: "100", "aria-label": "Before and after" });
+  const slider = h("input", { type: "range", min: "0", max: "100", "aria-label": t("Before and after") });
   const element = h(
     "div",
     { class: "compare" },
-    h("img", { class: "compare-after", src: afterUrl, alt: "After" }),
-    h("img", { class: "compare-before", src: beforeUrl, alt: "Before" }),
-    h("span", { class: "compare-label", "aria-hidden": "true" }, "Before"),
-    h("span", { class: "compare-label compare-right", "aria-hidden": "true" }, "After"),
+    h("img", { class: "compare-after", src: afterUrl, alt: t("After") }),
+    h("img", { class: "compare-before", src: beforeUrl, alt: t("Before") }),
+    h("span", { class: "compare-label", "aria-hidden": "true" }, t("Before")),
+    h("span", { class: "compare-label compare-right", "aria-hidden": "true" }, t("After")),
     slider,
     h("div", { class: "compare-line" }),
   );
@@ -27,7 +28,7 @@ export function compareSlider(beforeUrl, afterUrl) {
   /** @param {number} percent */
   function moveTo(percent) {
     slider.value = String(percent);
-    slider.setAttribute("aria-valuetext", `${slider.value} % before`);
+    slider.setAttribute("aria-valuetext", `${slider.value} %`);
     element.style.setProperty("--at", `${Math.min(100, Math.max(0, percent))}%`);
   }
 

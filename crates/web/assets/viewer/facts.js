@@ -2,9 +2,11 @@
 
 import { ask } from "../core/dialogs.js";
 import { button, h, icon } from "../core/dom.js";
-import { ago, bytes, count, day, listed } from "../core/text.js";
+import { t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
+import { ago, bytes, day, listed } from "../core/text.js";
 import { listAddress, placeName } from "../search/wanted.js";
-import { loadHolders, machineName } from "./holders.js";
+import { holderName, loadHolders } from "./holders.js";
 import { isMember, tileOf } from "./image.js";
 import { redrawer, write } from "./talk.js";
 
@@ -19,15 +21,15 @@ const tenths = (number) => Math.round(number * 10) / 10;
 
 /** @type {Record<string, string>} */
 const SOURCES = {
-  sidecar: "from a sidecar",
-  google: "from Google Photos",
-  icloud: "from iCloud",
-  name: "from the file’s name",
-  change: "the file’s last change",
+  sidecar: t("from a file beside it"),
+  google: t("from Google Photos"),
+  icloud: t("from iCloud"),
+  name: t("from the file’s name"),
+  change: t("the file’s last change"),
 };
 
 /** Nothing for what the file itself says. @param {Camera["taken_from"] | undefined} from */
-const sourceText = (from) => from && (from.by ? `set by ${from.by}` : SOURCES[from.source]);
+const sourceText = (from) => from && (from.by ? t("set by {who}", { who: nameOf(from.by) }) : SOURCES[from.source]);
 
 /** @param {Exposure} exposure */
 function exposureText({ seconds, aperture, iso, focal_length: length }) {
@@ -49,8 +51,8 @@ function fact(iconName, title, lines, action) {
 /** @param {import("./image.js").Api} api @param {import("../search/wanted.js").Place} place @param {unknown} source */
 function placeFact(api, place, source) {
   const [album, wanted] = [`#/album/${api.id}`, { place: placeName(place) }];
-  const photos = h("a", { href: listAddress(album, wanted), title: "All photos from here" }, h("bdi", null, place.town));
-  const map = h("a", { class: "button plain", href: listAddress(`${album}/map`, wanted) }, "Map");
+  const photos = h("a", { href: listAddress(album, wanted), title: t("All photos from here") }, h("bdi", null, place.town));
+  const map = h("a", { class: "button plain", href: listAddress(`${album}/map`, wanted) }, t("Map"));
   return h("li", { "data-fact": "place" }, icon("place"), h("div", { class: "grows" }, h("p", null, photos), h("p", { class: "muted" }, joined(place.country, source))), map);
 }
 
@@ -59,20 +61,20 @@ function placeFact(api, place, source) {
  * @param {import("./image.js").Me} me
  */
 function safety({ local, copies, lost, holders }, me) {
-  const others = holders.map((holder) => machineName(holder, me) + (holder.online ? "" : ` (seen ${ago(holder.confirmed)})`));
-  const where = listed(local ? ["This machine", ...others] : others);
-  if (lost) return fact("unsafe", "Lost", ["No member has the original"]);
-  if (copies > 1) return fact("safe", `Safe on ${count(copies, "machine")}`, [where, !local && "The original is not on this machine"]);
-  if (local) return fact("unsafe", "Only on this machine", ["No other machine has a copy yet"]);
-  return fact("unsafe", copies ? `Only on ${where}` : "No machine is known to have it", ["The original is not on this machine"]);
+  const others = holders.map((holder) => holderName(holder, me) + (holder.online ? "" : ` (${ago(holder.confirmed)})`));
+  const where = listed(local ? [t("This computer"), ...others] : others);
+  if (lost) return fact("unsafe", t("Lost"), [t("No member has the original")]);
+  if (copies > 1) return fact("safe", tn(copies, "Safe on {n} computer", "Safe on {n} computers"), [where, !local && t("The original is not on this computer")]);
+  if (local) return fact("unsafe", t("Only on this computer"), [t("No other computer has a copy yet")]);
+  return fact("unsafe", copies ? t("Only on {where}", { where }) : t("No computer is known to have it"), [t("The original is not on this computer")]);
 }
 
 /** @param {import("./talk.js").Subject} subject */
 export async function rename(subject) {
   const { name } = subject.image();
   for (let value = /** @type {string | null} */ (name); ; ) {
-    value = await ask({ title: "Rename", label: "Name", value });
-    if (!value || value === name || (await write(subject, "rename-image", { new_name: value }, "Renamed"))) return;
+    value = await ask({ title: t("Rename"), label: t("Name"), value });
+    if (!value || value === name || (await write(subject, "rename-image", { new_name: value }, t("Renamed")))) return;
   }
 }
 
@@ -98,16 +100,17 @@ export function factSection(subject, signal) {
     const pixels = width && height && `${width} × ${height}`;
     const file = joined(pixels, image.size && bytes(image.size), image.media?.split("/")[1]?.toUpperCase());
     const exposure = camera && exposureText(camera.exposure);
-    const renameButton = button({ label: "Rename", icon: "pencil", kind: "plain", iconOnly: true, onClick: () => rename(subject) });
-    const turned = image.turn && `Shown turned by ${image.turn}°; the file is as it was added`;
+    const renameButton = button({ label: t("Rename"), icon: "pencil", kind: "plain", iconOnly: true, onClick: () => rename(subject) });
+    const turned = image.turn && t("Shown turned by {degrees}°; the file is as it was added", { degrees: image.turn });
+    const restored = image.restored_by && t("Restored by {who}", { who: nameOf(image.restored_by) });
     return [
-      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), camera ? sourceText(camera.taken_from) : isMended && "set by a member")]),
+      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), camera ? sourceText(camera.taken_from) : isMended && t("set by a member"))]),
       camera?.place && placeFact(api, camera.place, sourceText(camera.place_from)),
-      camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? "Camera", [camera.lens, exposure]),
-      fact("photo", image.name, [file, turned, image.damaged && "The file is damaged"], isMember(me, "contributor") && renameButton),
-      image.author && fact("invite", `Added by ${image.author}`, [image.added && ago(image.added), image.restored_by && `Restored by ${image.restored_by}`]),
+      camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
+      fact("photo", image.name, [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),
+      image.author && fact("invite", t("Added by {who}", { who: nameOf(image.author) }), [image.added && ago(image.added), restored]),
       holders && safety(holders, me),
-      ...(holders?.vaults ?? []).map(({ name, checked }) => fact("lock", `In the vault ${name}`, [checked ? `Checked ${ago(checked)}` : "Not checked yet"])),
+      ...(holders?.vaults ?? []).map(({ name, checked }) => fact("lock", t("Stored in {name}", { name }), [checked ? t("Checked {when}", { when: ago(checked) }) : t("Not checked yet")])),
     ];
   }
 
@@ -120,9 +123,9 @@ export function factSection(subject, signal) {
     draw();
   }
 
-  const checksum = h("details", { class: "viewer-checksum muted" }, h("summary", null, "Checksum (BLAKE3)"), subject.image().hash);
+  const checksum = h("details", { class: "viewer-checksum muted" }, h("summary", null, t("Fingerprint")), subject.image().hash);
   return {
-    element: h("section", null, list, checksum),
+    element: h("section", null, list, !me.guest && checksum),
     show(newDetails) {
       details = newDetails;
       draw();

@@ -1,6 +1,7 @@
 // Gives a video element a film in a form that this browser can play: the file itself, or else a copy that the node makes.
 
 import { ApiError } from "../core/api.js";
+import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
 
 /** Milliseconds between two questions of how far the copy is. */
@@ -41,13 +42,13 @@ export async function loadFilm(video, api, hash, { onCopying, signal }) {
     onCopying(total ? done / total : null);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
-  if (!(await canShow(video, copyUrl, signal))) throw new Error("it cannot play the converted copy either");
+  if (!(await canShow(video, copyUrl, signal))) throw new Error(t("It cannot play the converted copy either."));
 }
 
 /** @param {Response} answer */
 async function refusal(answer) {
   const { error } = await answer.json().catch(() => ({}));
-  return new ApiError(error ?? { code: "refused", message: `the copy was refused with status ${answer.status}` });
+  return new ApiError(error ?? { code: "refused", message: `the copy was refused with status ${answer.status}` }); // untranslated
 }
 
 /**

@@ -1,5 +1,8 @@
 // On which machines an image is.
 
+import { t } from "../core/language.js";
+import { machineName } from "../core/people.js";
+
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
 /** @typedef {{local: boolean, copies: number, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
 
@@ -15,11 +18,11 @@ export async function loadHolders(api, image, signal) {
 }
 
 /**
- * `alice's laptop`
+ * `alice’s laptop`, or for the user's own `laptop`.
  * @param {Holder} holder
  * @param {import("./image.js").Me} me
  */
-export const machineName = ({ user, label }, me) => `${user === me.user ? "your" : `${user}'s`} ${label ?? "machine"}`;
+export const holderName = ({ user, label }, me) => (user === me.user && label) || machineName(user, label);
 
 /**
  * Says from whom a file will come that is not on this machine.
@@ -30,9 +33,10 @@ export const machineName = ({ user, label }, me) => `${user === me.user ? "your"
  */
 export async function originText(api, me, image, signal) {
   const known = me.guest ? null : await loadHolders(api, image, signal).catch(() => null);
-  if (known?.lost) return "No member has it. Add the file again, from a memory card or a backup.";
+  if (known?.lost) return t("No member has it. Add the file again, from a memory card or a backup.");
   const holder = known?.holders[0];
-  if (known?.vaults && !holder?.online) return `It will come from the vault ${known.vaults[0].name} when that is within reach.`;
-  if (!holder) return "It will come when a member who has it is online.";
-  return holder.online ? `It is coming from ${machineName(holder, me)}.` : `It will come from ${machineName(holder, me)} when that is online.`;
+  if (known?.vaults && !holder?.online) return t("It will come from {where} when that is within reach.", { where: known.vaults[0].name });
+  if (!holder) return t("It will come when a member who has it is online.");
+  const where = holderName(holder, me);
+  return holder.online ? t("It is coming from {where}.", { where }) : t("It will come from {where} when that is online.", { where });
 }

@@ -1,6 +1,7 @@
 // What the user can do with the image in sight.
 
 import { showError } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { go } from "../core/router.js";
 import { listAddress } from "../search/wanted.js";
 import { actionsFor } from "../timeline/actions.js";
@@ -32,9 +33,9 @@ export function imageActions(subject, tile, details) {
   const mayStage = tile.kind !== "other" && isMember(me, tile.kind === "film" ? "contributor" : "viewer");
   const showSimilar = () => go(listAddress(`#/album/${api.id}`, { similar: tile.hash }));
   const own = [
-    tile.kind !== "other" && { id: "similar", label: "Similar photos", icon: "search", onClick: showSimilar },
-    mayStage && { id: "stage", label: "On the stage", icon: "stage", onClick: stage },
-    isMember(me, "contributor") && { id: "rename", label: "Rename", icon: "pencil", onClick: () => rename(subject) },
+    tile.kind !== "other" && { id: "similar", label: t("Similar photos"), icon: "search", onClick: showSimilar },
+    mayStage && { id: "stage", label: t("Edit together"), icon: "stage", onClick: stage },
+    isMember(me, "contributor") && { id: "rename", label: t("Rename"), icon: "pencil", onClick: () => rename(subject) },
   ].filter((action) => typeof action === "object");
   const isDownload = (/** @type {Action} */ { id }) => id.startsWith("download");
   return [...shared.filter(isDownload), ...own, ...shared.filter((action) => !isDownload(action))];

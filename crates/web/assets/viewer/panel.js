@@ -1,8 +1,9 @@
 // The details of the image in sight: beside it, or below it on a phone.
 
 import { button, fill, h } from "../core/dom.js";
+import { locale, t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
-import { count } from "../core/text.js";
 import { factSection } from "./facts.js";
 import { stackSection } from "./stack.js";
 import { starRow } from "./stars.js";
@@ -20,9 +21,10 @@ function ratingSection() {
     show({ image: { rating }, ratings = [] }) {
       element.hidden = !ratings.length;
       const line = (/** @type {{user: string, stars: number}} */ { user, stars }) =>
-        h("li", null, avatar(user), h("bdi", { class: "grows" }, user), starRow(stars));
+        h("li", null, avatar(user), h("bdi", { class: "grows" }, nameOf(user)), starRow(stars));
+      const stars = rating?.mean?.toLocaleString(locale, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
       redraw(ratings, () => [
-        h("h3", null, "Stars", h("span", null, `${rating?.mean?.toFixed(1)} from ${count(ratings.length, "member")}`)),
+        h("h3", null, t("Stars"), h("span", null, tn(ratings.length, "{stars} from {n} member", "{stars} from {n} members", { stars }))),
         h("ul", { class: "viewer-ratings" }, ratings.map(line)),
       ]);
     },
@@ -41,12 +43,12 @@ export class Panel {
   /** @param {{onClose: () => unknown, onOpen: (entry: import("./image.js").Entry) => unknown}} listeners */
   constructor({ onClose, onOpen }) {
     this.#onOpen = onOpen;
-    const close = button({ label: "Close the details", icon: "close", kind: "plain", iconOnly: true, onClick: onClose });
-    const head = h("div", { class: "viewer-panel-head" }, h("h2", null, "Details"), close);
+    const close = button({ label: t("Close the details"), icon: "close", kind: "plain", iconOnly: true, onClick: onClose });
+    const head = h("div", { class: "viewer-panel-head" }, h("h2", null, t("Details")), close);
     let startY = 0;
     head.addEventListener("pointerdown", ({ clientY }) => (startY = clientY));
     head.addEventListener("pointerup", ({ clientY, pointerType }) => pointerType === "touch" && clientY - startY > CLOSE_DISTANCE && onClose());
-    this.element = h("aside", { class: "viewer-panel", "aria-label": "Details", hidden: true }, head, this.#body);
+    this.element = h("aside", { class: "viewer-panel", "aria-label": t("Details"), hidden: true }, head, this.#body);
   }
 
   get isOpen() {

@@ -1,6 +1,7 @@
 // The controls of a film. The browser's own would take the swipes, and would be turned along with a turned film.
 
 import { button, h, icon } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { duration } from "../core/text.js";
 
 /** Whether the user has turned the sound off; it stays so for the next film. */
@@ -27,21 +28,21 @@ export function relabel(element, label, iconName) {
 /** @param {HTMLVideoElement} video */
 export function playerControls(video) {
   video.muted = isMuted;
-  const play = button({ label: "Play", icon: "play", kind: "plain", iconOnly: true, onClick: () => togglePlay(video) });
-  const sound = button({ label: "Turn the sound off", icon: "sound", kind: "plain", iconOnly: true, onClick: () => (video.muted = !video.muted) });
-  const position = h("input", { type: "range", min: "0", step: "any", "aria-label": "Position in the film" });
+  const play = button({ label: t("Play"), icon: "play", kind: "plain", iconOnly: true, onClick: () => togglePlay(video) });
+  const sound = button({ label: t("Turn the sound off"), icon: "sound", kind: "plain", iconOnly: true, onClick: () => (video.muted = !video.muted) });
+  const position = h("input", { type: "range", min: "0", step: "any", "aria-label": t("Position in the film") });
   const [time, length] = [h("span", { class: "viewer-time" }), h("span", { class: "viewer-time" })];
 
   function draw() {
     const total = Number.isFinite(video.duration) ? video.duration : 0;
     const now = video.currentTime;
     isMuted = video.muted;
-    relabel(play, video.paused ? "Play" : "Pause", video.paused ? "play" : "pause");
-    relabel(sound, isMuted ? "Turn the sound on" : "Turn the sound off", isMuted ? "muted" : "sound");
+    relabel(play, video.paused ? t("Play") : t("Pause"), video.paused ? "play" : "pause");
+    relabel(sound, isMuted ? t("Turn the sound on") : t("Turn the sound off"), isMuted ? "muted" : "sound");
     [time.textContent, length.textContent] = [duration(now * 1000), duration(total * 1000)];
     position.max = String(total);
     position.value = String(now);
-    position.setAttribute("aria-valuetext", `${time.textContent} of ${length.textContent}`);
+    position.setAttribute("aria-valuetext", `${time.textContent} / ${length.textContent}`);
     position.style.setProperty("--played", `${(100 * now) / (total || 1)}%`);
     position.style.setProperty("--loaded", `${(100 * loadedUntil(video)) / (total || 1)}%`);
   }

@@ -2,6 +2,7 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
 import { NotHere, loadFilm } from "./film_source.js";
 import { originText } from "./holders.js";
@@ -134,14 +135,14 @@ export class Slide {
     video.addEventListener("playing", () => video.classList.add("shown"));
     video.addEventListener("pause", () => video.classList.remove("shown"));
     try {
-      await loadFilm(video, this.#api, hash, { onCopying: () => this.#say(["Preparing the Live Photo…"], true), signal });
+      await loadFilm(video, this.#api, hash, { onCopying: () => this.#say([t("Preparing the Live Photo…")], true), signal });
       this.#say([]);
     } catch (error) {
       if (signal.aborted) return;
       video.remove();
       this.#liveFilm = null;
-      const why = error instanceof NotHere ? "It is not downloaded yet." : errorText(error);
-      this.#say([`The film of this Live Photo cannot be played. ${why}`], true);
+      const why = error instanceof NotHere ? t("Not downloaded yet") : errorText(error);
+      this.#say([`${t("The film of this Live Photo cannot be played.")} ${why}`], true);
     }
   }
 
@@ -209,7 +210,7 @@ export class Slide {
     if (!isLoaded) this.isWaiting = true;
     const isBlank = !isLoaded && this.tile.local && !(await this.#hasSmall);
     if (signal.aborted || isBlank === this.#isBlank) return;
-    this.#say(isBlank ? [icon("file"), h("h3", null, "This file cannot be shown"), h("p", null, this.tile.name), this.#downloadLink()] : []);
+    this.#say(isBlank ? [icon("file"), h("h3", null, t("This file cannot be shown")), h("p", null, this.tile.name), this.#downloadLink()] : []);
     this.#isBlank = isBlank;
   }
 
@@ -224,7 +225,7 @@ export class Slide {
     /** @param {number | null} share */
     const onCopying = (share) => {
       showBusy(false);
-      const title = "Converting the film for this browser…";
+      const title = t("Converting the film for this browser…");
       if (!this.#words.querySelector("progress")) this.#say([h("h3", null, title), h("progress", { "aria-label": title })]);
       if (share !== null) this.#words.querySelector("progress")?.setAttribute("value", String(share));
     };
@@ -237,7 +238,7 @@ export class Slide {
       video.remove();
       this.isWaiting = error instanceof NotHere || error instanceof TypeError;
       if (this.isWaiting) return this.#sayNotHere(false, signal);
-      return this.#say([h("h3", null, "This browser cannot play the film"), h("p", null, errorText(error)), this.#downloadLink()]);
+      return this.#say([h("h3", null, t("This browser cannot play the film")), h("p", null, errorText(error)), this.#downloadLink()]);
     }
     this.#say([]);
     showBusy(false);
@@ -256,8 +257,8 @@ export class Slide {
     video.addEventListener("error", () => {
       showBusy(false);
       this.isWaiting = true;
-      const again = button({ label: "Try again", onClick: () => this.enter(controls) });
-      this.#say([h("h3", null, "The film broke off"), again, this.#downloadLink()]);
+      const again = button({ label: t("Try again"), onClick: () => this.enter(controls) });
+      this.#say([h("h3", null, t("The film broke off")), again, this.#downloadLink()]);
     });
     video.classList.add("shown");
     togglePlay(video);
@@ -283,14 +284,15 @@ export class Slide {
   async #sayNotHere(hasPreview, signal) {
     const origin = await originText(this.#api, this.#me, this.tile, signal);
     if (signal.aborted) return;
-    const state = this.tile.lost ? "Lost" : "Not downloaded yet";
-    if (hasPreview) this.#say([`A preview: the original is ${state.toLowerCase()}. ${origin}`], true);
+    const state = this.tile.lost ? t("Lost") : t("Not downloaded yet");
+    const preview = this.tile.lost ? t("A preview: the original is lost.") : t("A preview: the original is not downloaded yet.");
+    if (hasPreview) this.#say([`${preview} ${origin}`], true);
     else this.#say([icon("cloud"), h("h3", null, state), h("p", null, origin)]);
   }
 
   #downloadLink() {
     if (this.#me.published || (this.#me.guest && !this.#me.may_download)) return "";
-    return h("a", { class: "button primary", href: this.#api.url(`original/${this.tile.hash}`), download: "" }, "Download it");
+    return h("a", { class: "button primary", href: this.#api.url(`original/${this.tile.hash}`), download: "" }, t("Download it"));
   }
 
   /**

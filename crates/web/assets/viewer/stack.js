@@ -2,12 +2,14 @@
 
 import { button, h, icon } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
+import { isEnglish, t } from "../core/language.js";
 import { bytes, sentence } from "../core/text.js";
+import { recipeName, stepName } from "../editor/names.js";
 import { redrawer } from "./talk.js";
 
 /** @typedef {import("./image.js").Entry} Entry */
 
-const PART_NAMES = { top: "The photo", raw: "RAW", film: "Film of the Live Photo", version: "Version" };
+const PART_NAMES = { top: t("The photo"), raw: "RAW", film: t("Film of the Live Photo"), version: t("Version") };
 
 /** @param {Entry} version */
 const isVerifiable = (version) => !version.recipe?.startsWith("algorithm:");
@@ -17,19 +19,19 @@ const isVerifiable = (version) => !version.recipe?.startsWith("algorithm:");
  * @param {Entry} version
  */
 export function verifiedMark(version) {
-  if (!isVerifiable(version)) return h("span", { class: "viewer-mark muted" }, "Not verifiable");
-  if (version.verified) return h("span", { class: "viewer-mark good" }, icon("check"), "Verified");
-  if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), "Not what its recipe gives");
-  return h("span", { class: "viewer-mark muted" }, "Not verified yet");
+  if (!isVerifiable(version)) return h("span", { class: "viewer-mark muted" }, t("Cannot be checked"));
+  if (version.verified) return h("span", { class: "viewer-mark good" }, icon("check"), t("Checked"));
+  if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), t("Not what its edits give"));
+  return h("span", { class: "viewer-mark muted" }, t("Not checked yet"));
 }
 
 /** @param {import("./talk.js").Subject} subject */
 async function verify({ api, image, reload }) {
   const stop = new AbortController();
-  const bar = progress("Making the version again", () => stop.abort());
+  const bar = progress(t("Making the version again"), () => stop.abort());
   try {
     const { why } = await api.run("verify", {}, [image()], { onProgress: ({ done, total }) => bar.set(done, total), signal: stop.signal });
-    if (why) toast(sentence(why));
+    if (why && isEnglish) toast(sentence(why));
   } catch (error) {
     showError(error);
   }
@@ -57,14 +59,14 @@ export function stackSection(subject, onOpen) {
 
   /** @param {Entry} version */
   function making(version) {
-    const steps = version.recipe?.split("+").map((step) => h("li", { class: "chip" }, step));
-    const why = isVerifiable(version) ? version.verified && "The same pixels come out again." : "A program at a job service made it.";
+    const steps = version.recipe?.split("+").map((step) => h("li", { class: "chip", title: step }, stepName(step)));
+    const why = isVerifiable(version) ? version.verified && t("Nothing else was changed.") : t("Another program made it.");
     const mayVerify = !me.guest && isVerifiable(version) && typeof version.verified !== "boolean";
     return [
-      h("h3", null, "Recipe"),
+      h("h3", null, t("Edits")),
       h("ol", { class: "row" }, steps),
       h("p", { class: "row" }, verifiedMark(version), why && h("small", { class: "muted" }, why)),
-      mayVerify && button({ label: "Verify now", onClick: () => verify(subject) }),
+      mayVerify && button({ label: t("Check now"), onClick: () => verify(subject) }),
     ];
   }
 
@@ -76,11 +78,11 @@ export function stackSection(subject, onOpen) {
       element.hidden = !hasStack && !image.recipe;
       redraw([image.recipe, image.verified, source, versions, others], () => [
         image.recipe && making(image),
-        image.recipe && source === null && h("p", { class: "muted" }, "Its original is not in the album any more."),
-        hasStack && h("h3", null, "In this stack"),
-        source && link(source, "The original"),
-        versions.map((version) => link(version, version.recipe ?? "")),
-        others.map((other) => link(other, other.recipe ?? describe(other))),
+        image.recipe && source === null && h("p", { class: "muted" }, t("Its original is not in the album any more.")),
+        hasStack && h("h3", null, t("Versions and files")),
+        source && link(source, t("The original")),
+        versions.map((version) => link(version, recipeName(version.recipe ?? ""))),
+        others.map((other) => link(other, other.recipe ? recipeName(other.recipe) : describe(other))),
       ]);
     },
   };

@@ -1,7 +1,7 @@
 // Five stars to click on.
 
 import { h, icon } from "../core/dom.js";
-import { count } from "../core/text.js";
+import { t, tn } from "../core/language.js";
 
 /** @param {(stars: number | null) => unknown} onRate gets null for a click on the rating that is given already */
 export function starButtons(onRate) {
@@ -9,10 +9,10 @@ export function starButtons(onRate) {
   let given = null;
   const buttons = [1, 2, 3, 4, 5].map((stars) => {
     const click = () => onRate(stars === given ? null : stars);
-    return h("button", { type: "button", "aria-label": count(stars, "star"), on: { click } }, icon("star"));
+    return h("button", { type: "button", "aria-label": tn(stars, "{n} star", "{n} stars"), on: { click } }, icon("star"));
   });
   return {
-    element: h("div", { class: "viewer-stars", role: "group", "aria-label": "Your stars" }, buttons),
+    element: h("div", { class: "viewer-stars", role: "group", "aria-label": t("Your stars") }, buttons),
     /** @param {number | null} stars */
     show(stars) {
       given = stars;
@@ -30,5 +30,5 @@ export function starButtons(onRate) {
  */
 export function starRow(stars) {
   const icons = [1, 2, 3, 4, 5].map((n) => h("span", { class: n <= stars ? "filled" : null }, icon("star")));
-  return h("span", { class: "viewer-stars small", role: "img", "aria-label": count(stars, "star") }, icons);
+  return h("span", { class: "viewer-stars small", role: "img", "aria-label": tn(stars, "{n} star", "{n} stars") }, icons);
 }

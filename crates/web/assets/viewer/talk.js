@@ -2,6 +2,8 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { change } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
 import { ago, clean } from "../core/text.js";
 import { isMember } from "./image.js";
@@ -78,7 +80,7 @@ export function captionSection(subject) {
   const key = keyOf(subject);
   /** The caption that the field was last given or has sent. If the field differs, the user has typed. */
   let base = unsaved.get(key)?.base ?? "";
-  const field = textField("Caption", "Add a caption", save);
+  const field = textField(t("Caption"), t("Add a caption"), save);
   const text = h("p", { class: "viewer-text", dir: "auto" });
 
   async function save() {
@@ -87,7 +89,7 @@ export function captionSection(subject) {
     base = typed;
     unsaved.delete(key);
     const fields = typed ? { words: [typed] } : { clear: true };
-    if (await write(subject, "caption", fields, typed ? "Caption saved" : "Caption removed")) return;
+    if (await write(subject, "caption", fields, typed ? t("Caption saved") : t("Caption removed"))) return;
     base = before;
     unsaved.set(key, { base, typed: field.value });
   }
@@ -115,8 +117,8 @@ export function captionSection(subject) {
  */
 export function tagSection(subject) {
   const known = h("datalist", { id: "viewer-known-tags" });
-  const field = h("input", { "aria-label": "Add a tag", placeholder: "Add a tag", list: known.id, autocapitalize: "none", dir: "auto" });
-  const list = h("ul", { "aria-label": "Tags" });
+  const field = h("input", { "aria-label": t("Add a tag"), placeholder: t("Add a tag"), list: known.id, autocapitalize: "none", dir: "auto" });
+  const list = h("ul", { "aria-label": t("Tags") });
   const redraw = redrawer(list);
 
   async function offerKnown() {
@@ -130,13 +132,13 @@ export function tagSection(subject) {
     event.preventDefault();
     const word = field.value.trim();
     field.value = "";
-    if (word && !(await write(subject, "tag", { word }, `Tagged “${word}”`))) field.value ||= word;
+    if (word && !(await write(subject, "tag", { word }, t("Tagged “{word}”", { word })))) field.value ||= word;
   }
 
   /** @param {string} word */
   function removeButton(word) {
-    const click = () => write(subject, "untag", { word }, `Removed the tag “${word}”`);
-    return h("button", { type: "button", "aria-label": `Remove the tag ${word}`, on: { click } }, icon("close"));
+    const click = () => write(subject, "untag", { word }, t("Removed the tag “{word}”", { word }));
+    return h("button", { type: "button", "aria-label": t("Remove the tag {word}", { word }), on: { click } }, icon("close"));
   }
 
   field.addEventListener("focus", offerKnown, { once: true });
@@ -158,7 +160,7 @@ export function tagSection(subject) {
 export function commentSection(subject) {
   const { me } = subject;
   const key = keyOf(subject);
-  const field = textField("Write a comment", "Write a comment", send);
+  const field = textField(t("Write a comment"), t("Write a comment"), send);
   const list = h("ol", { class: "viewer-comments" });
   const redraw = redrawer(list);
   let isRemoving = false;
@@ -173,7 +175,7 @@ export function commentSection(subject) {
     const text = field.value.trim();
     if (!text) return;
     setDraft("");
-    if (await write(subject, "comment", { words: [text] }, "Comment added")) field.scrollIntoView({ block: "nearest" });
+    if (await write(subject, "comment", { words: [text] }, t("Comment added"))) field.scrollIntoView({ block: "nearest" });
     else setDraft(`${text} ${field.value}`.trim());
   }
 
@@ -184,7 +186,7 @@ export function commentSection(subject) {
   async function remove(index, { detail }) {
     if (isRemoving || detail > 1) return;
     isRemoving = true;
-    await write(subject, "comments", { remove: index + 1 }, "Comment removed");
+    await write(subject, "comments", { remove: index + 1 }, t("Comment removed"));
     isRemoving = false;
   }
 
@@ -192,21 +194,21 @@ export function commentSection(subject) {
   function item({ user, at, text }, index) {
     const onClick = (/** @type {MouseEvent} */ click) => remove(index, click);
     const mayRemove = isMember(me, user === me.user ? "viewer" : "curator");
-    const head = h("p", null, h("strong", null, h("bdi", null, user)), " ", h("small", { class: "muted" }, ago(at)));
+    const head = h("p", null, h("strong", null, h("bdi", { title: user }, nameOf(user))), " ", h("small", { class: "muted" }, ago(at)));
     return h(
       "li",
       null,
       avatar(user),
       h("div", { class: "grows" }, head, h("p", { class: "viewer-text", dir: "auto" }, text)),
-      mayRemove && button({ label: `Remove the comment of ${user}`, icon: "trash", kind: "plain", iconOnly: true, onClick }),
+      mayRemove && button({ label: t("Remove the comment of {who}", { who: nameOf(user) }), icon: "trash", kind: "plain", iconOnly: true, onClick }),
     );
   }
 
   field.value = drafts.get(key) ?? "";
   field.addEventListener("input", () => drafts.set(key, field.value));
-  const sendButton = button({ label: "Send", icon: "send", kind: "primary", iconOnly: true, onClick: send });
+  const sendButton = button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, onClick: send });
   const form = h("div", { class: "viewer-reply", hidden: !isMember(me, "viewer") }, field, sendButton);
-  const element = h("section", { hidden: form.hidden }, h("h3", null, "Comments"), list, form);
+  const element = h("section", { hidden: form.hidden }, h("h3", null, t("Comments")), list, form);
   return {
     element,
     field,

@@ -4,6 +4,8 @@ import { ApiError } from "../core/api.js";
 import { menu } from "../core/dialogs.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent, onNews, onReconnect } from "../core/news.js";
 import { rate } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
@@ -95,7 +97,7 @@ class Viewer {
     this.#strip = new Strip(api, me);
     const surface = h("div", { class: "viewer-surface" }, this.#strip.element, this.#words);
     const stage = h("div", { class: "viewer-stage" }, surface, this.#bars.element);
-    this.#dialog = h("dialog", { class: "viewer", "aria-label": "Viewer", tabindex: -1 }, stage, this.#panel.element);
+    this.#dialog = h("dialog", { class: "viewer", "aria-label": t("Viewer"), tabindex: -1 }, stage, this.#panel.element);
     this.#zoom = new Zoom(surface, () => {
       this.#strip.current?.sharpen();
       this.#runSlideshow(false);
@@ -220,15 +222,15 @@ class Viewer {
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {
-      if (move === this.#moves && hash !== this.#tile?.hash) this.#sayInstead("warning", "The photo cannot be opened", errorText(error));
+      if (move === this.#moves && hash !== this.#tile?.hash) this.#sayInstead("warning", t("The photo cannot be opened"), errorText(error));
     }
   }
 
   #showGone() {
     const { total } = this.#options.tiles;
     if (this.#leaving === this.#hash) return total ? this.#goTo(Math.min(this.#beside(1), total - 1)) : this.#leave();
-    const text = this.#remover ? `${this.#remover} removed it. It is in the trash.` : "It was removed, or the address is wrong.";
-    this.#sayInstead("trash", "This photo is not in the album any more", text);
+    const text = this.#remover ? t("{who} removed it. It is in the trash.", { who: nameOf(this.#remover) }) : t("It was removed, or the address is wrong.");
+    this.#sayInstead("trash", t("This photo is not in the album any more"), text);
   }
 
   /** @type {(iconName: string, title: string, text: string) => void} */
@@ -414,8 +416,8 @@ class Viewer {
     const runs = this.#slideshow.isRunning;
     const isNarrow = matchMedia("(max-width: 699.98px)").matches;
     menu(anchor, [
-      isNarrow && { label: runs ? "Stop the slideshow" : "Slideshow", icon: "slideshow", onClick: () => this.#runSlideshow(!runs) },
-      isNarrow && document.fullscreenEnabled && { label: "Full screen", icon: "fullscreen", onClick: toggleFullScreen },
+      isNarrow && { label: runs ? t("Stop the slideshow") : t("Slideshow"), icon: "slideshow", onClick: () => this.#runSlideshow(!runs) },
+      isNarrow && document.fullscreenEnabled && { label: t("Full screen"), icon: "fullscreen", onClick: toggleFullScreen },
       ...this.#actions(),
     ]);
   }
