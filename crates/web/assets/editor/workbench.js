@@ -5,6 +5,7 @@ import { confirm } from "../core/dialogs.js";
 import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
 import { errorText, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
+import { useCompareStyle } from "../viewer/compare.js";
 import { Catalog } from "./catalog.js";
 import { cropTool } from "./crop.js";
 import { Draft } from "./draft.js";
@@ -49,7 +50,8 @@ export async function openWorkbench(api, image, purpose) {
   isOpen = true;
   const end = new AbortController();
   try {
-    const [catalog, photo] = await Promise.all([Catalog.load(api), loadPhoto(api, image), useStyle(import.meta.url, "editor.css")]);
+    const styles = [useStyle(import.meta.url, "editor.css"), useCompareStyle()];
+    const [catalog, photo] = await Promise.all([Catalog.load(api), loadPhoto(api, image), ...styles]);
     if (!photo.width) {
       toast(t("{name} cannot be edited: it is no photo that calotype can read.", { name: photo.name }), { kind: "error" });
       return null;

@@ -3,7 +3,8 @@
 import { h, useStyle } from "../core/dom.js";
 import { t } from "../core/language.js";
 
-await useStyle(import.meta.url, "compare.css");
+/** To be awaited before the first slider is made. */
+export const useCompareStyle = () => useStyle(import.meta.url, "compare.css");
 
 /**
  * Shows `beforeUrl` left of a line and `afterUrl` right of it. The element fills its parent; the pictures keep their proportions.

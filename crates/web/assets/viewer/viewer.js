@@ -9,7 +9,7 @@ import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent, onNews, onReconnect } from "../core/news.js";
 import { rate } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
-import { compareSlider } from "./compare.js";
+import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
 import { isMember, tileOf } from "./image.js";
 import { followKeys } from "./keys.js";
@@ -20,7 +20,8 @@ import { Slideshow } from "./slideshow.js";
 import { Strip } from "./strip.js";
 import { Zoom } from "./zoom.js";
 
-await Promise.all(["viewer.css", "panel.css"].map((name) => useStyle(import.meta.url, name)));
+// Not awaited here: Safari lets a second `import()` return before a module's `await` is over (WebKit bug 242740).
+const styles = Promise.all([useStyle(import.meta.url, "viewer.css"), useStyle(import.meta.url, "panel.css"), useCompareStyle()]);
 
 /** What one press of a key does: pixels, a factor, seconds. */
 const [PAN_STEP, ZOOM_STEP, WIND_STEP] = [120, 1.5, 10];
@@ -44,7 +45,10 @@ const DETAILS_DELAY_MS = 60;
  * @param {Options} options
  * @returns {{show(hash: string): unknown, close(): void}}
  */
-export const openViewer = (options) => new Viewer(options);
+export function openViewer(options) {
+  const viewer = styles.then(() => new Viewer(options));
+  return { show: (hash) => viewer.then((it) => it.show(hash)), close: () => viewer.then((it) => it.close()) };
+}
 
 class Viewer {
   #options;
