@@ -108,6 +108,7 @@ test("the model is fetched only when the user says so, and then finds by content
   await page.getByRole("link", { name: /^b\.jpg/ }).click();
   await shows(hashes["b.jpg"]);
   await control("More").press("Enter");
+  await page.getByRole("menuitem", { name: "More…" }).click();
   await page.getByRole("menuitem", { name: "Similar photos" }).click();
   await expect(page.getByRole("search")).toContainText("Similar to b.jpg");
   await expect(viewer).toBeHidden();

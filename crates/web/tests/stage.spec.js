@@ -34,6 +34,7 @@ async function propose(page, ...looks) {
 /** @param {Page} page with the viewer open */
 async function putOnStage(page) {
   await page.getByRole("dialog").getByRole("button", { name: /^More/ }).click();
+  await page.getByRole("menuitem", { name: "More…" }).click();
   await page.getByRole("menuitem", { name: "Edit together" }).click();
 }
 

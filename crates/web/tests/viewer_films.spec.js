@@ -93,9 +93,11 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   await expect(slide.locator("video")).toHaveJSProperty("videoWidth", 480);
 
   await control("More").click();
+  await page.getByRole("menuitem", { name: "Change…" }).click();
   await page.getByRole("menuitem", { name: "Turn right" }).click();
   await expect.poll(() => slide.locator("video.shown").boundingBox().then((box) => box && Math.round((10 * box.height) / box.width))).toBe(15);
   await control("More").click();
+  await page.getByRole("menuitem", { name: "More…" }).click();
   await page.getByRole("menuitem", { name: "Edit together" }).click();
   await page.getByRole("dialog", { name: "Add a clip" }).getByRole("button", { name: "Cancel" }).click();
 

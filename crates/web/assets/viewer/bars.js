@@ -5,6 +5,7 @@ import { t, tn } from "../core/language.js";
 import { day } from "../core/text.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
+import { canShare } from "./share.js";
 import { verifiedMark } from "./stack.js";
 import { starButtons } from "./stars.js";
 
@@ -18,6 +19,7 @@ const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
  * @property {() => unknown} close
  * @property {(steps: number) => unknown} step
  * @property {() => unknown} edit
+ * @property {() => unknown} share
  * @property {() => unknown} toggleSlideshow
  * @property {() => unknown} toggleFullScreen
  * @property {() => unknown} toggleDetails
@@ -54,6 +56,7 @@ const pill = (onClick, ...children) => h("button", { type: "button", class: "vie
 /** @param {BarActions} actions */
 export function makeBars(actions) {
   const [title, subtitle] = [h("h2"), h("p")];
+  const share = control(t("Share"), "share", actions.share);
   const edit = control(t("Edit"), "edit", actions.edit);
   const slideshow = control(t("Slideshow"), "slideshow", actions.toggleSlideshow, "viewer-wide");
   const fullScreen = control(t("Full screen"), "fullscreen", actions.toggleFullScreen, "viewer-wide");
@@ -77,7 +80,7 @@ export function makeBars(actions) {
   const element = h(
     "div",
     { class: "viewer-bars" },
-    h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, edit, slideshow, fullScreen, info, more),
+    h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, share, edit, slideshow, fullScreen, info, more),
     previous,
     next,
     h("div", { class: "viewer-foot" }, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, compare, mark, stack, comments)),
@@ -93,12 +96,13 @@ export function makeBars(actions) {
     fill(caption, image ? image.caption : tile?.caption);
     [previous.hidden, next.hidden] = [!hasPrevious, !hasNext];
     [edit.hidden, info.hidden, more.hidden, live.hidden] = [!mayEdit, !tile, !tile, !tile?.live];
+    share.hidden = !tile || !canShare(tile);
     info.ariaPressed = String(showsDetails);
     relabel(slideshow, runsSlideshow ? t("Stop the slideshow") : t("Slideshow"), runsSlideshow ? "pause" : "slideshow");
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);
     compare.hidden = !details?.source;
     compare.ariaPressed = String(compares);
-    mark.hidden = !image?.recipe || showsDetails;
+    mark.hidden = image?.verified !== false || showsDetails;
     fill(mark, image?.recipe && verifiedMark(image));
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
     stack.hidden = beneath < 1 || showsDetails;

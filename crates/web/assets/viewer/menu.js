@@ -1,5 +1,6 @@
 // What the user can do with the image in sight.
 
+import { menu } from "../core/dialogs.js";
 import { showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { go } from "../core/router.js";
@@ -9,6 +10,12 @@ import { rename } from "./facts.js";
 import { isMember } from "./image.js";
 
 /** @typedef {{id: string, label: string, icon: string, onClick: () => unknown}} Action */
+
+/** The actions that the menu begins with, and those under "Change…". */
+const FIRST = ["download", "original", "copy", "slideshow"];
+const CHANGES = ["turn", "turn-left", "date", "place", "tag", "rename"];
+/** A menu with more entries is folded. */
+const UNFOLDED_MAX = 7;
 
 /**
  * @param {import("./image.js").Me} me
@@ -39,4 +46,19 @@ export function imageActions(subject, tile, details) {
   ].filter((action) => typeof action === "object");
   const isDownload = (/** @type {Action} */ { id }) => id.startsWith("download");
   return [...shared.filter(isDownload), ...own, ...shared.filter((action) => !isDownload(action))];
+}
+
+/**
+ * Opens a menu that a phone shows whole: what is rarely needed is one tap further.
+ * @param {Element} anchor
+ * @param {(Action | false)[]} offered
+ */
+export function shortMenu(anchor, offered) {
+  const actions = offered.flatMap((action) => action || []);
+  if (actions.length <= UNFOLDED_MAX) return menu(anchor, actions);
+  const [first, changes, last] = [FIRST, CHANGES, ["remove"]].map((ids) => ids.flatMap((id) => actions.filter((action) => action.id === id)));
+  const rest = actions.filter((action) => ![...first, ...changes, ...last].includes(action));
+  /** @param {string} label @param {string} icon @param {Action[]} entries */
+  const folded = (label, icon, entries) => entries.length > 0 && { label, icon, onClick: () => menu(anchor, entries) };
+  return menu(anchor, [...first, folded(t("Change…"), "pencil", changes), folded(t("More…"), "more", rest), ...last]);
 }

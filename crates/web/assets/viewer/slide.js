@@ -52,7 +52,8 @@ export class Slide {
     this.#me = me;
     this.tile = tile;
     this.#picture = h("img", { class: "viewer-picture", alt: tile.caption || tile.name });
-    this.frame = h("div", { class: "viewer-frame" }, this.#picture);
+    this.frame = h("div", { class: "viewer-frame", on: { dragstart: (/** @type {Event} */ event) => event.preventDefault() } }, this.#picture);
+    this.frame.classList.toggle("keepable", Boolean(me.guest) && tile.kind !== "film" && !tile.live);
     this.element = h("div", { class: "viewer-slide", "data-hash": tile.hash }, this.frame, this.#words);
     if (tile.width && tile.height) this.#setSize(tile.width, tile.height);
     this.#hasSmall = this.#loadSmall();

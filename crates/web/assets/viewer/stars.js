@@ -1,7 +1,9 @@
-// Five stars to click on.
+// Five stars to click on, and the heart, which stands for all five.
 
 import { h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
+
+const FAVOURITE = 5;
 
 /** @param {(stars: number | null) => unknown} onRate gets null for a click on the rating that is given already */
 export function starButtons(onRate) {
@@ -11,11 +13,15 @@ export function starButtons(onRate) {
     const click = () => onRate(stars === given ? null : stars);
     return h("button", { type: "button", "aria-label": tn(stars, "{n} star", "{n} stars"), on: { click } }, icon("star"));
   });
+  const toggleHeart = () => onRate(given === FAVOURITE ? null : FAVOURITE);
+  const label = t("Favourite");
+  const heart = h("button", { type: "button", class: "viewer-heart", "aria-label": label, title: label, on: { click: toggleHeart } }, icon("heart"));
   return {
-    element: h("div", { class: "viewer-stars", role: "group", "aria-label": t("Your stars") }, buttons),
+    element: h("div", { class: "viewer-stars", role: "group", "aria-label": t("Your stars") }, heart, buttons),
     /** @param {number | null} stars */
     show(stars) {
       given = stars;
+      heart.setAttribute("aria-pressed", String(stars === FAVOURITE));
       buttons.forEach((star, index) => {
         star.classList.toggle("filled", index < (stars ?? 0));
         star.setAttribute("aria-pressed", String(index + 1 === stars));

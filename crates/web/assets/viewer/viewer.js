@@ -1,7 +1,6 @@
 // The viewer: one image of the timeline on the whole screen.
 
 import { ApiError } from "../core/api.js";
-import { menu } from "../core/dialogs.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
@@ -13,9 +12,10 @@ import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
 import { isMember, tileOf } from "./image.js";
 import { followKeys } from "./keys.js";
-import { imageActions, mayEdit } from "./menu.js";
+import { imageActions, mayEdit, shortMenu } from "./menu.js";
 import { Panel } from "./panel.js";
 import { togglePlay } from "./player.js";
+import { share } from "./share.js";
 import { Slideshow } from "./slideshow.js";
 import { Strip } from "./strip.js";
 import { Zoom } from "./zoom.js";
@@ -83,6 +83,7 @@ class Viewer {
   #bars = makeBars({
     close: () => this.#leave(),
     step: (steps) => this.#step(steps),
+    share: () => this.#share(),
     edit: () => this.#edit(),
     toggleSlideshow: () => this.#runSlideshow(!this.#slideshow.isRunning),
     toggleFullScreen,
@@ -392,6 +393,11 @@ class Viewer {
     await reload();
   }
 
+  #share() {
+    this.#runSlideshow(false);
+    if (this.#tile) share(this.#options.api, this.#tile);
+  }
+
   async #edit() {
     const [{ api, me }, tile] = [this.#options, this.#tile];
     if (!tile || !mayEdit(me, tile)) return;
@@ -419,9 +425,9 @@ class Viewer {
   #showMenu(anchor) {
     const runs = this.#slideshow.isRunning;
     const isNarrow = matchMedia("(max-width: 699.98px)").matches;
-    menu(anchor, [
-      isNarrow && { label: runs ? t("Stop the slideshow") : t("Slideshow"), icon: "slideshow", onClick: () => this.#runSlideshow(!runs) },
-      isNarrow && document.fullscreenEnabled && { label: t("Full screen"), icon: "fullscreen", onClick: toggleFullScreen },
+    shortMenu(anchor, [
+      isNarrow && { id: "slideshow", label: runs ? t("Stop the slideshow") : t("Slideshow"), icon: "slideshow", onClick: () => this.#runSlideshow(!runs) },
+      isNarrow && document.fullscreenEnabled && { id: "full-screen", label: t("Full screen"), icon: "fullscreen", onClick: toggleFullScreen },
       ...this.#actions(),
     ]);
   }

@@ -1,0 +1,31 @@
+// Hands a photo to the system's sheet for sharing. It is the large picture: a JPEG that any app takes, as the album shows it,
+// and without the place.
+
+import { showError, toast, withProgress } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { sources } from "../core/sources.js";
+
+/** Some browsers share only links, and others nothing. @param {import("./image.js").Tile} tile */
+export const canShare = ({ kind }) =>
+  kind === "photo" && Boolean(navigator.canShare?.({ files: [new File([], "photo.jpg", { type: "image/jpeg" })] }));
+
+let isLoading = false;
+
+/**
+ * @param {import("./image.js").Api} api
+ * @param {import("./image.js").Tile} tile
+ */
+export async function share(api, tile) {
+  if (isLoading) return;
+  isLoading = true;
+  const blob = await withProgress(t("Downloading…"), (options) => sources.blob(api.picture("large", tile), options)).catch(showError);
+  isLoading = false;
+  if (!blob) return;
+  const name = `${tile.name.replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;
+  const openSheet = () => navigator.share({ files: [new File([blob], name, { type: blob.type })] });
+  await openSheet().catch((error) => {
+    // A sheet opens only shortly after a tap, and the download may have taken longer.
+    if (error.name !== "NotAllowedError") return showError(error);
+    toast(t("The photo is ready"), { action: { label: t("Share"), onClick: () => openSheet().catch(showError) } });
+  });
+}
