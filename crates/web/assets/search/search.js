@@ -12,7 +12,8 @@ import { listInOrder, listOfFiles } from "./listings.js";
 import { action, coverage, explanation, offer, suggestions } from "./notes.js";
 import { listAddress, wantedAt } from "./wanted.js";
 
-await useStyle(import.meta.url, "search.css");
+/** Resolves when the search can be shown. */
+export const searchStyle = useStyle(import.meta.url, "search.css");
 
 /**
  * @typedef {{api: import("../core/types.js").Api, me: import("../core/types.js").Me, base: string, signal: AbortSignal}} Album

@@ -88,7 +88,8 @@ export class Filter {
   }
 
   async #loadSearch() {
-    const { Search } = await import("../search/search.js");
+    const { Search, searchStyle } = await import("../search/search.js");
+    await searchStyle;
     return (this.#search ??= new Search(this.#album, { form: this.form, field: this.#field, tiles: this.#tiles, onChange: () => this.#apply() }));
   }
 
