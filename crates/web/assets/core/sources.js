@@ -1,6 +1,7 @@
 // How the timeline and the viewer get what is at an address. A published album replaces these, since its files must be decrypted.
 
 /** @typedef {{onCopying: (share: number | null) => void, signal: AbortSignal}} FilmOptions */
+/** @typedef {{onProgress?: (progress: {done: number, total: number}) => unknown, signal?: AbortSignal}} BlobOptions */
 
 export const sources = {
   /** Resolves when the picture has its `src`. @type {(picture: HTMLImageElement, address: string) => Promise<void>} */
@@ -9,7 +10,7 @@ export const sources = {
   /** Ends the picture's download. @type {(picture: HTMLImageElement) => void} */
   drop: (picture) => picture.removeAttribute("src"),
 
-  /** @type {(address: string, options?: import("./api.js").PostOptions) => Promise<Blob>} */
+  /** @type {(address: string, options?: BlobOptions) => Promise<Blob>} */
   async blob(address, { signal } = {}) {
     const answer = await fetch(address, { signal });
     if (!answer.ok) throw new Error(`refused with status ${answer.status}`); // untranslated

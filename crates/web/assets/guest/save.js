@@ -1,6 +1,6 @@
 // How a guest keeps photos: the originals if the link gives them, or else the picture or film as it is shown.
 
-import { showError, toast, withProgress } from "../core/feedback.js";
+import { progress, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
 
@@ -21,12 +21,12 @@ function saveBlob(blob, name) {
   setTimeout(() => URL.revokeObjectURL(address), BLOB_LIFE);
 }
 
-/** A guest gets no archives. @param {Targets} targets @param {import("../core/api.js").PostOptions} options */
+/** A guest gets no archives. @param {Targets} targets @param {import("../core/sources.js").BlobOptions} options */
 async function saveOriginals({ api, me, images }, { signal, onProgress }) {
-  for (const [index, { hash, name }] of images.entries()) {
+  for (const [index, { hash, name }] of images.map((image) => image.shows ?? image).entries()) {
     if (index) await new Promise((resolve) => setTimeout(resolve, DOWNLOAD_PAUSE));
     signal?.throwIfAborted();
-    const report = (/** @type {number} */ share) => onProgress?.({ doing: "", done: index + share, total: images.length });
+    const report = (/** @type {number} */ share) => onProgress?.({ done: index + share, total: images.length });
     const address = api.url(`original/${hash}`);
     if (me.published) saveBlob(await sources.blob(address, { signal, onProgress: ({ done, total }) => report(done / total) }), name);
     else download(address);
@@ -34,7 +34,7 @@ async function saveOriginals({ api, me, images }, { signal, onProgress }) {
   }
 }
 
-/** @param {Targets} targets @param {import("../core/api.js").PostOptions} options */
+/** @param {Targets} targets @param {import("../core/sources.js").BlobOptions} options */
 async function saveAsShown({ api, images: [image] }, options) {
   const blob = await sources.blob(image.kind === "film" ? api.url(`film/${image.hash}`) : api.picture("large", image), options);
   // While the node makes its copy of a film, it answers with how far that is.
@@ -47,6 +47,10 @@ export function guestActions(targets) {
   const { me, images } = targets;
   const label = me.may_download ? t("Download") : images[0].kind === "film" ? t("Save the film") : t("Save the picture");
   const save = me.may_download ? saveOriginals : saveAsShown;
-  const onClick = () => withProgress(t("Downloading…"), (options) => save(targets, options)).catch(showError);
+  const onClick = () => {
+    const stop = new AbortController();
+    const { set, end } = progress(t("Downloading…"), () => stop.abort());
+    return save(targets, { signal: stop.signal, onProgress: ({ done, total }) => set(done, total) }).catch(showError).finally(end);
+  };
   return [{ id: "download", label, icon: "download", onClick }];
 }

@@ -86,5 +86,7 @@ export class Keys {
 /** @type {(key: CryptoKey, sealed: Bytes, additionalData: Bytes) => Promise<Bytes>} */
 async function decrypt(key, sealed, additionalData) {
   const how = { name: "AES-GCM", iv: sealed.subarray(0, NONCE_BYTES), additionalData };
-  return new Uint8Array(await crypto.subtle.decrypt(how, key, sealed.subarray(NONCE_BYTES)).catch(() => Promise.reject(new Problem("changed"))));
+  const plain = await crypto.subtle.decrypt(how, key, sealed.subarray(NONCE_BYTES)).catch(() => null);
+  if (!plain) throw new Problem("changed");
+  return new Uint8Array(plain);
 }

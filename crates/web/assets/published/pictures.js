@@ -13,7 +13,7 @@ export function pictureSources(api, space) {
   // A picture that is taken off the page without `drop` must not keep its blob for ever.
   const forgotten = new FinalizationRegistry((/** @type {string} */ address) => URL.revokeObjectURL(address));
 
-  /** @type {(address: string, options?: import("../core/api.js").PostOptions) => Promise<Blob>} */
+  /** @type {(address: string, options?: import("../core/sources.js").BlobOptions) => Promise<Blob>} */
   async function blob(address, options = {}) {
     const [route, hash] = address.split("?")[0].split("/").slice(-2);
     const { small, large, film, original } = await api.entry(hash);

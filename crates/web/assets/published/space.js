@@ -9,7 +9,7 @@ import { Problem, kindOf } from "./problems.js";
  * @typedef {{id: string, size: number, piece: number}} Ref `size` bytes, in pieces of `piece` bytes.
  * @typedef {{file: Ref, months: [string, number][], added: [number, number][]}} Part It counts its photos by month and by serial.
  * @typedef {{album: string, description?: string, serial: number, originals: boolean, until?: string, parts: Part[]}} Root
- * @typedef {{shelf?: import("./kept.js").Shelf} & import("../core/api.js").PostOptions} ReadOptions Without a shelf it is not kept.
+ * @typedef {{shelf?: import("./kept.js").Shelf} & import("../core/sources.js").BlobOptions} ReadOptions Without a shelf it is not kept.
  */
 
 const [MAIN, SPARE] = ["root/main", "root/spare"];
@@ -118,7 +118,7 @@ export class Space {
     while (pieces.length < total) {
       // A browser may move blobs to its disk, which it cannot do with arrays.
       pieces.push(new Blob([await this.piece(ref, pieces.length, options)], { type }));
-      options.onProgress?.({ doing: "", done: pieces.length, total });
+      options.onProgress?.({ done: pieces.length, total });
     }
     return total === 1 ? pieces[0] : new Blob(pieces, { type });
   }
