@@ -1,7 +1,7 @@
 // What tests do with any page: pair it, watch its console, have axe-core judge it, and take its picture.
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import { expect, test } from "@playwright/test";
 
@@ -49,6 +49,10 @@ export async function serveAssets(context) {
     (url) => Boolean(fileOf(url)),
     (route) => route.fulfill({ path: fileOf(new URL(route.request().url())) }),
   );
+  await context.route(/^http.*\/languages\/\w\w\.js$/, (route) => {
+    const catalog = readFileSync(join(ASSETS, "../translations", `${basename(route.request().url(), ".js")}.json`));
+    return route.fulfill({ contentType: "text/javascript; charset=utf-8", body: `calotypeCatalog.texts = ${catalog};` });
+  });
   await context.route(
     (url) => url.protocol !== "file:" && url.pathname.length > 1 && url.pathname.endsWith("/"),
     async (route) => {

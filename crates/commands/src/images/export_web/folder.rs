@@ -112,7 +112,7 @@ impl WebFolder {
     /// Writes the page with its `list` of images.
     pub fn write_page(&self, heading: &Heading, list: &str) -> Result<()> {
         let (files, written) = (self.dir.join(FILES), self.written());
-        for (name, text) in page::FILES.into_iter().chain([(page::LIST_FILE, list)]) {
+        for (name, text) in page::files().into_iter().chain([(page::LIST_FILE, list.to_owned())]) {
             write_file(&files.join(name), text.as_bytes())?;
         }
         write_file(&self.page_path(), page::html(heading, list).as_bytes())?;

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use super::entry::{Entry, public_id};
 use super::folder::WebFolder;
 use crate::prelude::*;
+use crate::web::languages;
 
-/// The names and texts of the files beside the list.
-pub(super) const FILES: [(&str, &str); 3] = [
+const FIXED_FILES: [(&str, &str); 4] = [
+    ("start.js", include_str!("../../../../web/assets/languages/start.js")),
     ("page.css", include_str!("page/page.css")),
     ("timeline.js", include_str!("page/timeline.js")),
     ("viewer.js", include_str!("page/viewer.js")),
@@ -18,6 +19,15 @@ pub(super) const FILES: [(&str, &str); 3] = [
 pub(super) const LIST_FILE: &str = "album.js";
 /// How the mark begins by which a later export knows the page.
 pub(super) const MARK_START: &str = "calotype album ";
+
+/// The names and texts of the files beside the list.
+pub(super) fn files() -> Vec<(&'static str, String)> {
+    let mut files = languages::catalogs_for(FIXED_FILES.map(|(_, text)| text));
+    files.extend(FIXED_FILES.map(|(name, text)| (name, text.to_owned())));
+    let code = include_str!("../../../../web/assets/core/language.js").replace("\nexport ", "\n");
+    files.push(("language.js", format!("{{\n{code}window.language = {{ t, tn }};\n}}\n")));
+    files
+}
 
 #[derive(Clone, Serialize)]
 pub(super) struct Heading {
@@ -111,7 +121,7 @@ pub(super) fn list(heading: &Heading, entries: &[Arc<Entry>], folder: &WebFolder
 /// `index.html`. The addresses of the other files change with their content, so that no browser shows those of an earlier export.
 pub(super) fn html(heading: &Heading, list: &str) -> String {
     let mut content = blake3::Hasher::new();
-    for text in FILES.iter().map(|(_, text)| *text).chain([list]) {
+    for text in files().iter().map(|(_, text)| text.as_str()).chain([list]) {
         content.update(text.as_bytes());
     }
     let as_text = |c: char| match c.is_ascii_alphanumeric() || c == ' ' {

@@ -18,6 +18,7 @@ const exportedTimeline = (() => {
   /** @typedef {{image: ExportedImage, left: number, width: number, startsDay: boolean}} Cell */
   /** @typedef {{top: number, height: number, month: string, cells: Cell[], pictureHeight: number}} Line A month's heading has no cells. */
 
+  const { t, tn } = Reflect.get(window, "language");
   const MONTH_HEIGHT = 56;
   const DAY_HEIGHT = 30;
   /** @type {ExportedAlbum} */
@@ -38,7 +39,7 @@ const exportedTimeline = (() => {
     const format = new Intl.DateTimeFormat(undefined, { ...parts, timeZone: "UTC" });
     return (taken) => {
       const time = Date.parse(`${taken}Z`);
-      return Number.isNaN(time) ? "Without a date" : format.format(time);
+      return Number.isNaN(time) ? t("No date") : format.format(time);
     };
   }
   const monthText = dateWriter({ month: "long", year: "numeric" });
@@ -115,7 +116,7 @@ const exportedTimeline = (() => {
         element.append(make("h3", { textContent: dayText(image.taken) }, { left, width: end - left }));
       }
       const tile = make("a", { className: "tile", href: `#${image.id}` }, { left, width, height: pictureHeight });
-      const kind = image.film && (image.film.live ? "Live" : "Film");
+      const kind = image.film && (image.film.live ? t("Live") : t("Film"));
       tile.setAttribute("aria-label", [image.caption ?? image.name, kind].filter(Boolean).join(", "));
       if (image.small) tile.append(make("img", { src: `index_files/${image.small}`, alt: "", decoding: "async" }));
       if (kind) tile.append(make("span", { textContent: kind }));
@@ -179,17 +180,19 @@ const exportedTimeline = (() => {
   /** @returns {string} such as "31 photos and 2 films · 2019–2024" */
   function summary() {
     const films = album.images.filter((image) => image.film && !image.film.live).length;
-    const counts = Object.entries({ photo: album.images.length - films, film: films }).filter(([, count]) => count);
-    const text = counts.map(([word, count]) => `${count.toLocaleString("en")} ${word}${count > 1 ? "s" : ""}`).join(" and ");
+    const photos = album.images.length - films;
+    const counts = [photos && tn(photos, "{n} photo", "{n} photos"), films && tn(films, "{n} film", "{n} films")].filter(Boolean);
+    const text = counts.length > 1 ? t("{photos} and {films}", { photos: counts[0], films: counts[1] }) : counts[0];
     const years = [...new Set(album.images.flatMap((image) => image.taken?.slice(0, 4) ?? []))];
     const span = years.length > 1 ? `${years.at(-1)}–${years[0]}` : years[0];
-    return [text || "No photos yet", span].filter(Boolean).join(" · ");
+    return [text || t("No photos yet"), span].filter(Boolean).join(" · ");
   }
 
   document.getElementById("description")?.replaceChildren(...(album.description ? [album.description] : []));
   document.getElementById("summary")?.replaceChildren(summary());
   fitToWidth();
   months.append(...lines.filter((line) => !line.cells.length).map((line) => new Option(line.month)));
+  months.setAttribute("aria-label", t("Go to a month"));
   months.hidden = months.length < 2;
   months.addEventListener("change", () => scrollTo(0, timeline.offsetTop + (lines.find((line) => line.month === months.value)?.top ?? 0)));
   addEventListener("scroll", draw, { passive: true });

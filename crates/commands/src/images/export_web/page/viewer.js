@@ -5,6 +5,7 @@
   /** Pixels that a finger has to move for a swipe. */
   const SWIPE = 50;
   const { images, make, timeText, focus } = exportedTimeline;
+  const { t } = Reflect.get(window, "language");
   const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
   const viewer = /** @type {HTMLDialogElement} */ (part("viewer"));
   const picture = part("picture");
@@ -55,8 +56,8 @@
     picture.replaceChildren(...stills(image));
     if (!film?.live) play(image);
     part("taken").textContent = timeText(image.taken);
-    part("place-in-album").textContent = `${shown + 1} of ${images.length} · ${name}`;
-    part("caption").textContent = [image.caption, film && !film.file && "This film does not play here."].filter(Boolean).join("\n");
+    part("place-in-album").textContent = `${t("{n} of {total}", { n: shown + 1, total: images.length })} · ${name}`;
+    part("caption").textContent = [image.caption, film && !film.file && t("This film does not play here.")].filter(Boolean).join("\n");
     part("live").hidden = !film?.live;
     part("previous").ariaDisabled = String(shown === 0);
     part("next").ariaDisabled = String(shown === images.length - 1);
@@ -90,6 +91,9 @@
   });
   // A browser may close a dialog without asking.
   viewer.addEventListener("close", () => !viewer.open && indexInAddress() >= 0 && close());
+  const labels = { viewer: t("Viewer"), close: t("Close"), save: t("Save"), previous: t("Previous"), next: t("Next") };
+  for (const [id, label] of Object.entries(labels)) part(id).setAttribute("aria-label", label);
+  part("live").textContent = t("Live");
   part("close").addEventListener("click", close);
   part("previous").addEventListener("click", () => go(shown - 1));
   part("next").addEventListener("click", () => go(shown + 1));
