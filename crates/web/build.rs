@@ -9,7 +9,9 @@ fn main() -> io::Result<()> {
     list_files("", &mut names)?;
     names.sort();
     let entry = |name: &String| {
-        format!("({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/assets/\", {name:?}))),\n")
+        format!(
+            "({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/assets/\", {name:?}))),\n"
+        )
     };
     let entries: String = names.iter().map(entry).collect();
     let folder = env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?;

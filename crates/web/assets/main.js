@@ -12,6 +12,7 @@ import { tellNews } from "./core/news_toasts.js";
 import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
 import { addressParts, go } from "./core/router.js";
 import { clean } from "./core/text.js";
+import { show as showTimeline } from "./timeline/view.js";
 
 /** @typedef {import("./core/types.js").Me} Me */
 /** @typedef {{address: string, name: string, folder: string, albumId: string | null, parts: string[]}} Place */
@@ -39,8 +40,6 @@ function placeOfAddress() {
  * @param {AbortSignal} signal
  */
 async function goToStart(signal) {
-  // Most likely the timeline comes next, so it loads meanwhile.
-  loadView("timeline").catch(() => {});
   /** @type {import("./core/types.js").Home} */
   const { albums, invited, start_album, user } = await home.get("api/home", {}, signal);
   const ids = albums.filter((album) => !album.deleted).map((album) => album.id);
@@ -49,8 +48,8 @@ async function goToStart(signal) {
   go(id ? `#/album/${id}` : hasAlbums ? "#/albums" : "#/welcome", { replace: true });
 }
 
-/** @param {string} folder */
-const loadView = (folder) => import(`./${folder}/view.js`);
+/** The timeline comes with this module, so the first photos wait for no other. @param {string} folder */
+const loadView = async (folder) => (folder === "timeline" ? { show: showTimeline } : import(`./${folder}/view.js`));
 
 /**
  * Keeps `me` current, and shows the view anew when the user's role changes.

@@ -26,6 +26,7 @@ use uploads::Uploads;
 
 pub use entrances::Server;
 pub use gallery_command::{Ending, print_link, run_server};
+pub use page_files::published as published_page;
 
 mod changes;
 mod clips;

@@ -1,0 +1,93 @@
+//! The pages' own files (HTML, CSS, JavaScript, icons). `build.rs` puts all of `assets/` into the program.
+
+mod modules;
+
+use axum::body::Body;
+
+use super::responses::{Answer, response};
+use commands::languages;
+
+/// Each file's path within `assets/` and its content, sorted by path.
+const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
+
+const START: &str = "languages/start.js";
+const WORKER: &str = "published/worker.js";
+const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
+
+/// The response with a file of the page, if there is one with this path.
+pub fn page_file(path: &str) -> Option<Answer> {
+    if let Some(catalog) = path.strip_prefix("languages/").and_then(languages::catalog) {
+        return Some(response(JAVASCRIPT, Body::from(catalog)));
+    }
+    let content = content_of(path)?;
+    let content_type = match path.rsplit_once('.')?.1 {
+        "js" if is_module(path) => return Some(response(JAVASCRIPT, Body::from(modules::joined(path)))),
+        "js" => JAVASCRIPT,
+        "html" => "text/html; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "json" => "application/json",
+        "webmanifest" => "application/manifest+json",
+        "svg" => "image/svg+xml",
+        "png" => "image/png",
+        _ => return None,
+    };
+    Some(response(content_type, Body::from(content)))
+}
+
+/// The files of a published album's page, by their names on the host.
+pub fn published() -> Vec<(String, Vec<u8>)> {
+    let scripts = modules::requested_from(modules::PUBLISHED);
+    let sources = || scripts.values().map(String::as_str).chain([text_of("published.html")]);
+    let is_used_style = |path: &str| {
+        let name = format!("{}\"", path.rsplit('/').next().unwrap_or(path));
+        path.ends_with(".css") && sources().any(|source| source.contains(&name))
+    };
+    let mut files = Vec::new();
+    for &(path, content) in FILES {
+        let name = match path {
+            "published.html" => "index.html",
+            WORKER | "published/manifest.json" => path.trim_start_matches("published/"),
+            _ if path == START || path.starts_with("icon") || is_used_style(path) => path,
+            _ => continue,
+        };
+        files.push((name.to_owned(), content.to_vec()));
+    }
+    let catalogs = languages::catalogs_for(sources()).into_iter();
+    let catalogs = catalogs.map(|(name, script)| (format!("languages/{name}"), script));
+    files.extend(catalogs.chain(scripts).map(|(name, script)| (name, script.into_bytes())));
+    files
+}
+
+fn is_module(path: &str) -> bool {
+    path.ends_with(".js") && ![START, WORKER].contains(&path)
+}
+
+fn content_of(path: &str) -> Option<&'static [u8]> {
+    Some(FILES[FILES.binary_search_by_key(&path, |(path, _)| path).ok()?].1)
+}
+
+/// Empty if there is no such text.
+fn text_of(path: &str) -> &'static str {
+    content_of(path).and_then(|content| std::str::from_utf8(content).ok()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn a_published_page_has_what_it_names_and_its_first_screen_is_small() {
+        let files: BTreeMap<String, Vec<u8>> = published().into_iter().collect();
+        let links = [" href=\"", " src=\""].map(|start| text_of("published.html").split(start).skip(1));
+        let named = links.into_iter().flatten().map(|rest| rest.split_once('"').unwrap().0);
+        let size = |name: &str| files.get(name).expect(name).len();
+        let bytes: usize = named.chain(["index.html", "languages/fr.js"]).map(size).sum();
+        assert!((50_000..280_000).contains(&bytes), "{bytes}");
+        assert!(
+            ["worker.js", "viewer/viewer.js", "viewer/viewer.css"].into_iter().all(|name| size(name) > 0)
+        );
+        assert!(!files.contains_key("main.js") && !files.contains_key("trash/trash.css"));
+    }
+}
