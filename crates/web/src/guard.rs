@@ -23,7 +23,8 @@ use commands::sharing::{Entrance, Record, secret_hash};
 
 /// The page's content security policy: it may only load its own files from this server.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
-                      media-src 'self' blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+                      media-src 'self' blob:; connect-src 'self'; manifest-src 'self'; base-uri 'none'; \
+                      form-action 'none'; frame-ancestors 'none'";
 /// Header that carries the page's secret word, which it learns from `api/me`. Before a browser sends such a header for another
 /// website, it asks this server for permission, and gets none.
 const WORD: HeaderName = HeaderName::from_static("calotype-word");
