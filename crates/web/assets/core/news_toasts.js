@@ -2,22 +2,23 @@
 
 import { toast } from "./feedback.js";
 import { t, tn } from "./language.js";
+import { nameOf } from "./names.js";
 import { markUnread } from "./navigation.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
 /** @type {Record<string, (notice: Notice) => string | false>} */
 const TEXTS = {
-  "image-added": ({ author, name }) => t("{who} added {name}", { who: author, name }),
-  "image-removed": ({ by, name }) => t("{who} removed {name}", { who: by, name }),
-  "more-changes": ({ by, count: n }) => tn(n, "{who} made {n} more change", "{who} made {n} more changes", { who: by }),
+  "image-added": ({ author, name }) => t("{who} added {name}", { who: nameOf(author), name }),
+  "image-removed": ({ by, name }) => t("{who} removed {name}", { who: nameOf(by), name }),
+  "more-changes": ({ by, count: n }) => tn(n, "{who} made {n} more change", "{who} made {n} more changes", { who: nameOf(by) }),
   "version-false": ({ name }) => t("{name} does not match its edits", { name }),
-  rated: ({ by, name }) => t("{who} rated {name}", { who: by, name }),
-  noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: by, name }),
-  chat: ({ user, text }) => !location.hash.endsWith("/activity") && `${user}: ${text}`,
-  "member-added": ({ user }) => t("{who} is a member now", { who: user }),
-  "member-removed": ({ user }) => t("{who} is no longer a member", { who: user }),
-  "peer-joined": ({ user }) => t("{who} is here", { who: user }),
+  rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
+  noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: nameOf(by), name }),
+  chat: ({ user, text }) => !location.hash.endsWith("/activity") && `${nameOf(user)}: ${text}`,
+  "member-added": ({ user }) => t("{who} is a member now", { who: nameOf(user) }),
+  "member-removed": ({ user }) => t("{who} is no longer a member", { who: nameOf(user) }),
+  "peer-joined": ({ user }) => t("{who} is here", { who: nameOf(user) }),
 };
 
 /**

@@ -5,6 +5,7 @@ import { button, fillList, h, icon } from "../core/dom.js";
 import { errorText, showError, toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { isEnglish, t, tn, tParts } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { isAtLeast } from "../core/rights.js";
 import { ago, bytes, sentence } from "../core/text.js";
 import { KINDS, addVault, checkbox } from "./add_vault.js";
@@ -51,7 +52,7 @@ function factsText(vault) {
 /** @type {(reader: Vault["readers"][number], vault: Vault) => HTMLElement} */
 function readerChip({ user, read, up_to_date: isCurrent, has_credentials: hasSecret }, { kind }) {
   const secret = hasSecret || kind === "folder" ? "" : ` · ${t("may have an old secret")}`;
-  const who = h("bdi", null, user);
+  const who = h("bdi", null, nameOf(user));
   const state = isCurrent ? tParts("{who} is up to date", { who }) : tParts("{who} read it {when}", { who, when: ago(read) });
   return h("li", { class: "chip" }, icon(isCurrent ? "check" : "clock"), h("span", null, state, secret));
 }

@@ -4,6 +4,7 @@ import { confirm } from "../core/dialogs.js";
 import { button, fillList, h } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
 import { locale, t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { machineName } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { ago, listed } from "../core/text.js";
@@ -80,7 +81,7 @@ function stateOf(devices) {
 }
 
 /** @type {(user: string, me: import("../core/types.js").Me) => string} */
-export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who}", { who: user }));
+export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who}", { who: nameOf(user) }));
 
 /**
  * @param {import("../core/types.js").ViewContext} context
