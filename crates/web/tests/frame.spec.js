@@ -62,3 +62,21 @@ test("a page whose pairing is ended says so @desktop", async ({ page, open, caro
   await expect(page.getByText("This browser is no longer connected")).toBeVisible();
   await shot(page, "unpaired");
 });
+
+test("the browser finds a manifest and icons for the home screen @phone", async ({ page, open, alice, browserName }) => {
+  const address = await open(alice, "#/albums");
+  const linked = (rel) => page.locator(`link[rel=${rel}]`).getAttribute("href");
+  const manifest = await page.evaluate(async (href) => (await fetch(href)).json(), await linked("manifest"));
+  const widthOf = async (src) => {
+    const image = Object.assign(new Image(), { src });
+    await image.decode();
+    return image.naturalWidth;
+  };
+  expect(await page.evaluate(widthOf, manifest.icons[0].src)).toBe(512);
+  expect(await page.evaluate(widthOf, await linked("apple-touch-icon"))).toBe(180);
+  // Only Chromium tells what it made of the manifest.
+  if (browserName === "chromium") {
+    const read = await (await page.context().newCDPSession(page)).send("Page.getAppManifest");
+    expect(read).toMatchObject({ errors: [], manifest: { name: "calotype", startUrl: address } });
+  }
+});
