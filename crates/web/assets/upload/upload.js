@@ -9,7 +9,7 @@ import { Sending } from "./sending.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: import("../core/types.js").Me}} Target */
 
-await useStyle(import.meta.url, "upload.css");
+const styled = useStyle(import.meta.url, "upload.css");
 
 /** @type {Sending | null} */
 let running = null;
