@@ -41,7 +41,7 @@ function showLink(api, invite) {
     body: [
       h("div", { class: "code-box" }, h("p", { class: "code long" }, invite.link), copyButton(t("Copy"), invite.link)),
       h("p", null, t("They paste it into calotype under “Join with a code”, and see the album at once, also while you are off."), place),
-      h("p", null, t("Send it privately: whoever sees it can read the album unnoticed, and empty its storage.")),
+      h("p", null, t("Send it privately: whoever sees it can read the album unnoticed, and empty its vault.")),
       h("p", { class: "muted" }, termsOf(invite)),
     ],
     buttons: [{ label: t("End the link"), onClick: async () => Boolean(await cancelInvite(api, invite)) }, { label: t("Done"), kind: "primary" }],
@@ -84,7 +84,7 @@ function showCode(api, invite) {
 export async function openInvite({ api, me }) {
   const [vaults] = await Promise.all([loadVaults(api).catch(() => []), useStyle(import.meta.url, "members.css")]);
   const hasVault = vaults.some(({ state }) => state !== "unused");
-  const aboutLink = h("span", null, h("strong", null, t("A link instead of a code")), h("small", { class: "muted" }, t("It goes through the album’s storage, and works while you are off.")));
+  const aboutLink = h("span", null, h("strong", null, t("A link instead of a code")), h("small", { class: "muted" }, t("It goes through the album’s vault, and works while you are off.")));
   const choice = (/** @type {string} */ role) =>
     h(
       "label",

@@ -28,7 +28,7 @@ async function choose(user, { last_copies: names, in_trash: inTrash, within_reac
     title: t("Remove {name}?", { name: nameOf(user) }),
     body: [
       h("p", null, t("They get nothing new and can change nothing. What they have added stays, and so does the copy on their computer.")),
-      knowsSecret && h("p", null, t("They keep the secret of the album’s online storage, and could empty it. Afterwards give it a new one under Storage.")),
+      knowsSecret && h("p", null, t("They keep the secret of the album’s vault, and could empty it. Afterwards give it a new one under Storage.")),
       names.length > 0 && h("p", { class: "problem" }, `${onlyAt(user, names)} ${t("Nothing can be downloaded from a former member.")}`),
       near > 0 && h("p", null, tn(near, "{n} photo ({size}) can be downloaded now.", "{n} photos ({size}) can be downloaded now.", { size: bytes(size) })),
       away > 0 && h("p", null, tn(away, "{n} photo can be downloaded only while they are online.", "{n} photos can be downloaded only while they are online.")),
@@ -54,7 +54,7 @@ export async function removeMember(api, user) {
   }
   if (!choice) return;
   const { last_copies: names = [] } = await api.run("remove-user", { user });
-  const done = t("{who} is no member any more", { who: nameOf(user) });
+  const done = t("{who} is no longer a member", { who: nameOf(user) });
   if (names.length) toast(`${done} · ${onlyAt(user, names)}`, { kind: "error" });
   else toast(done);
 }
