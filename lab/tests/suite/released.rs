@@ -144,6 +144,15 @@ fn compare(path: &str, then: &Value, now: &Value, with_values: bool, missing: &m
                 }
             }
         }
+        // Clients know a filter by its name, and new ones stand among their kin.
+        (Value::Array(then), Value::Array(now)) if path.ends_with("filters/body") => {
+            for then in then {
+                match now.iter().find(|now| now["name"] == then["name"]) {
+                    Some(now) => compare(&format!("{path}/*"), then, now, with_values, missing),
+                    None => missing.push(format!("the filter {} is gone", then["name"])),
+                }
+            }
+        }
         (Value::Array(then), Value::Array(now))
             if now.len() == then.len() || !with_values && now.len() > then.len() =>
         {

@@ -86,7 +86,7 @@ pub(crate) fn table(histogram: &Histogram, clip: u32) -> Vec<u16> {
 }
 
 /// The first luma at which the running sum of the counts exceeds `pixels`. `counts` has each luma with its count.
-fn first_luma_beyond(pixels: u64, counts: impl Iterator<Item = (u32, u32)>) -> Option<u32> {
+pub(crate) fn first_luma_beyond(pixels: u64, counts: impl Iterator<Item = (u32, u32)>) -> Option<u32> {
     let mut sum = 0;
     for (luma, count) in counts {
         sum += u64::from(count);

@@ -10,6 +10,7 @@
 //!
 //! A filter's file imports all that it commonly needs with `use crate::filter::*`.
 
+pub(crate) mod auto;
 pub(crate) mod autolevels;
 pub(crate) mod backdrop;
 pub(crate) mod background;
@@ -25,6 +26,7 @@ pub(crate) mod equalize;
 pub(crate) mod flip;
 pub(crate) mod gamma;
 pub(crate) mod grayscale;
+pub(crate) mod highlights;
 pub(crate) mod invert;
 pub(crate) mod kuwahara;
 pub(crate) mod levels;
@@ -35,12 +37,15 @@ pub(crate) mod pixelate;
 pub(crate) mod posterize;
 pub(crate) mod resize;
 pub(crate) mod rotate;
+pub(crate) mod saturation;
 pub(crate) mod sepia;
+pub(crate) mod shadows;
 pub(crate) mod sharpen;
 pub(crate) mod style;
 pub(crate) mod threshold;
 pub(crate) mod transfer;
 pub(crate) mod vignette;
+pub(crate) mod warmth;
 
 pub(crate) use std::ops::Range;
 

@@ -1,5 +1,6 @@
-//! Shared by the filters that map each colour sample by itself: applies a curve to all colour samples, and keeps alpha.
+//! Shared by the filters that map each colour sample, or each colour, by itself. Alpha is kept.
 
+use crate::planes;
 use crate::raster::Channels;
 use crate::sample::Sample;
 
@@ -41,4 +42,39 @@ fn apply_curve<T: Sample>(channels: Channels, curve: impl Fn(T) -> T, source: &[
         }
         to[alpha] = from[alpha];
     }
+}
+
+/// Copies `source` to `out`, with `map` applied to each pixel's colour. For a gray picture it must leave grays gray.
+#[inline(always)]
+pub(crate) fn map_colors<T: Sample>(
+    channels: Channels,
+    map: impl Fn([T; 3]) -> [T; 3],
+    source: &[T],
+    out: &mut [T],
+) {
+    match channels {
+        Channels::Gray | Channels::GrayAlpha => apply(channels, |luma| map([luma; 3])[0], source, out),
+        Channels::Rgb => planes::map(source, out, map),
+        Channels::Rgba => planes::map(source, out, |[r, g, b, alpha]| {
+            let [r, g, b] = map([r, g, b]);
+            [r, g, b, alpha]
+        }),
+    }
+}
+
+/// For each sample up to `max` the factor that takes it onto `curve`, in 16-bit fixed point.
+pub(crate) fn gains(max: u32, curve: impl Fn(u32) -> u32) -> Vec<u32> {
+    (0..=max).map(|sample| ((curve(sample) << 16) + sample / 2) / sample.max(1)).collect()
+}
+
+/// Scales each colour by the [gain](gains) of its largest sample. So it keeps its hue and saturation, and nothing is clipped; a
+/// curve for each channel would turn faces gray where it is flat.
+#[inline(always)]
+pub(crate) fn apply_gains<T: Sample>(channels: Channels, gains: &[u32], source: &[T], out: &mut [T]) {
+    let scaled = |[r, g, b]: [T; 3]| {
+        let gain = gains[r.signed().max(g.signed()).max(b.signed()) as usize];
+        let scale = |sample: T| T::clamp(((sample.signed() as u32 * gain + 32768) >> 16) as i32);
+        [scale(r), scale(g), scale(b)]
+    };
+    map_colors(channels, scaled, source, out);
 }

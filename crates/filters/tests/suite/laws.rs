@@ -40,11 +40,15 @@ fn steps() -> impl Strategy<Value = String> {
     prop_oneof![
         prop::sample::select(vec![
             "grayscale", "sepia", "invert", "edges", "sharpen", "rotate:90", "rotate:180", "rotate:270",
-            "crop:0,0,1,1", "flip:h", "flip:v", "equalize", "clahe:5,2"
+            "crop:0,0,1,1", "flip:h", "flip:v", "equalize", "clahe:5,2", "auto"
         ])
         .prop_map(str::to_owned),
         (-255..=255_i32).prop_map(|n| format!("brightness:{n}")),
-        (-100..=100_i32).prop_map(|n| format!("contrast:{n}")),
+        (
+            prop::sample::select(vec!["contrast", "saturation", "warmth", "shadows", "highlights"]),
+            -100..=100_i32
+        )
+            .prop_map(|(name, n)| format!("{name}:{n}")),
         decimals(10_000).prop_map(|gamma| format!("gamma:{gamma}")),
         (0..255_u32, 1..=255_u32, decimals(10_000))
             .prop_map(|(black, more, gamma)| format!("levels:{black},{},{gamma}", (black + more).min(255))),
@@ -192,7 +196,7 @@ proptest! {
         if raster.channels.has_alpha() {
             for step in ["grayscale", "sepia", "invert", "brightness:50", "contrast:50", "gamma:3", "levels:9,99",
                 "posterize:3", "threshold:90", "vignette:80", "equalize", "autolevels:3", "clahe:2,2", "sharpen:5", "edges", "oil:3",
-                "cartoon", "pencil"] {
+                "cartoon", "pencil", "saturation:50", "warmth:50", "shadows:50", "highlights:50", "auto"] {
                 prop_assert_eq!(alpha(&filtered(step, &raster)), alpha(&raster), "{}", step);
             }
         }

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod adjustments;
 mod background;
 mod golden;
 mod laws;
