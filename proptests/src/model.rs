@@ -291,7 +291,7 @@ impl Model {
             Fact::Grant { role: Role::Curator, .. } | Fact::Role { role: Role::Curator, .. } => Role::Owner,
             Fact::Grant { .. } | Fact::Role { .. } | Fact::Accept { .. } => Role::Curator,
             Fact::Genesis { .. } | Fact::Album { .. } => Role::Owner,
-            Fact::Rating { .. } | Fact::Chat { .. } | Fact::Revoke { .. } => Role::Viewer,
+            Fact::Rating { .. } | Fact::Chat { .. } | Fact::Called(_) | Fact::Revoke { .. } => Role::Viewer,
             Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
             Fact::Image(_)
             | Fact::Preview { .. }
@@ -305,7 +305,7 @@ impl Model {
         let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id) {
             Fact::Album { .. } => Role::Owner,
             _ if self.user(&id.header) != self.user(&op.hash) => Role::Curator,
-            Fact::Rating { .. } | Fact::Chat { .. } => Role::Viewer,
+            Fact::Rating { .. } | Fact::Chat { .. } | Fact::Called(_) => Role::Viewer,
             Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
             _ => Role::Contributor,
         });

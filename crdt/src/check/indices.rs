@@ -19,6 +19,7 @@ impl Album {
         // Each list gets pairs of a sort key and a fact. Chat lines and settings have no key.
         let (mut by_name, mut by_file, mut by_preview) = (Vec::new(), Vec::new(), Vec::new());
         let (mut ratings, mut chat, mut settings) = (Vec::new(), Vec::new(), Vec::new());
+        let mut called = Vec::new();
         let is_note = |fact: &FactPosition| {
             graph.packed(*fact).note_keys().is_some() && table::is_honoured(graph, *fact)
         };
@@ -37,6 +38,7 @@ impl Album {
                 }
                 Fact::Rating { image, .. } => ratings.push(((image, graph.user_of(fact.op)), fact)),
                 Fact::Chat { .. } => chat.push(((), fact)),
+                Fact::Called(_) => called.push((graph.user_of(fact.op), fact)),
                 Fact::Album { .. } => settings.push(((), fact)),
                 _ => {}
             }
@@ -51,6 +53,11 @@ impl Album {
         )?;
         check_equal("ratings", &kept.all_ratings().collect(), &sorted(graph, ratings))?;
         check_equal("chat", &kept.chat, &sorted(graph, chat))?;
+        check_equal(
+            "names to show",
+            &kept.called.values().flatten().copied().collect(),
+            &sorted(graph, called),
+        )?;
         check_equal("settings", &kept.settings, &sorted(graph, settings))
     }
 }

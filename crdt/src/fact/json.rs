@@ -7,7 +7,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{AcceptRun, Fact, FactError, Image, MEMBER_KINDS, Preview, Role, Shape, Version};
+use super::{AcceptRun, Called, Fact, FactError, Image, MEMBER_KINDS, Preview, Role, Shape, Version};
 use crate::id::{ActorId, AlbumSeed, BlobHash, Digest, HeaderRef, InviteId, PublicKey, UserId};
 use crate::limits::{
     ACCEPT_ENTRIES_MAX, ACCEPT_RUN_MAX, CHAT_BYTES_MAX, LATE_PREVIEW_BYTES_MAX, NAME_BYTES_MAX, STARS_MAX,
@@ -50,6 +50,7 @@ json_forms! {
     PreviewJson { image: BlobHash, hash: BlobHash, size: u64, at: u64 }
     RatingJson { image: BlobHash, stars: u64, at: u64 }
     ChatJson { text: String, at: u64 }
+    CalledJson { called: String, at: u64 }
     PurgeJson { image: BlobHash, at: u64; expired: bool = "text::non_null" }
     ExpiryJson { after: u64, at: u64 }
     NoteJson {
@@ -87,7 +88,7 @@ fn read_of_kind(kind: &str, json: &str) -> Option<Result<Fact, String>> {
         "image" => read_image(json),
         "preview" => read_preview(json),
         "rating" => read_rating(json),
-        "chat" => read_chat(json).or_else(|_| read_comment(json)),
+        "chat" => read_chat(json).or_else(|_| read_comment(json)).or_else(|_| read_called(json)),
         "note" => read_note(json),
         "vault" => read_json(json).map(Fact::Vault),
         "invite" => read_json(json).map(Fact::Invite),
@@ -173,6 +174,14 @@ fn read_comment(json: &str) -> Result<Fact, String> {
     checked_note(Note::of_file(image, Field::Comment, Some(comment), at))
 }
 
+fn read_called(json: &str) -> Result<Fact, String> {
+    let CalledJson { called, at, .. } = read_json(json)?;
+    match called.len() {
+        0..=NAME_BYTES_MAX => Ok(Fact::Called(Called { at, name: called })),
+        bytes => Err(format!("a name of {bytes} bytes")),
+    }
+}
+
 fn read_note(json: &str) -> Result<Fact, String> {
     match read_json(json)? {
         NoteJson { field: Field::Comment, .. } => Err("a comment is of the kind chat".to_owned()),
@@ -232,6 +241,7 @@ pub(super) fn write_fact(fact: &Fact) -> String {
             text::write(&RatingJson { kind: "rating", image, stars: u64::from(stars), at })
         }
         Fact::Chat { text, at } => text::write(&ChatJson { kind: "chat", text, at }),
+        Fact::Called(Called { at, name }) => text::write(&CalledJson { kind: "chat", called: name, at }),
         Fact::Purge { image, at, expired } => {
             text::write(&PurgeJson { kind: "purge", image, at, expired: expired.then_some(true) })
         }

@@ -99,6 +99,8 @@ pub enum Fact {
         /// Author's clock, ms since 1970.
         at: u64,
     },
+    /// What its author wants to be called.
+    Called(Called),
     /// Asks all members to delete an image for good ([`crate::purge`]).
     Purge {
         /// Its file.
@@ -149,6 +151,15 @@ pub struct Image {
     pub preview: Option<Preview>,
     /// If it is a *version*, an edit of another image: what it was made from and how.
     pub version: Option<Box<Version>>,
+}
+
+/// A member's *name to show*. Of two, the greater counts.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Called {
+    /// When it was chosen: author's clock, ms since 1970. It is the same in all albums.
+    pub at: u64,
+    /// As written, and to be checked before it is shown. Empty: none.
+    pub name: String,
 }
 
 /// Type and size of an image.
@@ -282,7 +293,7 @@ impl Fact {
             Fact::Vault(_) => "vault",
             Fact::Invite(_) => "invite",
             // Older programs let a viewer write no other kind than `chat` and `rating`.
-            Fact::Note(Note { field: Field::Comment, .. }) => "chat",
+            Fact::Note(Note { field: Field::Comment, .. }) | Fact::Called(_) => "chat",
             Fact::Note(_) => "note",
             Fact::Opaque { kind } => kind,
         }

@@ -276,7 +276,7 @@ impl Tally {
             Fact::Purge { image, .. } => self.purged.push(image),
             Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
             Fact::Note(note) => self.count_note(note, false),
-            Fact::Chat { .. } | Fact::Preview { .. } => {}
+            Fact::Chat { .. } | Fact::Called(_) | Fact::Preview { .. } => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
             Fact::Vault(vault) => {
                 // New credentials replace the fact.

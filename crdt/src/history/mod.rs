@@ -218,6 +218,7 @@ pub(crate) fn author_clock(fact: &Fact) -> Option<u64> {
         | Fact::Purge { at, .. }
         | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => Some(*at),
+        Fact::Called(called) => Some(called.at),
         Fact::Image(image) => Some(image.at),
         Fact::Note(note) => Some(note.at),
         Fact::Vault(vault) => Some(vault.at),

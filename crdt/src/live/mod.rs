@@ -35,6 +35,8 @@ pub(crate) struct Live {
     pub(crate) ratings: BTreeMap<BlobHash, BTreeMap<UserNumber, Vec<FactPosition>>>,
     pub(crate) notes: NoteTable,
     pub(crate) chat: Vec<FactPosition>,
+    /// Names to show, by their authors.
+    pub(crate) called: BTreeMap<UserNumber, Vec<FactPosition>>,
     /// Facts that set the album's name.
     pub(crate) settings: Vec<FactPosition>,
 }
@@ -86,13 +88,14 @@ impl Live {
         }
     }
 
-    /// Adds a rating, a line of chat or a setting to its list. One with malformed values goes into no list.
+    /// Adds a rating, a line of chat, a name to show or a setting to its list. One with malformed values goes into no list.
     pub(crate) fn insert_listed(&mut self, graph: &Graph, fact: FactPosition) {
         let list = match graph.read_fact(fact) {
             Fact::Rating { image, .. } => {
                 self.ratings.entry(image).or_default().entry(graph.user_of(fact.op)).or_default()
             }
             Fact::Chat { .. } => &mut self.chat,
+            Fact::Called(_) => self.called.entry(graph.user_of(fact.op)).or_default(),
             Fact::Album { .. } => &mut self.settings,
             _ => return,
         };
@@ -105,6 +108,9 @@ impl Live {
         match graph.read_fact(fact) {
             Fact::Rating { image, .. } => self.remove_rating(graph, image, fact),
             Fact::Chat { .. } => remove_from_list(graph, &mut self.chat, fact),
+            Fact::Called(_) => {
+                remove_from_list(graph, self.called.entry(graph.user_of(fact.op)).or_default(), fact)
+            }
             Fact::Album { .. } => remove_from_list(graph, &mut self.settings, fact),
             _ => {}
         }
@@ -135,11 +141,12 @@ impl Live {
         self.ratings.values().flat_map(BTreeMap::values).flatten().copied()
     }
 
-    /// Ratings, chat and settings, in the order in which this device received them. A checkpoint saves these, and fills
+    /// Ratings, chat, names and settings, in the order in which this device received them. A checkpoint saves these, and fills
     /// the lists again with [`Live::insert_listed`].
     pub(crate) fn listed(&self) -> Vec<FactPosition> {
         let mut facts: Vec<FactPosition> = self.all_ratings().collect();
         facts.extend(&self.chat);
+        facts.extend(self.called.values().flatten());
         facts.extend(&self.settings);
         facts.sort_unstable();
         facts

@@ -52,11 +52,13 @@ pub enum Field {
     Place = 9,
     /// Where an import found a date or a place ([`Source`]).
     Source = 10,
+    /// The hash of the version that is shown in the place of a file.
+    Top = 11,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 11] = [
+    pub const ALL: [Field; 12] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
@@ -68,6 +70,7 @@ impl Field {
         Field::Deleted,
         Field::Place,
         Field::Source,
+        Field::Top,
     ];
 
     /// Whether it is about the album. Only the owner's such notes count.
@@ -127,7 +130,7 @@ impl Note {
             Field::Taken => is_camera_time(value),
             Field::Place => place::degrees(value).is_some(),
             Field::Turn => matches!(value, "90" | "180" | "270"),
-            Field::Cover => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
+            Field::Cover | Field::Top => BlobHash::from_hex(value).is_some_and(|hash| hash.hex() == value),
         };
         self.image.is_none() == self.field.is_of_album()
             && fits_key

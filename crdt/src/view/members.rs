@@ -7,9 +7,12 @@
 use std::collections::BTreeMap;
 
 use crate::album::Album;
-use crate::fact::{Fact, Role};
+use crate::fact::{Called, Fact, Role};
 use crate::id::{PublicKey, UserId};
 use crate::name::clean_for_display;
+
+/// How many of a user's names to show are compared, from the last on. The limit keeps a cheat from making pages slow.
+const CALLED_RIVALS_MAX: usize = 16;
 
 /// A member, present or former.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +52,16 @@ impl Album {
             Fact::Genesis { by: name, .. } | Fact::Grant { name, .. } => Some(clean_for_display(&name)),
             _ => None,
         }
+    }
+
+    /// What a user has last asked to be called.
+    pub fn called(&self, user: &UserId) -> Option<Called> {
+        let facts = self.live.called.get(&self.graph.user(user)?)?.iter().rev().take(CALLED_RIVALS_MAX);
+        let names = facts.filter_map(|fact| match self.graph.read_fact(*fact) {
+            Fact::Called(called) => Some(called),
+            _ => None,
+        });
+        names.max()
     }
 
     /// Devices that were revoked by their users' root keys.

@@ -83,7 +83,7 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Place => format!("41.{choice},-12"),
             Field::Source => format!("google 41.{choice},-12"),
             Field::Turn => (90 * (choice + 1)).to_string(),
-            Field::Cover => blob(FILES[choice % 2]).hex(),
+            Field::Cover | Field::Top => blob(FILES[choice % 2]).hex(),
         };
         let key = match field {
             Field::Tag => ["beach", "rome"][file],
@@ -429,4 +429,23 @@ fn a_place_is_two_plain_numbers_on_the_earth() {
         let text = Fact::from(Note::of_file(file, Field::Place, Some(value.into()), AT)).to_text();
         assert!(matches!(Fact::read(&text), Ok(Fact::Opaque { .. })), "{value}");
     }
+}
+
+#[test]
+fn a_viewer_has_a_name_to_show_which_is_no_chat_and_no_command() {
+    let called = |name: &str, at| crdt::fact::Called { at, name: name.into() };
+    let text = |name: &str| Fact::Called(called(name, 1)).to_text();
+    assert_eq!(text("Oma Li"), r#"{"kind":"chat","called":"Oma Li","at":1}"#);
+    assert!(matches!(Fact::read(&text(&"a".repeat(64))), Ok(Fact::Called(_))));
+    assert_eq!(Fact::read(&text(&"a".repeat(65))), Ok(Fact::Opaque { kind: "chat".into() }));
+
+    let mut all = family();
+    let commands = all[0].album.history().count();
+    all[3].say(Fact::Called(called("Oma Li", 2)));
+    all[3].say(Fact::Called(called("chosen earlier", 1)));
+    meet(&mut all);
+    let album = &all[0].album;
+    assert_eq!(album.called(&all[3].author.user()), Some(called("Oma Li", 2)));
+    assert_eq!(album.called(&all[0].author.user()), None);
+    assert_eq!((album.chat().count(), album.history().count()), (0, commands));
 }

@@ -93,6 +93,7 @@ pub fn dated(mut fact: Fact, at_ms: u64) -> Fact {
         | Fact::Expiry { at, .. }
         | Fact::Chat { at, .. } => *at = at_ms,
         Fact::Image(image) => image.at = at_ms,
+        Fact::Called(called) => called.at = at_ms,
         Fact::Note(note) => note.at = at_ms,
         Fact::Vault(_) | Fact::Invite(_) | Fact::Opaque { .. } => {}
     }
