@@ -3,8 +3,11 @@
 //!
 //! No fact states a stack. They follow from the entries, so every member finds the same ones, whichever program added the files.
 //! Finding them takes one pass over the album; [`current`] keeps the result until its entries change.
+//!
+//! Members may choose a version to be shown in the top's place (`shown`).
 
 mod pairs;
+mod shown;
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -19,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use self::pairs::PairFinder;
 pub(crate) use self::pairs::may_be_one_shot;
 pub use self::pairs::{is_raw, stem};
+pub use self::shown::ShownVersion;
 use crate::run::Node;
 
 /// What a file is in its stack.
@@ -53,6 +57,8 @@ pub struct StackPlace {
     /// What the stack has besides its top.
     #[serde(flatten)]
     pub beneath: PartCounts,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shows: Option<ShownVersion>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -197,7 +203,7 @@ impl Stacks {
     pub fn place(&self, file: &BlobHash) -> Option<StackPlace> {
         let member = self.member(file)?;
         let top = &self.members[member.top];
-        Some(StackPlace { top: top.file.hex(), part: member.part, beneath: top.beneath })
+        Some(StackPlace { top: top.file.hex(), part: member.part, beneath: top.beneath, shows: None })
     }
 
     /// The files that go with the chosen ones, and are not among them.
