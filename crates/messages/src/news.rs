@@ -133,6 +133,8 @@ pub enum News {
     },
     /// This home's user is no longer a member.
     Uninvited { by: String },
+    /// A member chose a name to show, or gave it up.
+    MemberNamed { user: String, name: Option<String> },
     /// The owner gave the album a new name; `was` is the one before.
     AlbumRenamed { was: String, by: String },
     /// The owner deleted the album. This machine keeps its copy.

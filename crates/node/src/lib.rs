@@ -60,7 +60,7 @@ mod verify;
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 pub use access::{gate, reach, refused};
 use account::signing_in;
-pub use account::{devices, display_names, name_keys, recovery, returning, safety_words};
+pub use account::{called, devices, display_names, name_keys, recovery, returning, safety_words};
 use control::socket_folders;
 pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
 use discovery::{central_choice, networks};

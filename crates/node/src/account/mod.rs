@@ -6,6 +6,7 @@
 //! encrypts with it. Only a few commands need the root key: those that approve or revoke a device, show the recovery words
 //! or leave an encrypted copy of it at the central ([`escrow`]).
 
+pub mod called;
 pub mod devices;
 pub mod display_names;
 pub mod name_keys;

@@ -80,6 +80,12 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me
     if !by_me {
         quit_lines::on_changes(node, id, changes);
     }
+    let has_new_role =
+        |me: &_| changes.iter().any(|it| matches!(it, Change::Role { user, .. } if user == me));
+    if let Some(me) = node.user().filter(|me| !node.album_states.told.contains_key(&id) || has_new_role(me)) {
+        let now = node.now();
+        crate::called::OwnName::read(me, node.db(), &node.engine).tell(&mut node.engine, now, id);
+    }
     let Some(album) = node.engine.album(&id) else { return };
     let Some(owner) = album.owner() else { return };
     let (name, is_deleted) = (album.name().to_owned(), album.is_deleted());

@@ -112,6 +112,9 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
         }
         Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
         Fact::Chat { text, .. } => Some(News::Chat { user: by, text }),
+        Fact::Called(called) => {
+            Some(News::MemberNamed { user: by, name: crate::called::checked(&called.name).ok() })
+        }
         _ => None,
     }
 }

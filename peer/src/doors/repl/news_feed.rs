@@ -95,6 +95,7 @@ fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
         | api::News::AlbumRestored { by }
         | api::News::MoreChanges { by, .. } => by == own_user,
         api::News::Chat { user, .. }
+        | api::News::MemberNamed { user, .. }
         | api::News::StageOpened { user, .. }
         | api::News::StageAsked { user }
         | api::News::StageProposed { user, .. }
