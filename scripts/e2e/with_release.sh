@@ -40,6 +40,7 @@ notes() {
   [ "$1" = "$owner" ] || { old does "$2" set-role "$1" viewer && meet new "$1" old "$2"; }
   new does "$1" comment sea.bmp "Who took this?"
   new does "$1" comment sea.bmp "Never mind"
+  new does "$1" set-name Oma Li
   new does "$1" undo
   # A release that knows notes may have the new name by now.
   old as "$2" rate-image blue.bmp 3 >/dev/null || old does "$2" rate-image sea.bmp 3
@@ -47,6 +48,19 @@ notes() {
   old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds notes: $(old as "$2" held)"
   new as "$1" info sea.bmp | grep -q '"mean":3.0.*"The sea".*"Who took this?"' || fail "words or stars are missing"
   held "with captions, tags, comments, dates, places, turns and names the digests are equal"
+}
+
+# shown_edit USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+shown_edit() {
+  new does "$1" filter picture-00001.jpg auto+saturation:9+warmth:9+shadows:9+highlights:-9 --as better.jpg
+  new does "$1" set-top better.jpg
+  meet new "$1" old "$2"
+  old as "$2" verify better.jpg >"$WORLD/answer.json" || true
+  grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "an adjustment is doubted: $(cat "$WORLD/answer.json")"
+  old does "$2" rate-image picture-00001.jpg 4
+  meet new "$1" old "$2"
+  new as "$1" info picture-00001.jpg | grep -q '"shows":{[^}]*"better.jpg"' || fail "the version is not shown"
+  held "with a version that is shown for its photo the digests are equal"
 }
 
 # late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
@@ -99,6 +113,7 @@ share() {
     held "the old program keeps a version with another background, and does not call it false"
   fi
   if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
+  if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   down "$owner"
   down "$guest"

@@ -52,7 +52,7 @@ mod web;
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use account::{
     approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
-    revoke_device,
+    revoke_device, set_name,
 };
 use albums::{
     create_album, delete_album, describe_album, enter_album, leave_album, list, quit_album, rename_album,
@@ -72,7 +72,7 @@ use images::{
     remove_image, save, select, show, watch_folder,
 };
 use keep::{borrow, delete_set_aside, free_space, holders, pin, storage, unpin};
-use notes::{caption, comment, comments, info, rename_image, set_place, tag, tags, turn, untag};
+use notes::{caption, comment, comments, info, rename_image, set_place, set_top, tag, tags, turn, untag};
 use people::{
     add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,
     verify_user,

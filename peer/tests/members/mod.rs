@@ -1,6 +1,7 @@
 //! Members and their machines: accounts, invitations, roles, and how they meet.
 
 mod albums;
+mod called;
 mod copying;
 mod cutting_off;
 mod delivery;

@@ -17,6 +17,7 @@ pub(crate) mod recovery_words;
 pub(crate) mod register;
 pub(crate) mod returning;
 pub(crate) mod revoke_device;
+pub(crate) mod set_name;
 
 use ::central::{Client, ClientError};
 use crdt::keys::KeyPair;

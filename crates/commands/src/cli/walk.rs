@@ -11,7 +11,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         | "unblock" => &["bob"],
         "set-role" => &["bob", "viewer"],
         "create-album" | "enter-album" | "rename-album" | "describe-album" => &["trip"],
-        "set-cover" => &["a.jpg"],
+        "set-cover" | "set-top" => &["a.jpg"],
         "copy-image" | "move-image" => &["a.jpg", "--to", "trip"],
         "remove-image" | "show" | "open" | "why" | "restore" | "verify" | "compare" => &["a.jpg"],
         "info" | "comments" | "similar" => &["a.jpg"],

@@ -36,13 +36,15 @@ impl Words<'_> {
 
     /// The fields that have one value.
     fn values(&self) -> impl Iterator<Item = Note> {
-        [Field::Caption, Field::Taken, Field::Place, Field::Turn].into_iter().filter_map(|field| {
-            let value = self.from.noted(&self.file, field);
-            let value =
-                if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
-            let is_written = self.replaces(value.as_deref(), self.to.noted(&self.file, field));
-            is_written.then(|| Note::of_file(self.file, field, value, self.now))
-        })
+        [Field::Caption, Field::Taken, Field::Place, Field::Turn, Field::Top].into_iter().filter_map(
+            |field| {
+                let value = self.from.noted(&self.file, field);
+                let value =
+                    if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
+                let is_written = self.replaces(value.as_deref(), self.to.noted(&self.file, field));
+                is_written.then(|| Note::of_file(self.file, field, value, self.now))
+            },
+        )
     }
 
     /// Where its date and its place came from.

@@ -65,6 +65,26 @@ pub async fn add_images(
     Ok(outcome)
 }
 
+/// Like [`add_images`], for versions that their stacks are to show. So are the `known` ones, which the album has already.
+pub(crate) async fn add_and_show(
+    node: &Handle,
+    id: AlbumId,
+    versions: Vec<(String, Image)>,
+    known: Vec<BlobHash>,
+) -> Result<AddOutcome> {
+    let start_adding = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
+        let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
+        let mut notes = crate::set_top::notes_to_show(album, &node::stacks::current(node, album), shown);
+        notes.extend(turns_of_sources(album, &versions));
+        start_adding_with_words(node, id, versions, IfKnown::LeaveOut, notes)
+    };
+    let (outcome, durable) = node.with(start_adding).await??;
+    wait_until_stored(durable).await?;
+    Ok(outcome)
+}
+
 /// Like [`add_images`], but does not wait until the entries are stored. The caller has to.
 pub fn start_adding_images(
     node: &mut Node,
@@ -72,10 +92,7 @@ pub fn start_adding_images(
     images: Vec<(String, Image)>,
     if_known: IfKnown,
 ) -> Result<(AddOutcome, Option<Durable>)> {
-    let album = album_here(node, album_id)?;
-    let new_images =
-        images.iter().map(|(_, image)| image).filter(|image| album.images_of_blob(&image.hash).is_empty());
-    let turns = new_images.filter_map(|image| turn_of_source(album, image)).collect();
+    let turns = turns_of_sources(album_here(node, album_id)?, &images);
     start_adding_with_words(node, album_id, images, if_known, turns)
 }
 
@@ -127,6 +144,12 @@ pub fn start_adding_with_words(
     let edit = write_edit(node, album_id, facts, no_removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
+}
+
+fn turns_of_sources(album: &Album, images: &[(String, Image)]) -> Vec<Fact> {
+    let new_images =
+        images.iter().map(|(_, image)| image).filter(|image| album.images_of_blob(&image.hash).is_empty());
+    new_images.filter_map(|image| turn_of_source(album, image)).collect()
 }
 
 /// For a version, the note by which it is seen turned as its source is. A version that was here before may have a turn of its own.

@@ -7,6 +7,7 @@ pub(crate) mod comments;
 pub(crate) mod info;
 pub(crate) mod rename_image;
 pub(crate) mod set_place;
+pub(crate) mod set_top;
 pub(crate) mod source;
 pub(crate) mod tag;
 pub(crate) mod tags;

@@ -66,6 +66,7 @@ commands! {
     register: typed Register(Register) asks Register;
     login: typed Login(Login) asks Login;
     logout: plain Logout says Logout;
+    set_name: typed SetName(Arguments) asks SetName answers ChosenName(ChosenName);
     change_password: typed ChangePassword(Arguments) asks ChangePassword answers PasswordChanged(ChangedPassword);
     recover: typed Recover(Arguments) asks Recover;
     recovery_words: typed RecoveryWords(RecoveryWords) asks RecoveryWords answers RecoveryWords(AccountWords);
@@ -123,6 +124,7 @@ commands! {
     comments: in_album Comments asks Comments answers Comments(CommentList);
     rename_image: typed RenameImage(Arguments) changes RenameImage;
     turn: typed Turn(Arguments) changes Turn;
+    set_top: in_album SetTop changes SetTop;
 
     // Finding.
     search: typed Search(Search) asks Search;

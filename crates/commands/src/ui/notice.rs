@@ -108,6 +108,9 @@ pub fn text(notice: &Notice) -> String {
         News::Uninvited { by } => {
             format!("{} removed you from {album}; the images that you have stay here", short(by))
         }
+        News::MemberNamed { user, name } => {
+            format!("{} is called {} in the gallery", short(user), short(name.as_ref().unwrap_or(user)))
+        }
         News::AlbumRenamed { was, by } => format!("{} renamed {} to {album}", short(by), short(was)),
         News::AlbumDeleted { by } => {
             crate::albums::deletion_text(by, notice.album.as_deref().unwrap_or_default())

@@ -85,6 +85,7 @@ visitor enter-album
 visitor rename-album {"name":"tour"}
 visitor describe-album
 visitor set-cover
+visitor set-top*
 visitor storage
 visitor holders
 visitor purges
@@ -102,6 +103,7 @@ phone   register {"user":"mia","password":"a long secret"}
 phone   login {"user":"mia","password":"a long secret"}
 phone   begin {"code":"7-carpet-monkey-lamp","account":{"user":"mia","password":"a long secret"}}
 phone   join {"code":"7-carpet-monkey-lamp"}
+phone   set-name
 phone   delete-album
 phone   quit-album
 phone   invite

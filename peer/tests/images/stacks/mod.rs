@@ -1,6 +1,7 @@
 //! Stacks: a photo with its RAW, its film and its versions is one image to people, and several files to scripts.
 
 mod finding;
+mod shown;
 mod turned;
 
 use std::collections::BTreeSet;

@@ -23,7 +23,7 @@ use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::images::adding::{
-    IfKnown, KnownEntry, add_images, check_image_name, entries_of, require_right_to_add,
+    IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
 };
 use crate::prelude::*;
 use crate::select::{FilterChoice, SelectFlags};
@@ -240,7 +240,8 @@ impl Command for FilterMany {
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.add_versions(node, progress_sender).await?.0.into_result()
+        let show = false;
+        self.add_versions(node, progress_sender, show).await?.0.into_result()
     }
 }
 
@@ -249,6 +250,7 @@ impl FilterMany {
         self,
         node: &Handle,
         progress_sender: &ProgressSender,
+        show: bool,
     ) -> Result<(FilteredImages, Option<CommandId>)> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let order = match self.lab {
@@ -278,7 +280,13 @@ impl FilterMany {
             VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
             VersionMaker::ThisMachine(_) => {}
         }
-        let outcome = add_images(node, id, made.versions, IfKnown::LeaveOut).await?;
+        let outcome = match show {
+            true => {
+                let known = report.already.iter().filter_map(|version| BlobHash::from_hex(&version.hash));
+                add_and_show(node, id, made.versions, known.collect()).await?
+            }
+            false => add_images(node, id, made.versions, IfKnown::LeaveOut).await?,
+        };
         let known_versions = outcome.known.into_iter();
         report.already.extend(known_versions.map(|KnownEntry { source, name, hash }| KnownVersion {
             source,

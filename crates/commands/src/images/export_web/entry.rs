@@ -38,7 +38,7 @@ pub(super) fn undecoded_kind(view: &ImageView) -> Option<UndecodedMedia> {
 }
 
 impl Entry {
-    pub fn new(album: &Album, stacks: &Stacks, view: ImageView) -> Self {
+    pub fn new(album: &Album, stacks: &Stacks, mut view: ImageView) -> Self {
         let hash = view.image.hash;
         let is_live_film = |file: &BlobHash| stacks.place(file).is_some_and(|place| place.part == Part::Film);
         let film = match undecoded_kind(&view).is_some_and(UndecodedMedia::is_film) {
@@ -49,6 +49,10 @@ impl Entry {
             }
         };
         let caption = album.caption(&hash).map(str::to_owned);
+        if let Some(version) = stacks.shown(album, &hash) {
+            view.image = crdt::fact::Image { taken: view.image.taken, ..version.image };
+        }
+        let hash = view.image.hash;
         Entry { id: public_id(&hash.hex()), turn: album.turn(&hash), caption, film, view }
     }
 

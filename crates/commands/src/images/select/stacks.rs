@@ -120,7 +120,8 @@ pub fn placed_entries(node: &Node, album: &Album, views: Vec<ImageView>) -> Vec<
     if stacks.entries_beneath() == 0 {
         return node.image_entries(album, views);
     }
-    let places: Vec<_> = views.iter().map(|view| stacks.place(&view.image.hash).map(Box::new)).collect();
+    let places: Vec<_> =
+        views.iter().map(|view| stacks.place_in(album, &view.image.hash).map(Box::new)).collect();
     let mut entries = node.image_entries(album, views);
     entries.iter_mut().zip(places).for_each(|(entry, place)| entry.stack = place);
     entries
@@ -128,12 +129,13 @@ pub fn placed_entries(node: &Node, album: &Album, views: Vec<ImageView>) -> Vec<
 
 /// For a top, what lies beneath it: `+ RAW, 2 versions`.
 pub fn stack_remark(image: &ImageEntry) -> Option<String> {
-    let PartCounts { raws, films, versions } =
-        image.stack.as_ref().filter(|place| place.part == Part::Top)?.beneath;
+    let place = image.stack.as_ref().filter(|place| place.part == Part::Top)?;
+    let PartCounts { raws, films, versions } = place.beneath;
     let parts = [(raws, "RAW", "RAWs"), (films, "film", "films"), (versions, "1 version", "versions")];
     let texts = parts.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, many)| match count {
         1 => one.to_owned(),
         _ => human::count(count.into(), one, many),
     });
-    Some(format!("+ {}", texts.collect::<Vec<_>>().join(", ")))
+    let shows = place.shows.as_ref().map(|it| format!("shows {}", shorten(&it.name, IMAGE_NAME_COLUMNS)));
+    Some(format!("+ {}", texts.chain(shows).collect::<Vec<_>>().join(", ")))
 }

@@ -60,6 +60,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("quit question", Reply::QuitQuestion(question.clone())),
         ("quit question elsewhere", Reply::QuitQuestion(QuitQuestion { here: false, ..question })),
         ("quit", Reply::Quit(quit)),
+        (
+            "name to show",
+            Reply::ChosenName(ChosenName {
+                user: "anna".into(),
+                name: Some(HOSTILE_TEXT.into()),
+                shown: HOSTILE_TEXT.into(),
+            }),
+        ),
         ("copied", copied(false)),
         ("moved", copied(true)),
     ]
@@ -69,6 +77,7 @@ pub(super) fn news() -> Vec<News> {
     let by = || HOSTILE_TEXT.to_owned();
     vec![
         News::AlbumRenamed { was: HOSTILE_TEXT.into(), by: "alice".into() },
+        News::MemberNamed { user: "alice".into(), name: Some(by()) },
         News::AlbumDeleted { by: by() },
         News::AlbumRestored { by: by() },
     ]

@@ -20,7 +20,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         deleted: false,
     };
     let alice = || Some("alice".to_owned());
-    let cards = AlbumCards { user: alice(), account: alice(), albums: vec![card], invited: Vec::new() };
+    let cards = AlbumCards {
+        user: alice(),
+        account: alice(),
+        albums: vec![card],
+        invited: Vec::new(),
+        names: Default::default(),
+    };
     let months = vec![MonthCount { month: "2024-07".into(), count: 3 }];
     let counts = MonthCounts { total: 3, months, mark: "12".into(), new_count: 1, on_this_day: 0 };
     let tile = Tile {

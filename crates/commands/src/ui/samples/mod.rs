@@ -587,6 +587,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 role: "viewer".into(),
                 may: "may see, rate and chat".into(),
                 why: None,
+                names: Default::default(),
             }),
         ),
         (

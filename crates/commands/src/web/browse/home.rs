@@ -1,5 +1,6 @@
 //! What the gallery opens with: who is logged in, and a card for each album. It works without an account, and asks no server.
 
+use node::called::NamesToShow;
 use node::timeline;
 
 use super::day_text;
@@ -17,6 +18,8 @@ pub struct AlbumCards {
     /// By name.
     pub albums: Vec<AlbumCard>,
     pub invited: Vec<InvitedAlbum>,
+    #[serde(default)]
+    pub names: NamesToShow,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -84,6 +87,7 @@ impl Command for HomeAlbums {
                 account,
                 albums: here.into_iter().filter_map(|entry| card(node, entry)).collect(),
                 invited: elsewhere.into_iter().map(invited).collect(),
+                names: NamesToShow::of(node.engine.albums(), |user| node.name_of(user)),
             })
         };
         node.with(read).await
@@ -96,6 +100,7 @@ fn card(node: &Node, entry: AlbumEntry) -> Option<AlbumCard> {
     let tops = timeline.tops();
     let dated = &tops[..tops.partition_point(|top| top.day > 0)];
     let cover = album.cover().or(tops.first().map(|top| top.file));
+    let cover = cover.map(|file| timeline.stacks().shown(album, &file).map_or(file, |view| view.image.hash));
     Some(AlbumCard {
         id: entry.album_id,
         name: entry.name,

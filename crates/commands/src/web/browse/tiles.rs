@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use node::stacks::{Part, Reach};
+use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
 use super::{TimelineView, new_since};
@@ -61,6 +61,9 @@ pub struct Tile {
     pub beneath: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub versions: Option<u32>,
+    /// The version whose picture it has. Width and height are then that one's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shows: Option<ShownVersion>,
     /// The mean of its ratings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stars: Option<f64>,
@@ -147,8 +150,10 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
     let beneath = stacks.place(&file).map(|place| place.beneath).unwrap_or_default();
     let is_film = |other: &BlobHash| stacks.place(other).is_some_and(|place| place.part == Part::Film);
     let live = (beneath.films > 0).then(|| stacks.others([file], Reach::Pair).into_iter().find(is_film));
-    let (width, height) = match entry.turn {
-        90 | 270 => (entry.height, entry.width),
+    let shows = stacks.shown_version(album, &file);
+    let (width, height) = match (&shows, entry.turn) {
+        (Some(version), _) => (Some(version.width), Some(version.height)),
+        (_, 90 | 270) => (entry.height, entry.width),
         _ => (entry.width, entry.height),
     };
     let if_any = |count: u32| (count > 0).then_some(count);
@@ -169,6 +174,7 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         live: live.flatten().map(|film| film.hex()),
         beneath: if_any(beneath.raws + beneath.films + beneath.versions),
         versions: if_any(beneath.versions),
+        shows,
         stars: entry.rating.mean,
         comments: if_any(album.comments(&file).len() as u32),
         caption: entry.caption.flatten(),

@@ -47,10 +47,7 @@ pub struct GalleryAct {
 #[serde(rename_all = "kebab-case")]
 pub enum GalleryChange {
     /// `None` takes the user's rating back.
-    Rate {
-        images: Vec<PageImage>,
-        stars: Option<u8>,
-    },
+    Rate { images: Vec<PageImage>, stars: Option<u8> },
     /// With `stacks`, what lies beneath them goes too.
     Remove {
         images: Vec<PageImage>,
@@ -65,6 +62,9 @@ pub enum GalleryChange {
     Filter {
         images: Vec<PageImage>,
         recipe: String,
+        /// Whether their stacks show the versions from now on.
+        #[serde(default)]
+        show: bool,
     },
     Add {
         paths: Vec<PathBuf>,
@@ -150,10 +150,10 @@ impl Command for GalleryAct {
                 let (rated, command) = rate_images(node, album, which, Stars(stars)).await?;
                 (Ok(Reply::RatedMany(rated)), command)
             }
-            GalleryChange::Filter { images, recipe } => {
+            GalleryChange::Filter { images, recipe, show } => {
                 let select = report.find_images(node, id, images, Section::Album).await?.select;
                 let filter = FilterMany { album, recipe, select, lab: None, together: false };
-                let (filtered, command) = filter.add_versions(node, progress_sender).await?;
+                let (filtered, command) = filter.add_versions(node, progress_sender, show).await?;
                 (filtered.into_result(), command)
             }
         };

@@ -1,5 +1,7 @@
 //! Tells the gallery, an album's page in a browser, which role its user has in the album, and what that role allows.
 
+use node::called::NamesToShow;
+
 use crate::prelude::*;
 
 /// Asks what the user who is logged in may do in an album.
@@ -18,6 +20,8 @@ pub struct MyStanding {
     pub may: String,
     /// Why the role is `none`.
     pub why: Option<String>,
+    #[serde(default)]
+    pub names: NamesToShow,
 }
 
 impl Command for Standing {
@@ -34,6 +38,7 @@ impl Command for Standing {
                 may: rights::describe_role(&role).to_owned(),
                 role,
                 why,
+                names: NamesToShow::of(node.engine.albums(), |user| node.name_of(user)),
             }))
         };
         node.with(find_role).await?

@@ -64,7 +64,11 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         }
         "filter" => act(
             page.album()?,
-            GalleryChange::Filter { images: page.images()?, recipe: page.required("recipe")? },
+            GalleryChange::Filter {
+                images: page.images()?,
+                recipe: page.required("recipe")?,
+                show: page.get("show")?,
+            },
         ),
         "stage" => Stage { album: page.album()?, act: page.required("act")? }.into(),
         "info" => Info { album: page.album()?, name: page.one_image()? }.into(),
@@ -107,6 +111,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         "turn" => {
             Turn { album: page.album()?, which: page.stacks()?, quarters: page.get("quarters")? }.into()
         }
+        "set-top" => SetTop { album: page.album()?, names, select: page.select()? }.into(),
         "copy-image" => CopyImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
         "move-image" => MoveImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
 
@@ -160,6 +165,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         // The account.
         "register" => page.new_account()?.into(),
         "login" => Login { user: page.get("user")?, password: page.get("password")? }.into(),
+        "set-name" => SetName { name: page.get("name")? }.into(),
         "devices" => Request::Devices,
         "begin" => {
             let ((code, host), account) = (page.invitation()?, page.within("account")?.new_account()?);

@@ -1,0 +1,96 @@
+//! `set-name`: chooses the name by which the gallery shows the user to all members.
+
+use crdt::name::NameError;
+use decoder::explain::ExplainedError as _;
+use node::called::{self, NamesToShow, OwnName};
+
+use crate::prelude::*;
+
+/// Choose the name that the gallery shows for you; it may have spaces
+///
+/// It counts in all your albums, also in later ones. Logging in and commands keep to the name of your account. A name that
+/// reads like another member's is shown with the account behind it. Without NAME it tells the present one.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype set-name --clear
+  /setName Anna Berg")]
+pub struct Arguments {
+    /// What people call you
+    #[arg(value_name = "NAME")]
+    pub called: Vec<String>,
+    /// Be shown by the name of your account again
+    #[arg(long, conflicts_with = "called")]
+    pub clear: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
+        let name = (self.clear || !self.called.is_empty()).then(|| self.called.join(" "));
+        Ok(DoorTask::Ask(SetName { name }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SetName {
+    /// An empty one clears it, and `None` changes nothing.
+    pub name: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ChosenName {
+    pub user: String,
+    pub name: Option<String>,
+    /// As the gallery has it here.
+    pub shown: String,
+}
+
+impl Command for SetName {
+    const ACCESS: Access = Access::Paired;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let name = self.name.as_deref().map(checked).transpose()?;
+        let read = |node: &mut Node| {
+            let me = node.user().filter(|_| node.signed_in)?;
+            Some((me, node.db().clone(), OwnName::read(me, node.db(), &node.engine)))
+        };
+        let (me, db, before) = node.with(read).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
+        if let Some(name) = name.filter(|name| *name != before.name().unwrap_or_default()) {
+            let write = before.replacement(name, clock_ms());
+            blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
+        }
+        let (own, writes) = called::tell_all(node, me).await?;
+        for write in writes {
+            wait_until_stored(write).await?;
+        }
+        let describe = move |node: &mut Node| {
+            let (user, name) = (node.name_of(&me), own.name());
+            let names = NamesToShow::of(node.engine.albums(), |user| node.name_of(user));
+            let in_albums = names.get(&user);
+            let shown = name.clone().filter(|_| in_albums == user).unwrap_or_else(|| in_albums.to_owned());
+            Reply::ChosenName(ChosenName { user, name, shown })
+        };
+        node.with(describe).await
+    }
+}
+
+fn checked(text: &str) -> Result<String> {
+    if text.trim().is_empty() {
+        return Ok(String::new());
+    }
+    called::checked(text).map_err(|error| {
+        let message = match error {
+            NameError::Empty | NameError::Dots => "the name has no letter".to_owned(),
+            NameError::Character(sign) if sign.is_ascii_graphic() => {
+                format!("a name cannot have the sign {sign}")
+            }
+            error => error.to_string(),
+        };
+        Failure::new(Code::Usage, message, "use letters, digits, spaces and . , - ' &")
+    })
+}
+
+impl Show for ChosenName {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("the gallery shows {} as {}\n", clean(&self.user), clean(&self.shown)).into()
+    }
+}
