@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 
 import { checkAccessible, expect, newFolder, shot, swipe, test } from "./harness/index.js";
+import { viewerOf } from "./harness/viewer.js";
 
 /**
  * Opens the editor from the viewer.
@@ -110,7 +111,7 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
   }
 });
 
-test("several steps are tried by keys, compared, saved as a version and undone", async ({ page, open, newAlbum, consoleErrors }) => {
+test("several steps are tried by keys, compared, saved as a version and undone", async ({ page, open, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   const { editor, recipe, button, settled } = await edit({ page, open }, album, "photo-1.jpg");
   const press = async (...keys) => {
@@ -150,12 +151,74 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await expect(editor).toHaveCount(0);
   const [version] = await versionsOf(album);
   expect([version.source, version.recipe]).toEqual(["photo-1.jpg", "sepia+brightness:20"]);
-  await expect(page).toHaveURL(new RegExp(version.hash));
-  // The viewer still asks for the version that it shows.
-  consoleErrors.allow(new RegExp(`status of 404 .*/${version.hash}`));
+  const picture = viewerOf(page).frame.locator("img");
+  await expect(picture).toHaveAttribute("src", new RegExp(`large/${version.hash}`));
   await page.getByRole("button", { name: "Undo", exact: true }).click();
   await expect.poll(() => versionsOf(album)).toEqual([]);
-  await expect(page.getByText("This photo is not in the album any more")).toBeVisible();
+  await expect(picture).toHaveAttribute("src", new RegExp(version.version_of));
+});
+
+test("members and guests see an edit, which can be changed and taken back", async ({ page, open, newPage, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
+  const { "photo-1.jpg": original } = await album.hashes();
+  await album.run(alice, "comment", "photo-1.jpg", "Before the edit");
+  const { editor, recipe, button, tab } = await edit({ page, open }, album, "photo-1.jpg");
+  const { frame, details, control } = viewerOf(page);
+  const others = await newPage();
+  await open(bob, `#/album/${album.id}`, others);
+  const expectPicture = (within, hash) => expect(within.locator("img").first()).toHaveAttribute("src", new RegExp(hash));
+  const expectShown = (hash) => Promise.all([frame, others.locator(".tile.loaded")].map((within) => expectPicture(within, hash)));
+  const save = async () => {
+    const saved = await recipe.inputValue();
+    await button("Save").click();
+    await expect(editor).toHaveCount(0);
+    const version = (await versionsOf(album)).find((it) => it.recipe === saved && it.version_of === original);
+    await expectShown(version.hash);
+    return version;
+  };
+  await tab("Adjust");
+  for (const name of ["Auto", "Saturation", "Warmth", "Shadows", "Highlights"]) await button(name).click();
+  await shot(page, "editor-adjusted");
+  const first = await save();
+  expect(first.recipe).toBe("auto+saturation:30+warmth:30+shadows:40+highlights:-40");
+  await expect(control("1 comment")).toBeVisible();
+  await checkAccessible(page);
+  await shot(page, "viewer-edited");
+
+  await control("Edit").press("Enter");
+  await expect(button("Save")).toBeDisabled();
+  await button("Remove Warmth").press("Enter");
+  await tab("Crop");
+  await button("Square").press("Enter");
+  const second = await save();
+  await expect(frame).toHaveCSS("--ratio", "1");
+  await control("More").press("Enter");
+  await shot(page, "viewer-menu");
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download" }).click()]);
+  expect(download.suggestedFilename()).toBe(second.name);
+
+  await control("See the original").press("Enter");
+  await expectPicture(frame, original);
+  await shot(page, "viewer-original");
+  await control("See the original").press("Enter");
+  await expectShown(second.hash);
+  await control("More").press("Enter");
+  await page.getByRole("menuitem", { name: "Back to the original" }).click();
+  await expectShown(original);
+  await control("Details").press("Enter");
+  await details.getByRole("button", { name: first.name }).press("Enter");
+  await control("Show this one in the album").press("Enter");
+  await expectShown(first.hash);
+  await expect(details.getByRole("button", { name: first.name })).toContainText("Shown in the album");
+
+  const link = await album.run(alice, "--no-lan", "guest-link");
+  await others.goto(link.url);
+  await expectShown(first.hash);
+  await others.locator(".tile").click();
+  await expectPicture(viewerOf(others).frame, `large/${first.hash}`);
+  expect(await others.evaluate(() => document.elementFromPoint(innerWidth / 2, innerHeight / 2).tagName), "for a long press").toBe("IMG");
+  await others.close();
+  await alice.run("guest-links", "--end", link.id);
 });
 
 test("a photo that the album shows turned is cropped where the frame is", async ({ page, open, alice, newAlbum, isMobile }) => {

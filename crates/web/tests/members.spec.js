@@ -62,3 +62,29 @@ test("photos that only a member has are named and fetched before the removal", a
   await expect(page.getByText("1 member,")).toBeVisible();
   expect(await bobs()).toMatchObject([{ local: true }]);
 });
+
+test("members are shown by the names that they choose, and nobody passes for another", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "viewer" } });
+  const names = page.getByRole("list", { name: "Members" }).locator("strong");
+  try {
+    await open(alice, `#/album/${album.id}/members`);
+    await page.getByRole("button", { name: "Change your name" }).click();
+    const field = page.getByRole("textbox", { name: "Your name" });
+    await field.fill(MARKUP);
+    await expect(page.locator("input:invalid")).toHaveCount(1);
+    await field.fill("Alice Berg");
+    await field.press("Enter");
+    await expect(names).toHaveText(["Alice Berg", "bob"]);
+    await bob.run("set-name", "AIice Berg");
+    await expect(names).toHaveText(["Alice Berg (alice)", "AIice Berg (bob)"]);
+    await bob.run("set-name", "Opa Bob");
+    await expect(names).toHaveText(["Alice Berg", "Opa Bob"]);
+    await shot(page, "members-names");
+    await album.run(bob, "comment", "photo-1.jpg", "Lovely");
+    await open(alice, `#/album/${album.id}/photo/${(await album.hashes())["photo-1.jpg"]}`);
+    await page.getByRole("button", { name: "Details" }).press("Enter");
+    await expect(page.getByRole("complementary")).toContainText(/Added by Alice Berg.*Opa Bob[^L]*Lovely/);
+  } finally {
+    await Promise.all([alice, bob].map((member) => member.run("set-name", "--clear")));
+  }
+});

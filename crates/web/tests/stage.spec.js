@@ -80,6 +80,7 @@ test("two members vote, the vote ends when both have, and the winner is kept whe
   await button(page, "Keep it").press("Enter");
   await expectHeading(bobs, /^Kept as lake\.pencil/);
   expect((await album.run(alice, "get-images")).images.filter((image) => image.version_of).map(({ source }) => source)).toEqual(["lake.jpg"]);
+  await expect.poll(async () => (await album.run(alice, "info", "lake.jpg")).image.stack.shows?.name).toMatch(/^lake\.pencil/);
   await button(page, "End the editing").press("Enter");
   await expectHeading(bobs, "Nothing is being edited together");
   await checkAccessible(bobs);

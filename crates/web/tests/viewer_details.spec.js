@@ -162,3 +162,30 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await page.goto("about:blank");
   await alice.run("guest-links", "--end", id);
 });
+
+test("the heart is five stars, Share gets the picture, and the menu is short", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  // Browsers on Linux have no sheet. This one refuses once, as a real one does when the tap was too long ago.
+  await page.addInitScript(() => {
+    window.shared = [];
+    navigator.canShare = () => true;
+    navigator.share = async ({ files: [file] }) => {
+      const { width } = await createImageBitmap(file);
+      if (window.shared.push([file.name, file.type, width > 512]) === 1) throw new DOMException("too late", "NotAllowedError");
+    };
+  });
+  const { control } = viewerOf(page);
+  await open(alice, photoAt(album, (await album.hashes())["photo-1.jpg"]));
+  for (const stars of [5, null]) {
+    await control("Favourite").press("Enter");
+    await expect.poll(async () => (await album.run(alice, "info", "photo-1.jpg")).image.rating.mine).toBe(stars);
+    await expect(control("Favourite")).toHaveAttribute("aria-pressed", String(stars === 5));
+  }
+  await control("Share").press("Enter");
+  await page.locator(".toast").getByRole("button", { name: "Share" }).click();
+  await expect.poll(() => page.evaluate(() => window.shared[1])).toEqual(["photo-1.jpg", "image/jpeg", true]);
+  await control("More").press("Enter");
+  await expect(page.getByRole("menuitem").last()).toHaveText("Move to the trash");
+  expect(await page.getByRole("menuitem").count()).toBeLessThanOrEqual(6);
+  await shot(page, "viewer-share");
+});

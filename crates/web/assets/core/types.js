@@ -9,6 +9,7 @@
  *   "stage": Rust.StageState,
  *   "info": Rust.ImageInfo,
  *   "verify": Rust.VersionVerdict,
+ *   "set-name": Rust.ChosenName,
  *   "tags": Rust.TagList,
  *   "comments": Rust.CommentList,
  *   "find": Rust.HitList,
@@ -44,7 +45,7 @@
  *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
  * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
- * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "rename-image" | "turn", Rust.NotedImages>
+ * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
  * & Record<"copy-image" | "move-image", Rust.CopiedImages>
  * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>
  * & Record<"register" | "login" | "begin", Rust.Session>

@@ -17,9 +17,13 @@ export class Draft {
   /** @type {(() => void)[]} */
   #listeners = [];
 
-  /** @param {import("./photo.js").Photo} photo */
-  constructor(photo) {
+  /**
+   * @param {import("./photo.js").Photo} photo
+   * @param {string[]} steps
+   */
+  constructor(photo, steps) {
     this.photo = photo;
+    this.#show(steps, steps.length - 1);
   }
 
   get steps() {

@@ -1,40 +1,67 @@
-// Edits one photo, and saves the result as a version of it.
+// Edits one photo, and saves the result as the version that the album shows of it.
 
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
+/** @import { ImageId } from "../core/types.js" */
+/** @typedef {{answer: {commands: string[]}, text: string, isOtherPicture: boolean}} Saved */
+
+const QUARTER_TURN = /^rotate:(90|180|270)$/;
 
 /**
  * Opens the editor.
- * @param {{api: Api, me?: import("../core/types.js").Me, image: {hash: string, name: string}}} options
- * @returns {Promise<string | null>} The hash of the version; null if none was saved.
+ * @param {{api: Api, me?: import("../core/types.js").Me, image: ImageId & {shows?: ImageId | null}}} options
+ * @returns {Promise<boolean>} Whether the album shows another picture now.
  */
 export async function openEditor({ api, image }) {
-  const saved = await openWorkbench(api, image, {
+  const { photo, start } = image.shows ? await resume(api, image.shows) : { photo: image, start: "" };
+  const saved = await openWorkbench(api, photo, {
     title: image.name,
     yes: t("Save"),
     mayCrop: true,
-    finish: (draft, signal) => save(api, draft, signal),
+    start,
+    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(api, draft, signal) : turn(api, draft)),
   });
-  if (!saved) return null;
-  await change(api, Promise.resolve(saved.answer), saved.text);
-  return saved.hash;
+  if (saved) await change(api, saved.answer, saved.text);
+  return saved?.isOtherPicture ?? false;
+}
+
+/**
+ * An edited photo is edited from its source again, so that each step can be changed and no quality is lost. That takes a recipe
+ * as the editor writes them: the album keeps that of a turned photo as it applies to the file.
+ * @param {Api} api
+ * @param {ImageId} version
+ */
+async function resume(api, version) {
+  const { image, source } = await api.get(`api/image/${version.hash}`);
+  const recipe = image.recipe ?? "";
+  const fits = source && !source.turn && !image.turn && !recipe.startsWith("algorithm:");
+  return fits ? { photo: source, start: recipe } : { photo: version, start: "" };
+}
+
+/**
+ * The album can show a photo turned, which costs no second file.
+ * @param {Api} api
+ * @param {import("./draft.js").Draft} draft
+ * @returns {Promise<Saved | null>}
+ */
+async function turn(api, { photo, recipe }) {
+  const answer = await api.run("turn", { quarters: Number(QUARTER_TURN.exec(recipe)?.[1]) / 90 }, [photo]);
+  return { answer, text: t("Turned {name}", { name: photo.name }), isOtherPicture: false };
 }
 
 /**
  * @param {Api} api
  * @param {import("./draft.js").Draft} draft
  * @param {AbortSignal} closed
- * @returns {Promise<{answer: unknown, text: string, hash: string | null} | null>}
+ * @returns {Promise<Saved | null>}
  */
 async function save(api, { photo, recipe }, closed) {
-  const images = [{ hash: photo.hash, name: photo.name }];
-  // The album can show a photo turned, which costs no second file.
-  const degrees = /^rotate:(90|180|270)$/.exec(recipe)?.[1];
-  if (degrees) return { answer: await api.run("turn", { quarters: Number(degrees) / 90 }, images), text: t("Turned {name}", { name: photo.name }), hash: null };
-
+  if (!recipe) {
+    return { answer: await api.run("set-top", {}, [photo]), text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
+  }
   const stop = new AbortController();
   closed.addEventListener("abort", () => stop.abort());
   const bar = progress(t("Saving the version"), () => {
@@ -43,11 +70,8 @@ async function save(api, { photo, recipe }, closed) {
   });
   /** @param {import("../core/types.js").Progress} report */
   const onProgress = ({ done, total }) => bar.set(done, total);
-  const answer = await api.run("filter", { recipe }, images, { onProgress, signal: stop.signal }).finally(bar.end);
-  const [version] = answer.images ?? [];
-  if (!version) {
-    await change(api, Promise.resolve(answer));
-    return null;
-  }
-  return { answer, text: answer.done ? `Saved as ${version.name}` : `The album has this already: ${version.name}`, hash: version.hash };
+  const answer = await api.run("filter", { recipe, show: true }, [photo], { onProgress, signal: stop.signal }).finally(bar.end);
+  if (answer.images?.length) return { answer, text: t("Saved for everybody. The original is kept."), isOtherPicture: true };
+  await change(api, answer);
+  return null;
 }

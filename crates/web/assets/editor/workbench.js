@@ -10,6 +10,7 @@ import { Catalog } from "./catalog.js";
 import { cropTool } from "./crop.js";
 import { Draft } from "./draft.js";
 import { GROUPS, lookList } from "./looks.js";
+import { stepsOf } from "./names.js";
 import { loadPhoto } from "./photo.js";
 import { Thumbnails } from "./pictures.js";
 import { Preview } from "./preview.js";
@@ -28,6 +29,7 @@ import { recipeField, stepList, stepSliders } from "./steps.js";
  * @property {string} title
  * @property {string} yes The label of the button that ends the work.
  * @property {boolean} mayCrop
+ * @property {string} [start] The recipe to begin with.
  * @property {(draft: Draft, signal: AbortSignal) => Promise<Result | null> | Result} finish If it gives null or fails, the editor
  *   stays open.
  * @property {() => boolean} [hasMore] Whether there is work besides the draft.
@@ -57,7 +59,8 @@ export async function openWorkbench(api, image, purpose) {
       return null;
     }
     const { signal } = end;
-    return await run({ api, catalog, draft: new Draft(photo), thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
+    const draft = new Draft(photo, stepsOf(purpose.start ?? ""));
+    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
   } catch (error) {
     showError(error);
     return null;
@@ -73,12 +76,12 @@ export async function openWorkbench(api, image, purpose) {
  * @param {Purpose<Result>} purpose
  * @returns {Promise<Result | null>}
  */
-function run(session, { title, yes, mayCrop, finish, hasMore, extra }) {
+function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra }) {
   const { draft, signal } = session;
   /** @type {Result | null} */
   let result = null;
   let [isRecipeWrong, isFinishing, isComparing, isAsking] = [false, false, false, false];
-  const hasWork = () => !!draft.recipe || !!hasMore?.();
+  const hasWork = () => draft.recipe !== start || !!hasMore?.();
 
   const problem = h("p", { id: "editor-error", class: "problem", role: "alert" });
   const recipe = recipeField(session);

@@ -9,6 +9,7 @@ import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { sentence } from "../core/text.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
+import { askName } from "./name.js";
 import { removeMember } from "./remove.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
@@ -29,6 +30,7 @@ function memberRow({ user, name, role, online, images, machines, isChangeable },
         button({ label: t("Remove {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick: remove }),
       ]
     : h("span", { class: "chip" }, ROLES[role]?.label ?? role);
+  const rename = button({ label: t("Change your name"), icon: "pencil", iconOnly: true, kind: "plain", onClick: () => askName().then(reload) });
   const facts = [name !== user && t("Account: {user}", { user }), images > 0 && tn(images, "{n} photo", "{n} photos"), ...machines].filter(Boolean).map((fact) => ` · ${fact}`);
   return h(
     "li",
@@ -40,7 +42,7 @@ function memberRow({ user, name, role, online, images, machines, isChangeable },
       h("p", null, h("strong", null, h("bdi", null, name)), user === me.user && h("span", { class: "muted" }, " ", t("(you)"))),
       h("small", { class: "muted" }, h("span", { class: online ? "is-here" : null }, online ? t("Here now") : t("Away")), facts),
     ),
-    h("div", { class: "member-controls" }, controls),
+    h("div", { class: "member-controls" }, user === me.user && rename, controls),
   );
 }
 

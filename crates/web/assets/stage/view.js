@@ -3,7 +3,7 @@
 import { home } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, h, icon, useStyle } from "../core/dom.js";
-import { progress, showError, toast } from "../core/feedback.js";
+import { change, progress, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
@@ -113,10 +113,17 @@ function openStage(scene, me, act) {
   let deadline = 0;
   let hasSomethingToLose = false;
 
+  async function showResult() {
+    const [{ result }, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
+    const kept = versions.find(({ name }) => name === result) ?? versions.at(-1);
+    // The clip of a film does not take the film's place.
+    return kept && !source?.media?.startsWith("video/") ? api.run("set-top", {}, [kept]) : { commands: [] };
+  }
+
   async function keep() {
     const bar = progress(t("Adding the result to the album"));
     keepButton.disabled = true;
-    if (await act({ keep: { new_name: null } })) toast(t("The result is in the album"));
+    if (await act({ keep: { new_name: null } })) await change(api, showResult(), t("The result is in the album"));
     keepButton.disabled = false;
     bar.end();
   }

@@ -6,7 +6,7 @@ import { day } from "../core/text.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
 import { canShare } from "./share.js";
-import { verifiedMark } from "./stack.js";
+import { canBeShown, verifiedMark } from "./stack.js";
 import { starButtons } from "./stars.js";
 
 /** Milliseconds without a move of the mouse after which the controls fade. */
@@ -24,6 +24,8 @@ const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
  * @property {() => unknown} toggleFullScreen
  * @property {() => unknown} toggleDetails
  * @property {() => unknown} toggleCompare
+ * @property {() => unknown} toggleOriginal
+ * @property {() => unknown} showInAlbum
  * @property {() => unknown} showComments
  * @property {(anchor: Element) => unknown} showMenu
  * @property {(stars: number | null) => unknown} rate
@@ -40,6 +42,7 @@ const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
  * @property {boolean} mayEdit
  * @property {boolean} showsDetails
  * @property {boolean} compares
+ * @property {boolean} peeks
  * @property {boolean} runsSlideshow
  */
 
@@ -66,6 +69,8 @@ export function makeBars(actions) {
   const next = control(t("Next"), "right", () => actions.step(1), "viewer-next");
   const live = pill(() => actions.playLive(true), icon("live"), t("Live"));
   const compare = pill(actions.toggleCompare, icon("compare"), t("Compare"));
+  const original = pill(actions.toggleOriginal, icon("compare"), t("See the original"));
+  const choose = pill(actions.showInAlbum, icon("check"), t("Show this one in the album"));
   const [stack, comments] = [pill(actions.toggleDetails), pill(actions.showComments)];
   const mark = h("span", { class: "viewer-pill" });
   const caption = h("p", { class: "viewer-caption", dir: "auto" });
@@ -77,17 +82,18 @@ export function makeBars(actions) {
   fullScreen.hidden = !document.fullscreenEnabled;
 
   const heading = h("div", { class: "viewer-title", "aria-live": "polite" }, title, subtitle);
+  const versions = h("div", { class: "viewer-marks viewer-versions" }, mark, choose, compare, original);
   const element = h(
     "div",
     { class: "viewer-bars" },
     h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, share, edit, slideshow, fullScreen, info, more),
     previous,
     next,
-    h("div", { class: "viewer-foot" }, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, compare, mark, stack, comments)),
+    h("div", { class: "viewer-foot" }, versions, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, stack, comments)),
   );
 
   /** @param {BarState} state */
-  function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, runsSlideshow }) {
+  function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, peeks, runsSlideshow }) {
     const image = details?.image;
     const name = image?.name ?? tile?.name;
     const heads = tile?.taken ? [day(tile.taken), `${tile.taken.slice(11, 16)} · ${name}`] : [name ?? "", ""];
@@ -102,10 +108,13 @@ export function makeBars(actions) {
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);
     compare.hidden = !details?.source;
     compare.ariaPressed = String(compares);
+    original.hidden = Boolean(me.guest) || !(tile?.shows || (peeks && image?.stack?.shows));
+    original.ariaPressed = String(peeks);
+    choose.hidden = !(mayEdit && tile && details && canBeShown(tile, details));
     mark.hidden = image?.verified !== false || showsDetails;
     fill(mark, image?.recipe && verifiedMark(image));
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
-    stack.hidden = beneath < 1 || showsDetails;
+    stack.hidden = beneath < (tile?.shows ? 2 : 1) || showsDetails;
     fill(stack, icon("stack"), beneath === tile?.versions ? tn(beneath, "{n} version", "{n} versions") : tn(beneath + 1, "{n} file", "{n} files"));
     const said = image?.comments?.length ?? tile?.comments ?? 0;
     stars.element.hidden = comments.hidden = !tile || !isMember(me, "viewer");

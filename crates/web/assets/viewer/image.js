@@ -27,12 +27,28 @@ export function tileOf({ hash, name, width, height, turn = 0, taken, media, loca
 }
 
 /**
+ * As `tileOf`; a top has the picture that the album shows for it.
+ * @param {Entry} entry
+ * @returns {Tile}
+ */
+export function shownTileOf(entry) {
+  const shows = entry.stack?.part === "top" && entry.stack.shows;
+  return { ...tileOf(entry), ...(shows && { shows, width: shows.width, height: shows.height }) };
+}
+
+/**
  * @param {Api} api
  * @param {"small" | "large"} size
- * @param {{hash: string, turn?: number}} image
+ * @param {Tile} tile
  * @param {Record<string, string | number>} [query]
  */
-export const pictureUrl = (api, size, { hash, turn }, query) => api.url(`${size}/${hash}`, { turn: turn || null, ...query });
+export function pictureUrl(api, size, tile, query) {
+  const { hash, turn } = tile.shows ?? tile;
+  return api.url(`${size}/${hash}`, { turn: turn || null, ...query });
+}
+
+/** Differs between two tiles if their pictures do. @param {Tile} tile */
+export const pictureKey = ({ hash, turn, shows }) => [hash, turn, shows?.hash, shows?.turn].join();
 
 /**
  * Whether the user has this role or a higher one. A guest's role says only whether they may add.

@@ -8,6 +8,7 @@ import { listAddress } from "../search/wanted.js";
 import { actionsFor } from "../timeline/actions.js";
 import { rename } from "./facts.js";
 import { isMember } from "./image.js";
+import { showInAlbum } from "./stack.js";
 
 /** @typedef {{id: string, label: string, icon: string, onClick: () => unknown}} Action */
 
@@ -36,14 +37,15 @@ export function imageActions(subject, tile, details) {
   // The editor does all that the filter does.
   const shared = actionsFor({ api, me, images: [image] }).filter(({ id }) => id !== "filter");
   if (me.guest) return shared;
-  const stage = () => import("../stage/open.js").then(({ putOnStage }) => putOnStage({ api, me, image })).catch(showError);
+  const stage = () => import("../stage/open.js").then(({ putOnStage }) => putOnStage({ api, me, image: tile.shows ?? image })).catch(showError);
   const mayStage = tile.kind !== "other" && isMember(me, tile.kind === "film" ? "contributor" : "viewer");
   const showSimilar = () => go(listAddress(`#/album/${api.id}`, { similar: tile.hash }));
   const own = [
+    tile.shows && mayEdit(me, tile) && { id: "original", label: t("Back to the original"), icon: "undo", onClick: () => showInAlbum(subject) },
     tile.kind !== "other" && { id: "similar", label: t("Similar photos"), icon: "search", onClick: showSimilar },
     mayStage && { id: "stage", label: t("Edit together"), icon: "stage", onClick: stage },
     isMember(me, "contributor") && { id: "rename", label: t("Rename"), icon: "pencil", onClick: () => rename(subject) },
-  ].filter((action) => typeof action === "object");
+  ].flatMap((action) => action || []);
   const isDownload = (/** @type {Action} */ { id }) => id.startsWith("download");
   return [...shared.filter(isDownload), ...own, ...shared.filter((action) => !isDownload(action))];
 }

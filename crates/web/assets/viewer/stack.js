@@ -5,7 +5,7 @@ import { progress, showError, toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
 import { bytes, sentence } from "../core/text.js";
 import { recipeName, stepName } from "../editor/names.js";
-import { redrawer } from "./talk.js";
+import { redrawer, write } from "./talk.js";
 
 /** @typedef {import("./image.js").Entry} Entry */
 
@@ -24,6 +24,19 @@ export function verifiedMark(version) {
   if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), t("Not what its edits give"));
   return h("span", { class: "viewer-mark muted" }, t("Not checked yet"));
 }
+
+/**
+ * Whether the picture in sight could be the one that the album shows, and is not.
+ * @param {import("./image.js").Tile} tile
+ * @param {import("./image.js").Details} details
+ */
+export function canBeShown(tile, { image: { stack }, source }) {
+  if (stack?.part === "top") return Boolean(stack.shows && !tile.shows);
+  return stack?.part === "version" && stack.shows?.hash !== tile.hash && !source?.media?.startsWith("video/");
+}
+
+/** @param {import("./talk.js").Subject} subject A version, or the original. */
+export const showInAlbum = (subject) => write(subject, "set-top", {}, t("The album now shows {name}", { name: subject.image().name }));
 
 /** @param {import("./talk.js").Subject} subject */
 async function verify({ api, image, reload }) {
@@ -53,7 +66,9 @@ export function stackSection(subject, onOpen) {
   function link(entry, what) {
     const error = (/** @type {{target: Element}} */ { target }) => target.remove();
     const picture = h("span", { class: "cover" }, icon("file"), h("img", { loading: "lazy", src: api.picture("small", entry), alt: "", on: { error } }));
-    const words = [h("bdi", null, entry.name), h("small", { class: "muted" }, what), entry.recipe && verifiedMark(entry)];
+    const isShown = entry.stack?.shows?.hash === entry.hash;
+    const mark = isShown && h("span", { class: "viewer-mark good" }, icon("check"), t("Shown in the album"));
+    const words = [h("bdi", null, entry.name), h("small", { class: "muted" }, what), mark, entry.verified === false && verifiedMark(entry)];
     return h("button", { type: "button", class: "choice", on: { click: () => onOpen(entry) } }, picture, h("span", { class: "grows" }, words));
   }
 

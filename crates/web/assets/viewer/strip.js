@@ -1,6 +1,7 @@
 // The slide in sight and its two neighbours, which wait beside the screen with their pictures decoded.
 
 import { h } from "../core/dom.js";
+import { pictureKey } from "./image.js";
 import { Slide } from "./slide.js";
 
 /** Pixels between two slides. */
@@ -92,7 +93,7 @@ export class Strip {
 
   /** @param {Tile} tile */
   #slideOf(tile) {
-    let slide = this.#slides.find((it) => it.tile.hash === tile.hash && it.tile.turn === tile.turn);
+    let slide = this.#slides.find((it) => pictureKey(it.tile) === pictureKey(tile));
     if (!slide) {
       slide = new Slide(this.#api, this.#me, tile);
       this.#slides.push(slide);

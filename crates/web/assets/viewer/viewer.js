@@ -10,13 +10,14 @@ import { rate } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
 import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
-import { isMember, tileOf } from "./image.js";
+import { isMember, pictureKey, shownTileOf, tileOf } from "./image.js";
 import { followKeys } from "./keys.js";
 import { imageActions, mayEdit, shortMenu } from "./menu.js";
 import { Panel } from "./panel.js";
 import { togglePlay } from "./player.js";
 import { share } from "./share.js";
 import { Slideshow } from "./slideshow.js";
+import { showInAlbum } from "./stack.js";
 import { Strip } from "./strip.js";
 import { Zoom } from "./zoom.js";
 
@@ -70,6 +71,8 @@ class Viewer {
   /** @type {HTMLElement | null} */
   #comparison = null;
   #wantsComparison = true;
+  /** The photo whose original the user looks at, though the album shows a version. */
+  #peeked = "";
   /** @type {Promise<unknown>} */
   #isReady = Promise.resolve();
 
@@ -79,7 +82,7 @@ class Viewer {
   #dialog;
   #words = h("div", { class: "viewer-words", role: "status" });
   #slideshow = new Slideshow(() => this.#goTo(this.#beside(1) % this.#options.tiles.total, () => this.#strip.fadeIn()));
-  #panel = new Panel({ onClose: () => this.#showDetails(false), onOpen: (entry) => this.#visit(entry.hash) });
+  #panel = new Panel({ onClose: () => this.#showDetails(false), onOpen: (entry) => this.#visit(entry.hash, Boolean(entry.stack?.shows && entry.stack.part === "top")) });
   #bars = makeBars({
     close: () => this.#leave(),
     step: (steps) => this.#step(steps),
@@ -89,6 +92,8 @@ class Viewer {
     toggleFullScreen,
     toggleDetails: () => this.#showDetails(!this.#panel.isOpen),
     toggleCompare: () => this.#toggleCompare(),
+    toggleOriginal: () => this.#toggleOriginal(),
+    showInAlbum: () => this.#showInAlbum(),
     showComments: () => this.#showComments(),
     showMenu: (anchor) => this.#showMenu(anchor),
     rate: (stars) => this.#rate(stars),
@@ -119,6 +124,7 @@ class Viewer {
     onReconnect(() => (this.#strip.current ? this.#retry() : this.#locate()), signal);
     onNews(({ kind, hash, by }) => {
       if (kind === "image-removed" && hash === this.#hash) this.#remover = by;
+      if (kind === "bytes-ready" && hash === this.#tile?.shows?.hash) this.#retry(true);
       if (kind === "peer-joined" || kind === "peer-left") this.#retry();
     }, signal);
 
@@ -196,7 +202,7 @@ class Viewer {
     const tile = await this.#options.tiles.get(offset).catch(showError);
     if (move !== this.#moves) return;
     if (!tile) return this.#strip.settle(0);
-    [this.#hash, this.#top, this.#offset] = [tile.hash, tile.hash, offset];
+    [this.#hash, this.#top, this.#offset, this.#peeked] = [tile.hash, tile.hash, offset, ""];
     this.#present(tile);
     onShown?.();
     this.#options.onShow(tile.hash);
@@ -205,9 +211,12 @@ class Viewer {
   /**
    * Goes to a file of the stack.
    * @param {string} hash
+   * @param {boolean} [peeks] whether to see the file itself, and not the version that is shown for it
    */
-  async #visit(hash) {
-    await this.show(hash);
+  async #visit(hash, peeks) {
+    [this.#hash, this.#peeked] = [hash, peeks ? hash : ""];
+    this.#moves += 1;
+    await this.#locate();
     if (hash === this.#hash && !this.#life.signal.aborted) this.#options.onShow(hash);
   }
 
@@ -218,12 +227,14 @@ class Viewer {
     try {
       const offset = await tiles.positionOf(hash, this.#offset);
       const top = offset === null ? undefined : await tiles.get(offset);
-      const beneath = top?.hash === hash ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
+      const peeks = hash === this.#peeked;
+      const isListed = top?.hash === hash && !peeks;
+      const beneath = isListed ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
       // The user went on meanwhile, by the places of the list as it was.
       if (move !== this.#moves || hash !== this.#hash) return void (this.#life.signal.aborted || this.#locate());
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#top = top?.hash ?? hash;
-      const tile = top?.hash === hash ? top : beneath && tileOf(beneath.image);
+      const tile = isListed ? top : beneath && (peeks ? tileOf : shownTileOf)(beneath.image);
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {
@@ -252,7 +263,7 @@ class Viewer {
   #update(tile) {
     const slide = this.#strip.current;
     if (slide?.tile.hash !== tile.hash) return this.#present(tile);
-    if (slide.tile.turn !== tile.turn) return this.#showPicture(tile);
+    if (pictureKey(slide.tile) !== pictureKey(tile)) return this.#showPicture(tile);
     const hasArrived = tile.local && !slide.tile.local;
     slide.tile = tile;
     if (hasArrived) this.#retry();
@@ -260,7 +271,9 @@ class Viewer {
     this.#prepareNeighbours();
   }
 
-  #retry() {
+  /** @param {boolean} [isOutdated] whether a better picture is there, also if the slide waits for none */
+  #retry(isOutdated) {
+    if (isOutdated && this.#strip.current) this.#strip.current.isWaiting = true;
     if (this.#strip.current?.isWaiting) this.#strip.current.enter(this.#bars.player);
   }
 
@@ -329,6 +342,7 @@ class Viewer {
       hasNext: this.#has(1),
       mayEdit: tile !== null && mayEdit(me, tile),
       showsDetails: this.#panel.isOpen,
+      peeks: this.#peeked === this.#hash,
       compares: this.#comparison !== null,
       runsSlideshow: this.#slideshow.isRunning,
     });
@@ -342,6 +356,15 @@ class Viewer {
       this.#comparison?.remove();
       this.#comparison = null;
     }
+  }
+
+  #toggleOriginal() {
+    return this.#visit(this.#hash, Boolean(this.#tile?.shows));
+  }
+
+  async #showInAlbum() {
+    const [tile, top] = [this.#tile, this.#top];
+    if (tile && (await showInAlbum(this.#subject(tile))) && this.#hash === tile.hash) this.#visit(top);
   }
 
   #toggleCompare() {
@@ -403,8 +426,8 @@ class Viewer {
     if (!tile || !mayEdit(me, tile)) return;
     this.#runSlideshow(false);
     const image = { ...tile, ...this.#subject(tile).image() };
-    const made = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image })).catch(showError);
-    if (made && !this.#life.signal.aborted) this.#visit(made);
+    const isSaved = await import("../editor/editor.js").then(({ openEditor }) => openEditor({ api, me, image })).catch(showError);
+    if (isSaved && !this.#life.signal.aborted) this.#visit(this.#top);
   }
 
   #actions() {
@@ -492,7 +515,7 @@ class Viewer {
       "Shift+f": toggleFullScreen,
       i: () => this.#showDetails(!this.#panel.isOpen),
       c: () => this.#showComments(),
-      b: () => this.#toggleCompare(),
+      b: () => (this.#details?.source ? this.#toggleCompare() : this.#toggleOriginal()),
       f: () => this.#edit(),
       d: act("download"),
       Delete: act("remove"),
