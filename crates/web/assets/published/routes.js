@@ -19,10 +19,10 @@ function notFound() {
 
 /** @param {Entry} entry @param {number} seen */
 function tileOf(entry, seen) {
-  const { name, kind, width, height, turn, taken = null, caption, duration_ms, film, added } = entry;
+  const { name, kind, width, height, turn, taken = null, caption, duration_ms, small, film, added } = entry;
   const hash = hashOf(entry);
   const live = kind === "photo" && film ? hash : undefined;
-  return { hash, name, kind, width, height, turn, taken, caption, duration_ms, live, local: true, is_new: added > seen };
+  return { hash, name, kind, width, height, turn, taken, caption, duration_ms, live, local: true, is_new: added > seen, picture: small?.id };
 }
 
 /** @param {Entry} entry */
@@ -55,6 +55,14 @@ export class PublishedApi extends Api {
     // The last visit is remembered under this id.
     super(new URL(".", location.href).pathname);
     this.edition = edition;
+  }
+
+  /**
+   * A photo keeps its id when it is edited, and its tile loads anew only if the address changes.
+   * @override @param {string} size @param {{hash: string, picture?: string}} tile
+   */
+  picture(size, { hash, picture }) {
+    return this.url(`${size}/${hash}`, { picture });
   }
 
   /** @param {string} hash */
