@@ -2,19 +2,20 @@
 
 import { h } from "./dom.js";
 import { t } from "./language.js";
+import { nameOf } from "./names.js";
 
 /** Steps of this many degrees keep the colours of different initials far apart. */
 const GOLDEN_ANGLE = 137.5;
 
 /**
- * A disc with the person's initial, in a colour that follows from their name, and a dot while they are here.
- * @param {string} name
+ * A disc with the person's initial, in a colour that follows from their account, and a dot while they are here.
+ * @param {string} user
  * @param {{online?: boolean}} [options]
  */
-export function avatar(name, { online = false } = {}) {
-  const letters = [...name];
+export function avatar(user, { online = false } = {}) {
+  const [name, letters] = [nameOf(user), [...user]];
   const label = online ? t("{name}, here now", { name }) : name;
-  const initial = letters[0]?.toUpperCase() ?? "?";
+  const initial = [...name][0]?.toUpperCase() ?? "?";
   const element = h("span", { class: `avatar${online ? " online" : ""}`, role: "img", "aria-label": label, title: label, "data-initial": initial });
   element.style.setProperty("--hue", String(Math.round(letters.reduce((sum, letter, at) => sum + (letter.codePointAt(0) ?? 0) * (at ? 7 : GOLDEN_ANGLE), 0)) % 360));
   return element;
@@ -25,4 +26,5 @@ export function avatar(name, { online = false } = {}) {
  * @param {string} user
  * @param {string | null} label
  */
-export const machineName = (user, label) => (label ? t("{who}’s {computer}", { who: user, computer: label }) : t("{who}’s computer", { who: user }));
+export const machineName = (user, label) =>
+  label ? t("{who}’s {computer}", { who: nameOf(user), computer: label }) : t("{who}’s computer", { who: nameOf(user) });
