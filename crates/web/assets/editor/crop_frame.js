@@ -20,10 +20,10 @@ const HANDLES = [
   ["right", [1, 0]],
   ["bottom", [0, 1]],
   ["left", [-1, 0]],
-  ["top left", [-1, -1], t("Upper left corner")],
-  ["top right", [1, -1], t("Upper right corner")],
-  ["bottom right", [1, 1], t("Lower right corner")],
-  ["bottom left", [-1, 1], t("Lower left corner")],
+  ["top left", [-1, -1], t("Upper left corner")], // untranslated
+  ["top right", [1, -1], t("Upper right corner")], // untranslated
+  ["bottom right", [1, 1], t("Lower right corner")], // untranslated
+  ["bottom left", [-1, 1], t("Lower left corner")], // untranslated
 ];
 /** @type {Record<string, [number, number] | undefined>} */
 const ARROWS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
@@ -48,7 +48,7 @@ export function cropHandles({ bounds, frame, ratio, onChange }) {
       handle.setPointerCapture(down.pointerId);
       drag = ({ clientX, clientY }) => {
         const by = [(clientX - down.clientX) / box.width, (clientY - down.clientY) / box.height];
-        onChange(pull(start, edges, by, ratio()), `drag ${down.timeStamp}`);
+        onChange(pull(start, edges, by, ratio()), `drag-${down.timeStamp}`);
       };
     });
     handle.addEventListener("pointermove", (event) => drag?.(event));
@@ -57,7 +57,7 @@ export function cropHandles({ bounds, frame, ratio, onChange }) {
       const by = ARROWS[event.key]?.map((sign) => sign * KEY_STEP * (event.shiftKey ? 10 : 1));
       if (!by) return;
       event.preventDefault();
-      onChange(pull(frame(), edges, by, ratio()), `keys ${place}`);
+      onChange(pull(frame(), edges, by, ratio()), `keys-${place}`);
     });
     return handle;
   });

@@ -34,7 +34,7 @@ const sourceText = (from) => from && (from.by ? t("set by {who}", { who: nameOf(
 /** @param {Exposure} exposure */
 function exposureText({ seconds, aperture, iso, focal_length: length }) {
   const time = seconds && (seconds < 0.3 ? `1/${Math.round(1 / seconds)} s` : `${tenths(seconds)} s`);
-  return joined(time, aperture && `f/${tenths(aperture)}`, iso && `ISO ${iso}`, length && `${tenths(length)} mm`);
+  return joined(time, aperture && `f/${tenths(aperture)}`, iso && `ISO ${iso}`, length && `${tenths(length)} mm`); // untranslated
 }
 
 /**
