@@ -71,8 +71,18 @@ fn stamp_of(id: io::Result<FileId>, about: io::Result<fs::Metadata>) -> Stamp {
 impl CacheTable {
     /// Touches nothing. The file is made by the first [`CacheTable::put`].
     pub fn new(home: &Home, name: &str, value_bytes_max: u16) -> CacheTable {
+        CacheTable::at(CacheTable::folder_in(home).join(name), value_bytes_max)
+    }
+
+    /// The folder of a home's tables. No backup has it.
+    pub fn folder_in(home: &Home) -> PathBuf {
+        home.path().join(FOLDER)
+    }
+
+    /// As [`CacheTable::new`], for a table in a folder below that.
+    pub fn at(path: PathBuf, value_bytes_max: u16) -> CacheTable {
         CacheTable {
-            path: home.path().join(FOLDER).join(name),
+            path,
             value_bytes_max,
             hasher: RandomState::new(),
             writes: AtomicU64::new(0),
