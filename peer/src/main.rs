@@ -11,8 +11,9 @@ fn main() -> ExitCode {
 }
 
 fn run() -> ExitCode {
-    // Child processes run this same program to decode foreign pictures, and to run the model; see `decoder` and `siglip`.
+    // Child processes run this same program to decode foreign pictures, and to run models; see `decoder` and `runner`.
     decoder::child::run(std::env::args_os())
         .or_else(|| siglip::child::run(std::env::args_os()))
+        .or_else(|| faces::child::run(std::env::args_os()))
         .unwrap_or_else(peer::doors::main)
 }

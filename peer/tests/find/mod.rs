@@ -1,7 +1,7 @@
 //! Finding photos: by words, by content, by place, and the same photo twice.
 
 mod duplicates;
-#[path = "../../../crates/siglip/tests/suite/hub.rs"]
+#[path = "../../../crates/models/siglip/tests/suite/hub.rs"]
 mod hub;
 mod index;
 mod model;

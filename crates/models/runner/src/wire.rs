@@ -8,44 +8,18 @@ use std::io::{self, ErrorKind, Read};
 use filters::{Raster, Samples};
 use messages::{Code, Failure};
 
-/// The hidden argument that makes the program a process of the model. After it come the names of an [`Input`] and an edition,
-/// and the folder of the models.
-pub(crate) const ARGUMENT: &str = "--run-model";
-
-/// The largest picture. The model is meant for previews, as it sees only 224 × 224 pixels.
+/// The largest picture. Models see far fewer pixels.
 pub const PIXELS_MAX: u64 = 4096 * 4096;
 /// The rest of a longer text is left out. That is more than the model reads.
 pub const TEXT_BYTES_MAX: usize = 4096;
 
-/// The bytes of a vector, if the input has one.
-pub(crate) type Answer = Result<Option<Vec<u8>>, Failure>;
-
-/// What a process makes vectors of.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Input {
-    Pictures,
-    Texts,
-}
-
-impl Input {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Input::Pictures => "pictures",
-            Input::Texts => "texts",
-        }
-    }
-
-    pub(crate) fn named(name: &str) -> Option<Input> {
-        [Input::Pictures, Input::Texts].into_iter().find(|input| input.name() == name)
-    }
-}
-
-pub(crate) fn encode_text(text: &str) -> Vec<u8> {
+/// The question about a text.
+pub fn encode_text(text: &str) -> Vec<u8> {
     with_length(&text.as_bytes()[..text.floor_char_boundary(TEXT_BYTES_MAX)])
 }
 
 /// Transparent pixels become white, as in previews.
-pub(crate) fn encode_picture(picture: &Raster) -> Result<Vec<u8>, Failure> {
+pub fn encode_picture(picture: &Raster) -> Result<Vec<u8>, Failure> {
     let Raster { width, height, channels, samples } = picture;
     let pixels = u64::from(*width) * u64::from(*height);
     if pixels > PIXELS_MAX {
@@ -72,7 +46,7 @@ pub(crate) fn encode_picture(picture: &Raster) -> Result<Vec<u8>, Failure> {
 }
 
 /// The width and the rows of a picture.
-pub(crate) fn decode_picture(question: &[u8]) -> io::Result<(usize, &[u8])> {
+pub fn decode_picture(question: &[u8]) -> io::Result<(usize, &[u8])> {
     let (width, rgb) = question.split_first_chunk().ok_or(ErrorKind::InvalidInput)?;
     Ok((u32::from_le_bytes(*width) as usize, rgb))
 }

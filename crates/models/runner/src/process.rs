@@ -7,20 +7,21 @@ use std::time::{Duration, Instant};
 
 use messages::{Code, Failure};
 use platform::process::Killed;
+use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
-use crate::wire::{ARGUMENT, Answer, Input};
-use crate::{Setup, Vector};
+use crate::Setup;
 
 /// Waiting time is counted in ticks, so that the time does not count in which this process is stopped (Ctrl-Z).
 const TICK: Duration = Duration::from_millis(500);
 
-/// Makes vectors of one kind of input, one after the other.
-pub(crate) struct Worker {
-    input: Input,
+/// Has one process answer questions, one after the other.
+pub struct Worker {
+    setup: Setup,
+    arguments: Vec<&'static str>,
     process: Arc<Mutex<Option<Process>>>,
 }
 
@@ -33,23 +34,26 @@ struct Process {
 }
 
 impl Worker {
-    pub(crate) fn new(input: Input) -> Worker {
-        Worker { input, process: Arc::default() }
+    /// Starts nothing yet. The process gets these arguments, and then the folder of the models.
+    pub fn new(setup: &Setup, arguments: &[&'static str]) -> Worker {
+        Worker { setup: setup.clone(), arguments: arguments.to_vec(), process: Arc::default() }
     }
 
-    pub(crate) async fn ask(&self, setup: &Setup, question: Vec<u8>) -> Result<Option<Vector>, Failure> {
+    /// Asks a question that [`crate::wire`] has encoded.
+    pub async fn ask<T: DeserializeOwned + Send + 'static>(&self, question: Vec<u8>) -> Result<T, Failure> {
+        let setup = &self.setup;
         let mut slot = self.process.clone().lock_owned().await;
         // The system may have ended an idle one, to get memory.
         let running = slot.take().and_then(|mut process| process.is_running().then_some(process));
-        let mut process = running.map_or_else(|| Process::start(setup, self.input), Ok)?;
+        let mut process = running.map_or_else(|| Process::start(setup, &self.arguments), Ok)?;
         let (patience, idle_time) = (setup.patience, setup.idle_time);
         let idle_slot = Arc::downgrade(&self.process);
         // A task reads the answer also if the caller gives up, so that the next question finds the model loaded.
         let conversation = tokio::spawn(async move {
-            let bytes = process.ask(&question, patience).await?;
+            let answer = process.ask(&question, patience).await?;
             *slot = Some(process);
             tokio::spawn(end_if_idle(idle_slot, idle_time));
-            Ok(bytes.and_then(|bytes| Vector::from_bytes(&bytes)))
+            Ok(answer)
         });
         conversation.await.unwrap_or_else(|_| Err(failure("was stopped")))
     }
@@ -66,10 +70,10 @@ async fn end_if_idle(slot: Weak<Mutex<Option<Process>>>, idle_time: Duration) {
 }
 
 impl Process {
-    fn start(setup: &Setup, input: Input) -> Result<Process, Failure> {
+    fn start(setup: &Setup, arguments: &[&str]) -> Result<Process, Failure> {
         let mut command = Command::from(platform::process::own_child(&setup.program));
         command
-            .args([ARGUMENT, input.name(), setup.edition().name()])
+            .args(arguments)
             .arg(&setup.cache)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -86,7 +90,7 @@ impl Process {
     }
 
     /// After a failure the process is of no more use.
-    async fn ask(&mut self, question: &[u8], patience: Duration) -> Answer {
+    async fn ask<T: DeserializeOwned>(&mut self, question: &[u8], patience: Duration) -> Result<T, Failure> {
         match within(patience, self.exchange(question)).await {
             Some(Ok(answer)) => {
                 self.last_answer = Instant::now();
@@ -97,7 +101,7 @@ impl Process {
         }
     }
 
-    async fn exchange(&mut self, question: &[u8]) -> io::Result<Answer> {
+    async fn exchange<T: DeserializeOwned>(&mut self, question: &[u8]) -> io::Result<Result<T, Failure>> {
         self.stdin.write_all(question).await?;
         let mut line = String::new();
         self.stdout.read_line(&mut line).await?;

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use messages::Code;
+use runner::{Files, ModelFile};
 use siglip::{Model, Route, Setup, tiny};
 use tempfile::TempDir;
 
@@ -201,4 +202,26 @@ async fn files_from_a_folder_are_checked_too() {
     tiny::write(source.path()).unwrap();
     copy().await.unwrap();
     bench.assert_installed();
+}
+
+#[tokio::test]
+async fn the_publisher_is_asked_only_for_what_the_hub_does_not_give() {
+    for behaviour in [Behaviour::Refuse(404), Behaviour::Wrong, Behaviour::CutAt(1000)] {
+        let (bench, publisher) = (Bench::new(behaviour), Hub::start());
+        let setup =
+            Setup { endpoint: bench.hub.url().into(), cache: bench.cache.path().into(), ..Setup::own() };
+        let files = tiny::files().map(|(name, content)| ModelFile {
+            at_publisher: Some("zoo"),
+            ..ModelFile::with_content(name, &content, "hub")
+        });
+        let files =
+            Files::new(&setup, "tiny", files.into(), "calotype index").with_publisher(publisher.url());
+        publisher.behave(Behaviour::Wrong);
+        let message = files.download(|_, _| {}).await.unwrap_err().message;
+        assert!(message.contains(bench.hub.url()) && message.contains(publisher.url()), "{message}");
+        publisher.behave(Behaviour::Honest);
+        files.download(|_, _| {}).await.unwrap();
+        bench.assert_installed();
+        assert!(publisher.requests().iter().all(|(name, _)| name == WEIGHTS));
+    }
 }

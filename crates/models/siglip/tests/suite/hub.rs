@@ -46,13 +46,18 @@ pub struct Hub {
 
 impl Hub {
     pub fn start() -> Hub {
+        Hub::with_files(siglip::tiny::files())
+    }
+
+    /// For another model.
+    pub fn with_files(files: [(&'static str, Vec<u8>); 2]) -> Hub {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let hub = Hub { url: format!("http://{}", listener.local_addr().unwrap()), state: Arc::default() };
         let state = hub.state.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let state = state.clone();
-                std::thread::spawn(move || answer(stream, &state));
+                let (state, files) = (state.clone(), files.clone());
+                std::thread::spawn(move || answer(stream, &files, &state));
             }
         });
         hub
@@ -73,7 +78,7 @@ impl Hub {
     }
 }
 
-fn answer(mut stream: TcpStream, state: &Mutex<State>) -> std::io::Result<()> {
+fn answer(mut stream: TcpStream, files: &[(&str, Vec<u8>)], state: &Mutex<State>) -> std::io::Result<()> {
     let lines = BufReader::new(&stream).lines().map_while(Result::ok);
     let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
     let path = head.first().and_then(|line| line.split(' ').nth(1)).unwrap_or_default();
@@ -82,8 +87,7 @@ fn answer(mut stream: TcpStream, state: &Mutex<State>) -> std::io::Result<()> {
     let mut send_head = |status: u16, headers: String| {
         write!(stream, "HTTP/1.1 {status} \r\nConnection: close\r\n{headers}\r\n")
     };
-    let Some((name, mut file)) = siglip::tiny::files().into_iter().find(|(name, _)| path.ends_with(name))
-    else {
+    let Some((name, mut file)) = files.iter().find(|(name, _)| path.ends_with(name)).cloned() else {
         return send_head(404, String::new());
     };
     let behaviour =

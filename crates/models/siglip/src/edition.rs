@@ -1,8 +1,6 @@
 //! Which files the model consists of, where they are published, and how they are recognised.
 
-use std::fmt::Write as _;
-
-use ring::digest::{Digest, SHA256, digest};
+use runner::{Files, ModelFile, Setup};
 
 use crate::tiny;
 
@@ -10,24 +8,13 @@ pub(crate) const WEIGHTS: &str = "model.safetensors";
 pub(crate) const TOKENIZER: &str = "tokenizer.json";
 
 /// Google's SigLIP (Apache-2.0), at a revision that never changes.
-pub(crate) const PATH_AT_HUB: &str =
-    "google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed";
+const PATH_AT_HUB: &str = "google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed";
 
 /// The real model, or the one for tests.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Edition {
     Published,
     Tiny,
-}
-
-/// One of the model's files, as it must be.
-pub(crate) struct ModelFile {
-    pub name: &'static str,
-    pub bytes: u64,
-    /// In hex. Checked when the file is installed.
-    pub sha256: String,
-    /// Checked whenever the model is loaded, for which SHA-256 is too slow. Damaged weights would give wrong vectors unnoticed.
-    pub crc32: u32,
 }
 
 impl Edition {
@@ -44,35 +31,30 @@ impl Edition {
     }
 
     /// The small one comes first, so that a wrong source is found out early.
-    pub(crate) fn files(self) -> [ModelFile; 2] {
-        match self {
+    pub(crate) fn files(self, setup: &Setup) -> Files {
+        let files = match self {
             Edition::Published => [
                 ModelFile {
                     name: TOKENIZER,
                     bytes: 2_399_357,
                     sha256: "c6e405cb7c670d56636a9402c81023a55bc6c3c53d89cf02b92f5c5005bfe920".into(),
                     crc32: 0x6f41_af62,
+                    at_hub: PATH_AT_HUB,
+                    at_publisher: None,
                 },
                 ModelFile {
                     name: WEIGHTS,
                     bytes: 812_672_320,
                     sha256: "2c63cb7d1f2e95ba501893cbb8faeb4ea9a3af295498d35097126228659c2af8".into(),
                     crc32: 0xe069_b5f3,
+                    at_hub: PATH_AT_HUB,
+                    at_publisher: None,
                 },
             ],
-            Edition::Tiny => tiny::files().map(|(name, content)| ModelFile {
-                name,
-                bytes: content.len() as u64,
-                sha256: hex(&digest(&SHA256, &content)),
-                crc32: crc32fast::hash(&content),
-            }),
-        }
+            Edition::Tiny => {
+                tiny::files().map(|(name, content)| ModelFile::with_content(name, &content, PATH_AT_HUB))
+            }
+        };
+        Files::new(setup, self.name(), files.into(), "calotype index")
     }
-}
-
-pub(crate) fn hex(digest: &Digest) -> String {
-    digest.as_ref().iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }

@@ -9,8 +9,8 @@ use ring::digest::{Context, SHA256};
 use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _};
 
-use crate::download::Hub;
-use crate::edition::{ModelFile, PATH_AT_HUB, TOKENIZER, WEIGHTS, hex};
+use crate::download::Server;
+use crate::files::{Files, ModelFile, hex};
 
 /// Files are read, and progress is told, in steps of this size.
 const STEP_BYTES: usize = 1 << 20;
@@ -20,7 +20,7 @@ const SPARE_BYTES: u64 = 64 << 20;
 /// Where the files come from.
 #[derive(Clone, Copy)]
 pub(crate) enum Source<'a> {
-    Hub(&'a Hub<'a>),
+    Servers { hub: &'a Server<'a>, publisher: Option<&'a Server<'a>> },
     Folder(&'a Path),
 }
 
@@ -41,14 +41,14 @@ fn partial_path(folder: &Path, file: &ModelFile) -> PathBuf {
     folder.join(format!("{}.part", file.name))
 }
 
-/// Installs those of the `files` that are not installed.
+/// Installs the files that are not installed.
 pub(crate) async fn install(
-    folder: &Path,
-    files: &[ModelFile],
+    model: &Files,
     source: Source<'_>,
     mut progress: impl FnMut(u64, u64) + Send,
 ) -> Result<(), Failure> {
-    if files.iter().all(|file| is_installed(folder, file)) {
+    let (folder, files) = (model.folder(), &model.files);
+    if model.is_installed() {
         return Ok(());
     }
     let _lock = lock(folder)?;
@@ -58,7 +58,7 @@ pub(crate) async fn install(
     let mut done = 0;
     for file in files {
         if !is_installed(folder, file) {
-            let result = install_file(folder, file, source, &mut |bytes| progress(done + bytes, total)).await;
+            let result = install_file(model, file, source, &mut |bytes| progress(done + bytes, total)).await;
             if result.as_ref().is_err_and(|failure| failure.code == Code::DiskFull) {
                 // The albums need the room more.
                 let _ = fs::remove_file(partial_path(folder, file)).await;
@@ -72,26 +72,36 @@ pub(crate) async fn install(
 }
 
 async fn install_file(
-    folder: &Path,
+    model: &Files,
     file: &ModelFile,
     source: Source<'_>,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(), Failure> {
+    let folder = model.folder();
     match source {
-        Source::Hub(hub) => {
-            let mut partial = PartialFile::open(folder, file, progress).await?;
-            hub.fetch(&mut partial).await?;
-            let hint = "try again; if HF_ENDPOINT is set, check that it names a mirror of Hugging Face";
-            let message = format!("{} from {} is not the model's file", file.name, hub.endpoint());
-            partial.finish(&message, hint).await
+        Source::Servers { hub, publisher } => {
+            let result = download(hub, file.at_hub, folder, file, progress).await;
+            match (result, publisher.zip(file.at_publisher)) {
+                (Err(first), Some((publisher, path))) if first.code != Code::DiskFull => {
+                    let result = download(publisher, path, folder, file, progress).await;
+                    result.map_err(|last| Failure {
+                        message: format!("{}; {}", first.message, last.message),
+                        ..last
+                    })
+                }
+                (result, _) => result,
+            }
         }
         Source::Folder(source) if !source.is_dir() => {
-            let hint = format!("name the folder that has {WEIGHTS} and {TOKENIZER}");
+            let names: Vec<&str> = model.files.iter().rev().map(|file| file.name).collect();
+            let hint = format!("name the folder that has {}", names.join(" and "));
             Err(Failure::new(Code::NotFound, format!("{} is not a folder", source.display()), hint))
         }
         Source::Folder(source) => {
             let path = source.join(file.name);
-            let hint = format!("get it from https://huggingface.co/{PATH_AT_HUB}/{}", file.name);
+            let (server, at_server) =
+                model.publisher().zip(file.at_publisher).unwrap_or(("https://huggingface.co", file.at_hub));
+            let hint = format!("get it from {server}/{at_server}/{}", file.name);
             let cannot_read = |error: io::Error| {
                 let code =
                     if error.kind() == ErrorKind::PermissionDenied { Code::Denied } else { Code::NotFound };
@@ -115,6 +125,20 @@ async fn install_file(
             partial.finish(&message, &hint).await
         }
     }
+}
+
+async fn download(
+    server: &Server<'_>,
+    at_server: &str,
+    folder: &Path,
+    file: &ModelFile,
+    progress: &mut (dyn FnMut(u64) + Send),
+) -> Result<(), Failure> {
+    let mut partial = PartialFile::open(folder, file, progress).await?;
+    server.fetch(at_server, &mut partial).await?;
+    let hint = "try again; if HF_ENDPOINT is set, check that it names a mirror of Hugging Face";
+    let message = format!("{} from {} is not the model's file", file.name, server.endpoint());
+    partial.finish(&message, hint).await
 }
 
 /// Makes the folder, and keeps other processes from installing into it until the result is dropped.

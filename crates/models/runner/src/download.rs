@@ -1,4 +1,4 @@
-//! Fetches a file from Hugging Face, or from a mirror of it.
+//! Fetches a file from Hugging Face, a mirror of it, or the model's publisher.
 
 use std::error::Error;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +13,6 @@ use remote::http::{Connector, Http, Proxy, asked_pause, first_cause, header, is_
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
-use crate::edition::PATH_AT_HUB;
 use crate::install::PartialFile;
 
 /// Hugging Face redirects once or twice, to the servers that have the bytes.
@@ -24,7 +23,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(60);
 const RETRIES_MAX: u32 = 5;
 /// The longest wait that a server may ask for. Hugging Face counts requests over five minutes.
 const PAUSE_MAX: Duration = Duration::from_secs(600);
-const OTHER_WAY: &str = "`calotype index --models FOLDER` takes the files from a folder instead";
 
 /// What a command's environment says of the download. The node that runs it has another, which counts for what is `None`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -46,8 +44,10 @@ impl Route {
 }
 
 /// A server that has the model.
-pub(crate) struct Hub<'a> {
+pub(crate) struct Server<'a> {
     endpoint: String,
+    /// What people type to fetch the model.
+    command: &'static str,
     http: Http,
     first_pause: Duration,
     /// Is told of each pause.
@@ -56,20 +56,22 @@ pub(crate) struct Hub<'a> {
     has_answered: AtomicBool,
 }
 
-impl<'a> Hub<'a> {
+impl<'a> Server<'a> {
     pub(crate) fn new(
         endpoint: &str,
+        command: &'static str,
         proxy: &Proxy,
         first_pause: Duration,
         waiting: &'a (dyn Fn(Duration) + Sync),
-    ) -> Result<Hub<'a>, Failure> {
+    ) -> Result<Server<'a>, Failure> {
         if !endpoint.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
             let message = format!("HF_ENDPOINT is {endpoint:?}, which is no address of a server");
             return Err(Failure::new(Code::Usage, message, "write it as https://HOST, or unset it"));
         }
         let http = Connector::new(proxy).client(trust::system_certificates());
-        Ok(Hub {
+        Ok(Server {
             endpoint: endpoint.to_owned(),
+            command,
             http,
             first_pause,
             waiting,
@@ -82,10 +84,10 @@ impl<'a> Hub<'a> {
     }
 
     /// Fetches all that the server has of a file, but no more than makes it whole. After a cut it asks for the rest, as long as each attempt gets further than those before.
-    pub(crate) async fn fetch(&self, partial: &mut PartialFile<'_>) -> Result<(), Failure> {
+    pub(crate) async fn fetch(&self, folder: &str, partial: &mut PartialFile<'_>) -> Result<(), Failure> {
         let mut furthest = 0;
         while !partial.is_whole() {
-            let answer = self.get_patiently(partial.wanted().name, partial.bytes()).await?;
+            let answer = self.get_patiently(folder, partial.wanted().name, partial.bytes()).await?;
             let start = self.check_answer(&answer, partial)?;
             furthest = furthest.max(start);
             let Some(cause) = self.receive(answer, start, partial).await? else { break };
@@ -93,17 +95,26 @@ impl<'a> Hub<'a> {
                 let [here, all] = [partial.bytes(), partial.wanted().bytes].map(terminal::bytes);
                 let message =
                     format!("the download from {} was cut off after {here} of {all}: {cause}", self.endpoint);
-                return Err(Failure::new(Code::Unreachable, message, "`calotype index` goes on from there"));
+                return Err(Failure::new(
+                    Code::Unreachable,
+                    message,
+                    format!("`{}` goes on from there", self.command),
+                ));
             }
             furthest = partial.bytes();
         }
         Ok(())
     }
 
-    /// As [`Hub::get`], but waits and asks again if the server is overloaded or has gone away.
-    async fn get_patiently(&self, name: &str, start: u64) -> Result<Response<Incoming>, Failure> {
+    /// As [`Server::get`], but waits and asks again if the server is overloaded or has gone away.
+    async fn get_patiently(
+        &self,
+        folder: &str,
+        name: &str,
+        start: u64,
+    ) -> Result<Response<Incoming>, Failure> {
         for retry in 0..RETRIES_MAX {
-            let asked = match self.get(name, start).await {
+            let asked = match self.get(folder, name, start).await {
                 Ok(answer) if matches!(answer.status().as_u16(), 408 | 429 | 500 | 502..=504) => {
                     asked_pause(answer.headers())
                 }
@@ -118,12 +129,12 @@ impl<'a> Hub<'a> {
             (self.waiting)(pause);
             sleep(pause).await;
         }
-        self.get(name, start).await
+        self.get(folder, name, start).await
     }
 
     /// Asks for a file from the byte `start` on, and follows redirects.
-    async fn get(&self, name: &str, start: u64) -> Result<Response<Incoming>, Failure> {
-        let mut address = format!("{}/{PATH_AT_HUB}/{name}", self.endpoint);
+    async fn get(&self, folder: &str, name: &str, start: u64) -> Result<Response<Incoming>, Failure> {
+        let mut address = format!("{}/{folder}/{name}", self.endpoint);
         for _ in 0..=REDIRECTS_MAX {
             let mut request = Request::get(&address).header(USER_AGENT, "calotype");
             if start > 0 {
@@ -163,16 +174,20 @@ impl<'a> Hub<'a> {
         Err(self.refusal(code, name, &format!("it answers {status}")))
     }
 
+    fn other_way(&self) -> String {
+        format!("`{} --models FOLDER` takes the files from a folder instead", self.command)
+    }
+
     fn refusal(&self, code: Code, name: &str, why: &str) -> Failure {
         let message = format!("{} does not give the model's {name}: {why}", self.endpoint);
-        Failure::new(code, message, format!("try again later; {OTHER_WAY}"))
+        Failure::new(code, message, format!("try again later; {}", self.other_way()))
     }
 
     fn no_answer(&self, error: &(dyn Error + 'static)) -> Failure {
         let tls_error = trust::tls_error(error);
         let why = tls_error.map_or_else(|| first_cause(error), trust::explain);
         let message = format!("cannot fetch the model from {}: {why}", self.endpoint);
-        let hint = format!("check the connection, and behind a proxy HTTPS_PROXY; {OTHER_WAY}");
+        let hint = format!("check the connection, and behind a proxy HTTPS_PROXY; {}", self.other_way());
         let may_pass = tls_error.is_none() && self.has_answered.load(Ordering::Relaxed);
         let retry_after_ms = may_pass.then_some(self.first_pause.as_millis() as u64);
         Failure { retry_after_ms, ..Failure::new(Code::Unreachable, message, hint) }
