@@ -8,6 +8,9 @@ use crate::picture::Picture;
 
 /// The long side of what the network sees. Faces narrower than 2 % of it are missed.
 const SIDE_MAX: u32 = 640;
+/// Of faces that are wider there it misses many, so those are also looked for in a copy with the second side.
+const CLOSE_UP_WIDTH_MIN: f32 = 300.0;
+const CLOSE_UP_SIDE: u32 = 160;
 /// The side of a cell in each grid.
 const STRIDES: [usize; 3] = [8, 16, 32];
 const SCORE_MIN: f32 = 0.7;
@@ -26,13 +29,10 @@ pub(crate) struct Detection {
 
 pub(crate) fn detect(network: &Network, picture: &Picture) -> io::Result<Vec<Detection>> {
     let small = picture.shrunk(SIDE_MAX).ok_or(io::ErrorKind::InvalidInput)?;
-    let zoom = [picture.width as f32 / small.width as f32, picture.height as f32 / small.height as f32];
-    let (outputs, mut detections) = (network.run(input(&small)), Vec::new());
-    for (grid, stride) in STRIDES.into_iter().enumerate() {
-        let outputs = [0, 1, 2, 3].map(|kind| &outputs[kind * STRIDES.len() + grid]);
-        let (cells, cell_size) = (outputs[0].numbers.len(), zoom.map(|zoom| zoom * stride as f32));
-        detections.extend((0..cells).filter_map(|cell| read_cell(outputs, cell, cell_size)));
-    }
+    let tiny = small.shrunk(CLOSE_UP_SIDE).ok_or(io::ErrorKind::InvalidInput)?;
+    let mut detections = look(network, picture, &tiny);
+    detections.retain(|it| it.area.width * small.width as f32 / picture.width as f32 >= CLOSE_UP_WIDTH_MIN);
+    detections.extend(look(network, picture, &small));
     detections.sort_by(|a, b| b.score.total_cmp(&a.score));
     let mut best: Vec<Detection> = Vec::new();
     for detection in detections {
@@ -41,6 +41,18 @@ pub(crate) fn detect(network: &Network, picture: &Picture) -> io::Result<Vec<Det
         }
     }
     Ok(best)
+}
+
+/// All that the network sees in a small copy of the picture.
+fn look(network: &Network, picture: &Picture, small: &Picture) -> Vec<Detection> {
+    let zoom = [picture.width as f32 / small.width as f32, picture.height as f32 / small.height as f32];
+    let (outputs, mut detections) = (network.run(input(small)), Vec::new());
+    for (grid, stride) in STRIDES.into_iter().enumerate() {
+        let outputs = [0, 1, 2, 3].map(|kind| &outputs[kind * STRIDES.len() + grid]);
+        let (cells, cell_size) = (outputs[0].numbers.len(), zoom.map(|zoom| zoom * stride as f32));
+        detections.extend((0..cells).filter_map(|cell| read_cell(outputs, cell, cell_size)));
+    }
+    detections
 }
 
 /// Blue, green and red from 0 to 255, filled up with black to whole cells.
