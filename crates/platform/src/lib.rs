@@ -5,6 +5,7 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod desktop;
 pub mod dirs;
 pub mod disk;
 pub mod local;
