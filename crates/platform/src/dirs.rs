@@ -46,6 +46,27 @@ impl UserFolders<'_> {
     }
 }
 
+/// Where the system has put other disks, such as USB drives.
+pub fn other_drives() -> Vec<PathBuf> {
+    #[cfg(windows)]
+    return ('D'..='Z')
+        .map(|letter| PathBuf::from(format!("{letter}:\\")))
+        .filter(|it| it.is_dir())
+        .collect();
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::MetadataExt as _;
+
+        let disk_of = |path: &Path| path.symlink_metadata().map(|facts| facts.dev()).ok();
+        let user = std::env::var_os("USER").unwrap_or_default();
+        let of_user = ["/media", "/run/media"].map(|folder| Path::new(folder).join(&user));
+        let places = ["/media", "/mnt", "/Volumes"].map(PathBuf::from).into_iter().chain(of_user);
+        let places = std::collections::BTreeSet::from_iter(places);
+        let entries = places.iter().flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
+        entries.filter(|path| disk_of(path) != path.parent().and_then(disk_of)).collect()
+    }
+}
+
 /// The absolute path without links. On Windows it has the form that people know, without `\\?\`, if that means the same file.
 pub fn canonical(path: &Path) -> io::Result<PathBuf> {
     #[cfg(windows)]

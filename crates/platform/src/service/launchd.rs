@@ -109,8 +109,10 @@ impl Service for Job {
     }
 
     fn remove(&self) -> io::Result<()> {
+        unix::remove(&self.file)?;
+        // Only now, since this process may be the service.
         let _ = self.launchctl(&["bootout", &self.target()]);
-        unix::remove(&self.file)
+        Ok(())
     }
 }
 

@@ -123,11 +123,13 @@ impl Service for Unit {
 
     fn remove(&self) -> io::Result<()> {
         // These fail if the user's manager does not run. Then neither does the service, and the files are all there is.
-        let _ = self.systemctl(&["disable", "--now", &self.name]);
+        let _ = self.systemctl(&["disable", &self.name]);
         if self.link().is_symlink() {
             std::fs::remove_file(self.link())?;
         }
         unix::remove(&self.file)?;
+        // Only now, since this process may be the service.
+        let _ = self.systemctl(&["stop", &self.name]);
         let _ = self.systemctl(&["daemon-reload"]);
         Ok(())
     }
