@@ -3,6 +3,7 @@
 
 use node::EMBEDDED;
 use node::more_centrals::MORE_MAX;
+use remote::ntfy::Topic;
 
 use super::Origin;
 use crate::api::{Code, Failure, Result};
@@ -101,6 +102,13 @@ pub(super) fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<s
     crate::purge::period::parse(&text).map_err(|hint| {
         Failure::new(Code::Usage, format!("{text:?} is no time for purge_delay ({origin})"), hint)
     })
+}
+
+/// An empty text is no address. The failure does not repeat a wrong one, which may have a password in it.
+pub(super) fn parse_notify_url(text: String, origin: &Origin) -> Result<Option<Topic>> {
+    let hint = "write it as https://ntfy.sh/TOPIC";
+    let wrong = || Failure::new(Code::Usage, format!("notify_url is no web address ({origin})"), hint);
+    (!text.is_empty()).then(|| Topic::parse(&text).ok_or_else(wrong)).transpose()
 }
 
 fn is_host_and_port(text: &str) -> bool {

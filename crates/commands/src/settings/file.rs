@@ -30,6 +30,7 @@ pub(super) struct ConfigFile {
     pub color: Option<Color>,
     pub strip_gps: Option<bool>,
     pub watch_folder: Option<PathBuf>,
+    pub notify_url: Option<String>,
     pub device_name: Option<String>,
 }
 
@@ -75,7 +76,7 @@ impl ConfigFile {
             Failure::new(
                 Code::Usage,
                 format!("{}, line {line}: {}", path.display(), wrong.message()),
-                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, upload_limit, download_limit, purge_delay, color, strip_gps, watch_folder and device_name",
+                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, verify, share_work, upload_limit, download_limit, purge_delay, color, strip_gps, watch_folder, notify_url and device_name",
             )
         })
     }

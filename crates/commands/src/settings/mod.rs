@@ -70,6 +70,8 @@ pub struct Settings {
     /// A folder whose pictures `up` adds to the current album.
     pub watch_folder: WithOrigin<Option<PathBuf>>,
     pub device_name: WithOrigin<String>,
+    /// Where notices are posted, for a phone.
+    pub notify_url: WithOrigin<Option<remote::ntfy::Topic>>,
     /// The file that was read, or would be if it existed.
     pub file: PathBuf,
 }
@@ -118,6 +120,11 @@ impl Settings {
             line("device_name", self.device_name.value.clone(), &self.device_name.origin),
             line("upload_limit", rates::rate_text(self.upload_limit.value), &self.upload_limit.origin),
             line("download_limit", rates::rate_text(self.download_limit.value), &self.download_limit.origin),
+            line(
+                "notify_url",
+                or_word(self.notify_url.value.as_ref().map(ToString::to_string), "none"),
+                &self.notify_url.origin,
+            ),
         ]
     }
 
@@ -261,6 +268,7 @@ mod tests {
         check(Some("hone = \"x\""), &[], "config.toml, line 1: unknown field `hone`");
         check(Some("color = \"never\"\ncolor = "), &[], "line 2");
         check(Some("color = \"pink\""), &[], "unknown variant `pink`");
+        check(Some("notify_url = \"ntfy.sh/a\""), &[], "notify_url is no web address");
         check(Some("strip_gps = 1"), &[], "expected a boolean");
         check(Some("central = \"nowhere\""), &[], "\"nowhere\" is not a central server address");
         check(None, &[("CALOTYPE_CENTRAL", "h:0")], "(environment CALOTYPE_CENTRAL)");
@@ -343,6 +351,7 @@ mod tests {
         device_name=laptop (environment CALOTYPE_DEVICE_NAME)
         upload_limit=none (default)
         download_limit=none (default)
+        notify_url=none (default)
         ");
     }
 }

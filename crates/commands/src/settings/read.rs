@@ -8,7 +8,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::checks::{check_device_name, check_dht_nodes, parse_centrals, parse_purge_delay};
+use super::checks::{
+    check_device_name, check_dht_nodes, parse_centrals, parse_notify_url, parse_purge_delay,
+};
 use super::file::{ConfigFile, OneOrSeveral};
 use super::rates::parse_rate;
 use super::{Origin, Settings, WithOrigin};
@@ -63,6 +65,8 @@ impl Settings {
         let (upload_limit, download_limit) = (rate(file.upload_limit)?, rate(file.download_limit)?);
         let purge_delay =
             in_file.attach(file.purge_delay).map(|it| it.checked(parse_purge_delay)).transpose()?;
+        let notify_url =
+            in_file.attach(file.notify_url).map(|it| it.checked(parse_notify_url)).transpose()?;
         let device_name = flag("--device-name")
             .attach(process.device_name.clone())
             .or(env.text("CALOTYPE_DEVICE_NAME"))
@@ -101,6 +105,7 @@ impl Settings {
             strip_gps: in_file.attach(file.strip_gps).unwrap_or_default(),
             watch_folder: in_file.attach(watch_folder).unwrap_or_default(),
             device_name,
+            notify_url: notify_url.unwrap_or_default(),
             file: config_path,
         })
     }
