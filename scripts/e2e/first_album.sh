@@ -22,7 +22,7 @@ leave() {
   rm -rf "$WORK"
 }
 trap leave EXIT
-export HOME="$WORK" XDG_RUNTIME_DIR="$WORK/run" NO_COLOR=1 CALOTYPE_TEST_SYSTEM="$WORK"
+export HOME="$WORK" XDG_RUNTIME_DIR="$WORK/run" NO_COLOR=1 CALOTYPE_NO_DESKTOP=1 CALOTYPE_TEST_SYSTEM="$WORK"
 unset XDG_CONFIG_HOME XDG_DATA_HOME CALOTYPE_HOME CALOTYPE_CENTRAL CALOTYPE_CENTRAL_DIR
 mkdir -m 700 "$WORK/run"
 # Both sit at this machine; nobody's network hears of it.

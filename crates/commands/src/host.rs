@@ -6,6 +6,8 @@
 
 use std::time::{Duration, Instant};
 
+use tokio_util::task::AbortOnDropHandle;
+
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::control::Control;
 use crate::names::Spelling;
@@ -30,6 +32,7 @@ pub struct Host {
     pub control: Control,
     /// The node, if it runs in this process.
     own_node: Option<RunningNode>,
+    _notifier: Option<AbortOnDropHandle<()>>,
 }
 
 impl Host {
@@ -39,7 +42,7 @@ impl Host {
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
                 warn_unused_central_flag(&control, settings).await;
-                return Ok(Host { control, own_node: None });
+                return Ok(Host { control, own_node: None, _notifier: None });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
             match crate::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
@@ -49,6 +52,7 @@ impl Host {
                     warn_other_central(&running, settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),
+                        _notifier: crate::start_notifier(&running, settings),
                         own_node: Some(running),
                     });
                 }

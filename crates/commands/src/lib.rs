@@ -82,9 +82,10 @@ use sharing::{
     add_received, admit_guest, album_folder, browsers, connect, connections, guest_link, guest_links,
     guest_proxy,
 };
+pub use system::notices::start_notifier;
 use system::{
-    block, complete, config, doctor, net, peers, prompt, shutdown, status, sync, transfers, unblock, unsent,
-    watch,
+    block, complete, config, doctor, net, notices, peers, prompt, shutdown, status, sync, transfers, unblock,
+    unsent, watch,
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
 use vaults::{add_vault, invite_link, list_vaults, remove_vault, trust_vault};

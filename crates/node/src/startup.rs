@@ -95,6 +95,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     }
     node.sockets = sockets.clone();
     node.open_albums()?;
+    let stored_op_counts = node.engine.albums().map(|album| (album.id(), album.received())).collect();
     let handle = node.handle.clone();
     let signs_in = node.account.as_ref().is_some_and(|account| account.confirmed) && !is_logged_out;
 
@@ -144,6 +145,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         sockets,
         peer_address,
         unused_central,
+        stored_op_counts,
         handle,
         loop_result,
         requests,
@@ -185,6 +187,7 @@ pub struct RunningNode {
     /// The address for peers as it was at the start.
     peer_address: Option<SocketAddr>,
     unused_central: Option<String>,
+    stored_op_counts: Vec<(crdt::id::AlbumId, u64)>,
     handle: Handle,
     /// The result of the node's loop, once it has ended.
     loop_result: watch::Receiver<Option<Result<(), Failure>>>,
@@ -203,6 +206,11 @@ pub struct RunningNode {
 impl RunningNode {
     pub fn handle(&self) -> &Handle {
         &self.handle
+    }
+
+    /// How many ops each album had at the start, before any member was met.
+    pub fn stored_op_counts(&self) -> &[(crdt::id::AlbumId, u64)] {
+        &self.stored_op_counts
     }
 
     /// Limits the rates of uploads and downloads from now on, also after another login.

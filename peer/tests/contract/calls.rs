@@ -153,6 +153,7 @@ pub const CALLS: &[Call] = &[
     call("browsers", &[], &["--end", "00000000"]),
     at("alice", "connect", Good::Elsewhere("connections: real clients"), &["phone", "--album", "none"]),
     call("connections", &[], &["--end", "00000000"]),
+    call("notices", &["off"], &["test"]),
     call("net", &[], &["all"]),
     call("block", &["bob"], &["nobody"]),
     call("unblock", &["bob"], &["nobody"]),

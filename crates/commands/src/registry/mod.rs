@@ -186,6 +186,7 @@ commands! {
     block: plain Block asks Block;
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
+    notices: typed Notices(Arguments) asks Notices asks TestNotice answers Notices(NoticeSwitches);
     browsers: plain Browsers asks Browsers answers Browsers(BrowserList);
     connect: typed Connect(Arguments) asks Connect answers Connected(Box<NewConnection>);
     connections: plain Connections asks Connections answers Connections(ConnectionList);

@@ -11,6 +11,7 @@ pub(crate) mod doctor;
 pub mod fsck;
 pub mod man;
 pub(crate) mod net;
+pub(crate) mod notices;
 pub(crate) mod peers;
 pub(crate) mod prompt;
 pub mod service;

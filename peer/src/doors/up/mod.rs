@@ -52,6 +52,7 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
             .await?;
     running.limit_rates(invocation.settings.rate_limits());
     running.delay_purges(invocation.settings.purge_delay.value);
+    let _notifier = commands::start_notifier(&running, &invocation.settings);
     warn_other_central(&running, &invocation.settings);
     let ready_file = flags.ready_file.as_ref().map(|file| invocation.cwd.join(file));
     // A ready file of an earlier run would name a dead process. This process has the home now, so the file is its own to remove.

@@ -83,6 +83,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             Reply::GuestLinks(GuestLinkList { links: vec![link], ended: vec!["2c26b46b".into()] }),
         ),
         ("guest proxy", Reply::GuestProxy(proxy)),
+        (
+            "notices",
+            Reply::Notices(NoticeSwitches {
+                albums: vec![NoticeSwitch { album: "trip".into(), album_id: HASH.into(), on: true }],
+            }),
+        ),
         ("connected", Reply::Connected(Box::new(connected))),
         (
             "connections",

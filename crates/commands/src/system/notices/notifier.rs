@@ -1,0 +1,120 @@
+//! The task that looks at the albums and sends notices. It does not watch the node's news, since the node would take that for a
+//! person who has seen its warnings.
+
+use node::RunningNode;
+use platform::desktop;
+use remote::ntfy::Topic;
+use tokio::sync::mpsc::{self, Receiver};
+use tokio::time::sleep;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::bursts::Bursts;
+use super::wording::{Arrivals, Subject};
+use crate::prelude::*;
+use crate::settings::Settings;
+
+/// Time between two looks.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// How many notices wait for a desktop or a server that is slow. Further ones are dropped.
+const WAITING_MAX: usize = 32;
+/// The pause before each try to post a notice, in intervals.
+const POST_PAUSES: [u32; 3] = [0, 30, 300];
+
+/// Sends notices until the handle is dropped. `None` if they have nowhere to go.
+#[must_use]
+pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOnDropHandle<()>> {
+    let topic = settings.notify_url.value.clone();
+    if topic.is_none() && desktop::is_off() {
+        return None;
+    }
+    let interval = std::env::var("CALOTYPE_TEST_NOTICE_MS").ok().and_then(|ms| ms.parse().ok());
+    let interval = interval.map_or(INTERVAL, Duration::from_millis);
+    let albums = node.stored_op_counts().iter().map(|(id, op_count)| (*id, Followed::new(*op_count, 0)));
+    let mut notifier = Notifier { node: node.handle().clone(), albums: albums.collect() };
+    let (to_desktop, for_desktop) = mpsc::channel(WAITING_MAX);
+    let (to_topic, for_topic) = mpsc::channel(WAITING_MAX);
+    let follow = async move {
+        while let Ok(texts) = notifier.due_texts().await {
+            for text in texts {
+                let _ = to_desktop.try_send(text.clone());
+                let _ = to_topic.try_send(text);
+            }
+            sleep(interval).await;
+        }
+    };
+    Some(AbortOnDropHandle::new(tokio::spawn(async move {
+        tokio::join!(follow, show_all(for_desktop), post_all(for_topic, topic, interval));
+    })))
+}
+
+async fn show_all(mut texts: Receiver<String>) {
+    while let Some(text) = texts.recv().await {
+        // A machine without a desktop is no fault.
+        if let Err(error) = desktop::show_notice(&text).await {
+            tracing::debug!("a notice was not shown: {error}");
+        }
+    }
+}
+
+async fn post_all(mut texts: Receiver<String>, topic: Option<Topic>, interval: Duration) {
+    let Some(topic) = topic else { return };
+    while let Some(text) = texts.recv().await {
+        for pause in POST_PAUSES {
+            sleep(interval * pause).await;
+            let Err(why) = topic.post(&text).await else { break };
+            tracing::warn!("{topic} of notify_url has not taken a notice: {why}");
+        }
+    }
+}
+
+struct Notifier {
+    node: Handle,
+    albums: BTreeMap<AlbumId, Followed>,
+}
+
+struct Followed {
+    subjects: [(Subject, Bursts); 2],
+    /// When the album came to this machine, until its past has arrived, which is no news. Then 0.
+    came_ms: u64,
+}
+
+impl Followed {
+    fn new(op_count: u64, came_ms: u64) -> Self {
+        Followed {
+            subjects: [Subject::Photos, Subject::Comments].map(|it| (it, Bursts::after(op_count))),
+            came_ms,
+        }
+    }
+}
+
+impl Notifier {
+    /// Looks at each album once. Fails when the node has ended.
+    async fn due_texts(&mut self) -> Result<Vec<String>> {
+        let mut albums = std::mem::take(&mut self.albums);
+        let look = move |node: &mut Node| {
+            let mut texts = Vec::new();
+            let Some(me) = node.user() else { return (albums, texts) };
+            let name_of = &|user: &UserId| node.name_of(user);
+            albums.retain(|id, _| node.engine.album(id).is_some());
+            for album in node.engine.albums() {
+                let followed = albums.entry(album.id()).or_insert_with(|| Followed::new(0, clock_ms()));
+                let since_ms = followed.came_ms;
+                for (subject, bursts) in &mut followed.subjects {
+                    let Some(op_count_before) = bursts.look(album.received()) else { continue };
+                    followed.came_ms = 0;
+                    let arrivals = Arrivals { album, op_count_before, since_ms, me, name_of };
+                    if super::are_on(node.db(), album.id())
+                        && let Some(text) = arrivals.text(*subject)
+                    {
+                        texts.push(text);
+                        bursts.note_notice();
+                    }
+                }
+            }
+            (albums, texts)
+        };
+        let (albums, texts) = self.node.with(look).await?;
+        self.albums = albums;
+        Ok(texts)
+    }
+}

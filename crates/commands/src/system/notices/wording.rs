@@ -1,0 +1,79 @@
+//! What a notice says.
+
+use crdt::ImageView;
+use crdt::note::Field;
+use node::stacks::Stacks;
+
+use crate::history::effects::short_name;
+use crate::prelude::*;
+use crate::stage_video::is_video;
+
+const NAMES_SHOWN: usize = 3;
+const COMMENT_COLUMNS: usize = 200;
+
+#[derive(Clone, Copy)]
+pub(super) enum Subject {
+    Photos,
+    Comments,
+}
+
+/// What has come into an album in one burst.
+pub(super) struct Arrivals<'a> {
+    pub album: &'a Album,
+    pub op_count_before: u64,
+    /// What was made before this time is left out.
+    pub since_ms: u64,
+    pub me: UserId,
+    pub name_of: &'a dyn Fn(&UserId) -> String,
+}
+
+impl Arrivals<'_> {
+    /// One line without control characters; `None` if there is nothing to tell.
+    pub fn text(&self, subject: Subject) -> Option<String> {
+        match subject {
+            Subject::Photos => self.photos_text(),
+            Subject::Comments => self.comments_text(),
+        }
+    }
+
+    fn photos_text(&self) -> Option<String> {
+        let of_others = self.album.live_after(self.op_count_before).filter(|(user, _)| *user != self.me);
+        let is_new = |view: &ImageView| {
+            view.added_by == view.user && view.image.version.is_none() && view.image.at >= self.since_ms
+        };
+        let mut views: Vec<_> =
+            of_others.filter_map(|(_, fact)| self.album.image(&fact.id)).filter(is_new).collect();
+        // A Live Photo counts once, as in the timeline.
+        let stacks = Stacks::within(self.album, &views);
+        views.retain(|view| !stacks.is_beneath(&view.image.hash));
+        let films = views.iter().filter(|view| is_video(&view.image)).count() as u64;
+        let counted = |count, one, many| (count > 0).then(|| human::count(count, one, many));
+        let what = [counted(views.len() as u64 - films, "photo", "photos"), counted(films, "film", "films")];
+        let what = what.into_iter().flatten().reduce(|photos, films| format!("{photos} and {films}"))?;
+        let who = list_people(views.iter().map(|view| (self.name_of)(&view.user)));
+        Some(format!("{who} added {what} to {}", short_name(self.album.name())))
+    }
+
+    fn comments_text(&self) -> Option<String> {
+        let is_mine = |file| self.album.images_of_blob(&file).iter().any(|view| view.added_by == self.me);
+        let comments = self.album.live_after(self.op_count_before).filter_map(|(user, element)| {
+            let Fact::Note(note) = element.fact else { return None };
+            let is_new = note.field == Field::Comment && user != self.me && note.at >= self.since_ms;
+            (is_new && is_mine(note.image?)).then(|| ((self.name_of)(&user), note.value.unwrap_or_default()))
+        });
+        let (authors, texts): (Vec<_>, Vec<_>) = comments.unzip();
+        let (who, album) = (list_people(authors), short_name(self.album.name()));
+        match &texts[..] {
+            [] => None,
+            [text] => {
+                Some(format!("{who} commented on your photo in {album}: {}", shorten(text, COMMENT_COLUMNS)))
+            }
+            _ => Some(format!("{who} wrote {} comments on your photos in {album}", texts.len())),
+        }
+    }
+}
+
+fn list_people(names: impl IntoIterator<Item = String>) -> String {
+    let names: Vec<String> = BTreeSet::from_iter(names).iter().map(|name| short_name(name)).collect();
+    human::list_names(&names, NAMES_SHOWN)
+}
