@@ -8,16 +8,16 @@ use std::time::{Duration, Instant, SystemTime};
 
 use commands::api::{Code, Failure, Result};
 use commands::control::Control;
-use commands::service::ServiceState;
+use commands::service::{Launch, ServiceFolder, ServiceState};
 use platform::signals::Signals;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-use super::folder::{Launch, ServiceFolder};
 use crate::doors::interrupt::stop_signal;
 
 /// How long the keeper tries to get its lock, which `service status` holds for a moment too.
 const LOCK_WAIT: Duration = Duration::from_secs(1);
+const LOCK_RETRY: Duration = Duration::from_millis(50);
 /// Time between two looks at whether the home is free.
 const HOME_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a failure begins with the first and doubles up to the second.
@@ -43,7 +43,7 @@ pub async fn run(home: &Path) -> Result<()> {
         match folder.become_keeper().map_err(failed)? {
             Some(lock) => break lock,
             None if Instant::now() > deadline => return Ok(()),
-            None => tokio::time::sleep(super::POLL_INTERVAL).await,
+            None => tokio::time::sleep(LOCK_RETRY).await,
         }
     };
     let keeper = Keeper { home, folder, launch };

@@ -27,8 +27,7 @@ fn is_first(mark: &str, settings: &Settings, flags: &GlobalFlags, host: &Host, u
     if !is_at_terminal || ui.json || flags.no_input || flags.yes || !host.is_own() {
         return false;
     }
-    let own = HomeService::of(settings);
-    own.service.is_some() && matches!(own.installed(), Ok(None)) && own.folder.note_once(mark)
+    HomeService::of(settings).is_first_offer(mark)
 }
 
 /// For the shell. It asks nothing, since a script that was started at a terminal looks like a person.

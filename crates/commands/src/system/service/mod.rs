@@ -1,8 +1,13 @@
 //! `service`: has the system keep a node running in this home. This file has the arguments and shows the report;
-//! `peer/src/doors/service` does the work.
+//! `home_service.rs` does the work, and `peer/src/doors/service` has what the system starts.
+
+mod folder;
+mod home_service;
 
 use clap::Subcommand;
 
+pub use self::folder::{Launch, ServiceFolder};
+pub use self::home_service::{HomeService, install};
 use crate::NodeFlags;
 use crate::prelude::*;
 

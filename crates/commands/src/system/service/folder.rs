@@ -5,17 +5,18 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use commands::service::ServiceState;
-use commands::settings::{Origin, Settings};
 use serde::{Deserialize, Serialize};
+
+use super::ServiceState;
+use crate::settings::{Origin, Settings};
 
 /// At this size the log becomes `log.old`, and a new one begins.
 const LOG_BYTES_MAX: u64 = 1 << 20;
 
-/// The variables that say how servers are reached, and where the model is kept.
-const DOWNLOAD_VARIABLES: &[&str] = &[
+/// The variables that say how servers are reached, where the model is kept, and whether the desktop is used.
+const OWN_VARIABLES: &[&str] = &[
     "CALOTYPE_MODEL_CACHE", "HF_ENDPOINT", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy",
-    "SSL_CERT_FILE",
+    "SSL_CERT_FILE", "CALOTYPE_NO_DESKTOP",
 ];
 
 /// How the node is started, so that it has the settings of the command that installed the service.
@@ -35,7 +36,7 @@ impl Launch {
         let mut flags: Vec<String> = album.iter().map(|album| format!("--album={album}")).collect();
         let read = |name: &&str| ((*name).to_owned(), std::env::var(name).ok());
         let mut variables: BTreeMap<_, _> = platform::service::VARIABLES.iter().map(read).collect();
-        variables.extend(DOWNLOAD_VARIABLES.iter().map(read).filter(|(_, value)| value.is_some()));
+        variables.extend(OWN_VARIABLES.iter().map(read).filter(|(_, value)| value.is_some()));
         let values = settings.list();
         for (key, origin) in [
             ("central", &settings.central.origin),
