@@ -23,8 +23,10 @@ pub enum Access {
     /// A phone that was paired for a limited time. It works with photos, but deletes none for good, and changes neither who may
     /// come in nor what this machine keeps.
     Visitor,
-    /// A browser of the user's own.
+    /// A phone of the user's own, or their browser on another machine.
     Paired,
+    /// A browser on this machine. It also looks after the account, backups and the service.
+    Local,
     /// The shell, the prompt and scripts; no browser.
     Terminal,
 }
@@ -40,7 +42,12 @@ impl Access {
                  cannot start the model",
                 "do it on the machine itself",
             ),
-            Access::Paired | Access::Terminal => ("a browser cannot do that", "do it in a terminal"),
+            Access::Paired if needed == Access::Local => {
+                ("a paired phone cannot do that", "do it on the machine itself")
+            }
+            Access::Paired | Access::Local | Access::Terminal => {
+                ("a browser cannot do that", "do it in a terminal")
+            }
         };
         Err(Failure::new(Code::Denied, why, hint))
     }

@@ -96,7 +96,7 @@ pub struct ChangedPassword {
 }
 
 impl Command for ChangePassword {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
     // The reply tells which password counts from now on.
     const IS_AWAITED_AFTER_STOP: bool = true;
 

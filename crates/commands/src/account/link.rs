@@ -61,7 +61,7 @@ pub struct Link {
 }
 
 impl Command for Link {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;

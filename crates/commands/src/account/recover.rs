@@ -76,13 +76,16 @@ pub struct Recover {
     pub anew: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vault: Option<Box<node::vaults::Place>>,
+    /// The central to use from now on, for the page, which has no `--central`. Not with a vault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
 }
 
 impl Command for Recover {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { user, words, password, anew, vault } = self;
+        let Self { user, words, password, anew, vault, host } = self;
         let root = KeyPair::from_seed(&*recovery::seed_of(&words.0)?);
         let make_account = async {
             refuse_if_home_has_account(node, &root).await?;
@@ -104,7 +107,11 @@ impl Command for Recover {
             return Box::pin(arriving::recover(node, site, root.clone(), progress_sender)).await;
         }
         let account = make_account.await?;
-        tell_central(node, &account, &password, &root, anew).await?;
+        let tell = Box::pin(tell_central(node, &account, &password, &root, anew));
+        match host {
+            Some(host) => node::code::locate::try_central(node, host, tell).await?,
+            None => tell.await?,
+        }
         let mut reply = adopt_account(node, account).await?;
         if let Reply::Recovered(account) = &mut reply {
             search_albums(node, account, progress_sender).await?;

@@ -38,7 +38,7 @@ pub struct AccountWords {
 }
 
 impl Command for RecoveryWords {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| read_words(node, password)).await

@@ -56,7 +56,7 @@ pub struct RevokedDevice {
 }
 
 impl Command for RevokeDevice {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| revoke(node, &self.device, password)).await

@@ -52,7 +52,7 @@ pub struct Backup {
 }
 
 impl Command for Backup {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

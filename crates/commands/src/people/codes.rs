@@ -31,7 +31,7 @@ pub fn parse_code_and_central(typed_words: &[String]) -> Result<(String, Option<
 }
 
 /// Checks the address of a central, `HOST` or `HOST:PORT`, and adds the port if there is none.
-fn complete_address(host: &str) -> Result<String> {
+pub(crate) fn complete_address(host: &str) -> Result<String> {
     let failure = || {
         let hint = "write HOST or HOST:PORT behind the @, for example 7-carpet-monkey-lamp@server:7440";
         Failure::new(Code::Usage, format!("\"{}\" is not a central server address", shorten(host, 60)), hint)

@@ -127,7 +127,11 @@ impl CutOff {
 }
 
 impl Command for LastCopies {
-    const ACCESS: Access = Access::Paired;
+    const ACCESS: Access = Access::Local;
+
+    fn access(&self) -> Access {
+        if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { of, fetch } = self;

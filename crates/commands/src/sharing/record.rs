@@ -143,7 +143,11 @@ impl Entrance {
 
 impl Browser {
     pub fn access(&self) -> Access {
-        if self.until.is_some() { Access::Visitor } else { Access::Paired }
+        match self.until {
+            Some(_) => Access::Visitor,
+            None if self.entrance().is_in_lan() => Access::Paired,
+            None => Access::Local,
+        }
     }
 
     pub fn entrance(&self) -> Entrance {

@@ -77,7 +77,7 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         PasswordCommand::Register(user) => Register { user, password }.into(),
         PasswordCommand::Login(user) => Login { user, password }.into(),
         PasswordCommand::Recover { user, anew, vault, .. } => {
-            Recover { user, words, password, anew, vault }.into()
+            Recover { user, words, password, anew, vault, host: None }.into()
         }
         PasswordCommand::Join { code, host, user, timeout_ms } => {
             let account = Register { user: user.unwrap_or_default(), password };

@@ -104,6 +104,16 @@ phone   login {"user":"mia","password":"a long secret"}
 phone   begin {"code":"7-carpet-monkey-lamp","account":{"user":"mia","password":"a long secret"}}
 phone   join {"code":"7-carpet-monkey-lamp"}
 phone   set-name
+visitor notices
+phone   notices {"on":false}
+desktop recovery-words
+desktop change-password {"new_password":"a long secret"}
+desktop approve-device
+desktop approval
+desktop link {"code":"7-carpet-monkey-lamp"}
+desktop revoke-device {"device":"none"}
+desktop last-copies {"device":"none"}
+desktop recover {"name":"mia","password":"a long secret"}
 phone   delete-album
 phone   quit-album
 phone   invite
@@ -122,8 +132,10 @@ phone   purge*
 phone   call-back {"digits":"000000"}
 "#;
 
-const REFUSALS: [&str; 5] =
-    ["no such page", "link does not let you", "limited time", "a browser cannot", "cannot give the command"];
+const REFUSALS: [&str; 6] = [
+    "no such page", "link does not let you", "limited time", "paired phone cannot", "a browser cannot",
+    "cannot give the command",
+];
 
 fn rows() -> impl Iterator<Item = (&'static str, &'static str, Option<&'static str>)> {
     TABLE.trim().lines().map(|line| {

@@ -157,11 +157,23 @@ impl<'a> Input<'a> {
         Ok((node::normalize_code(&code)?, None))
     }
 
-    /// The name and the password of an account to make, which are all of its fields. New passwords are in NFC.
+    /// The name and the password of an account to make, which are all of its fields.
     pub fn new_account(&mut self) -> Result<Register> {
         let user = check::new_user_name(self.get::<String>("user")?.trim())?;
-        let password = Secret(self.get::<Secret>("password")?.0.nfc().collect());
+        let password = self.new_password("password")?;
         self.finish().map(|()| Register { user, password })
+    }
+
+    /// New passwords are in NFC.
+    pub fn new_password(&mut self, name: &str) -> Result<Secret> {
+        match self.get::<Secret>(name)?.0.as_str() {
+            "" => Err(Failure::new(Code::Usage, "the password is empty", "type at least one character")),
+            typed => Ok(Secret(typed.nfc().collect())),
+        }
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.fields.0.get(name).is_some_and(|value| !value.is_null())
     }
 
     pub fn uploads(&mut self) -> Result<PageUploads> {

@@ -1,6 +1,6 @@
 //! The commands that the gallery's page may give. [`request_for`] is the closed list: an arm makes a command's own request of the
 //! fields that the page has sent. What an arm does not read is refused, so no path, pattern or server comes from a page,
-//! except a vault's place.
+//! except a vault's place, and the central of an account that this machine's own browser brings here.
 //! Which browsers may send the request is said by the request itself ([`Access`]).
 //!
 //! `input` reads fields and images, and `answer` adds to a reply what only a page needs.
@@ -12,6 +12,7 @@ pub use self::answer::page_answer;
 use self::input::Input;
 pub use self::input::PageFields;
 use crate::api::*;
+use crate::people::codes;
 use crate::prelude::*;
 
 /// How long a join looks for its code, and waits for an answer, in milliseconds.
@@ -42,6 +43,10 @@ pub struct PageUploads {
 /// would ignore a field.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct VisitorCommand(pub PageCommand);
+
+/// The command of a browser on this machine.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LocalCommand(pub PageCommand);
 
 /// The request for a command of the page.
 fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Request> {
@@ -167,6 +172,36 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         "login" => Login { user: page.get("user")?, password: page.get("password")? }.into(),
         "set-name" => SetName { name: page.get("name")? }.into(),
         "devices" => Request::Devices,
+        "recovery-words" => RecoveryWords { password: page.get("password")? }.into(),
+        "change-password" => {
+            let root_key_from = match page.get("words")? {
+                Some(words) => RootKeySource::Words(words),
+                None => RootKeySource::Password(page.get("password")?),
+            };
+            ChangePassword { root_key_from, new_password: page.new_password("new_password")? }.into()
+        }
+        "approve-device" => ApproveDevice { password: page.get("password")? }.into(),
+        "approval" => Request::Approval,
+        "link" => {
+            let (code, host) = codes::parse_code_and_central(&[page.get("code")?])?;
+            Link { code, host }.into()
+        }
+        "revoke-device" => {
+            RevokeDevice { device: page.get("device")?, password: page.get("password")? }.into()
+        }
+        "recover" => Recover {
+            user: check::user_name(&page.get::<String>("name")?)?,
+            words: page.get("words")?,
+            password: page.new_password("password")?,
+            anew: page.get("anew")?,
+            vault: page.has("place").then(|| page.vault_place()).transpose()?.map(Box::new),
+            host: page.get::<Option<String>>("host")?.as_deref().map(codes::complete_address).transpose()?,
+        }
+        .into(),
+        "notices" => {
+            let on: Option<bool> = page.get("on")?;
+            Notices { album: if on.is_some() { page.album()? } else { None }, on }.into()
+        }
         "begin" => {
             let ((code, host), account) = (page.invitation()?, page.within("account")?.new_account()?);
             Begin { code, host, account, timeout_ms: JOIN_TIMEOUT_MS }.into()
@@ -199,7 +234,10 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? }.into()
         }
         "last-copies" => {
-            let of = CutOff::Member { album: page.album()?, user: page.get("user")? };
+            let of = match page.get("device")? {
+                Some(device) => CutOff::Device(device),
+                None => CutOff::Member { album: page.album()?, user: page.get("user")? },
+            };
             LastCopies { of, fetch: page.get("fetch")? }.into()
         }
         "remove-user" => RemoveUser { album: page.album()?, user: page.get("user")? }.into(),
@@ -301,10 +339,22 @@ impl Command for VisitorCommand {
     }
 }
 
+impl Command for LocalCommand {
+    const ACCESS: Access = Access::Local;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.0.run_for(Self::ACCESS, node, progress_sender).await
+    }
+}
+
 impl PageCommand {
     /// The request that carries this command with no more than its sender's access.
     pub fn sent_by(self, sender: Access) -> Request {
-        if sender >= Self::ACCESS { self.into() } else { VisitorCommand(self).into() }
+        match sender {
+            Access::Guest | Access::Visitor => VisitorCommand(self).into(),
+            Access::Paired => self.into(),
+            Access::Local | Access::Terminal => LocalCommand(self).into(),
+        }
     }
 
     async fn run_for(self, sender: Access, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -317,11 +367,12 @@ impl PageCommand {
         };
         let request = node.with(make_request).await??;
         // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.
-        let ends_at_once = matches!(request, Request::Join(_));
+        // A code for another machine must end with its dialog.
+        let ends_at_once = matches!(request, Request::Join(_) | Request::Approval);
         tokio::select! {
             reply = request.carry_out_boxed(node.clone(), progress_sender.clone()) => reply,
             () = progress_sender.closed(), if ends_at_once => {
-                Err(Failure::new(Code::Unreachable, "stopped before the album was entered", ""))
+                Err(Failure::new(Code::Unreachable, "stopped before the other side answered", ""))
             }
         }
     }

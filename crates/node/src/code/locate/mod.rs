@@ -53,6 +53,20 @@ pub async fn find_central(
     result
 }
 
+/// Does `work` at the central `host`, for a home without an account. If that fails, the home keeps its former central.
+pub async fn try_central<T>(
+    handle: &Handle,
+    host: String,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    let former = use_central(handle, host).await?;
+    let result = work.await;
+    if let Some(former) = former.filter(|_| result.is_err()) {
+        handle.with(|node| former.restore(node)).await?;
+    }
+    result
+}
+
 /// Asks the central in use, then those in the local network, unless the user has named the one in use (`is_named`).
 /// Returns the former central if another one is used from now on.
 async fn search(
