@@ -31,6 +31,7 @@ pub use page_files::published as published_page;
 mod changes;
 mod clips;
 mod command;
+mod computer;
 mod connections;
 mod downloads;
 mod entrances;

@@ -28,7 +28,7 @@ struct Shared {
     host: RwLock<Option<Host>>,
     /// Held while a request looks for a new node. Other requests wait for the result instead of looking too.
     replacement: Mutex<()>,
-    /// Notified when another node was found.
+    /// Notified when another node was found, or that of this process is to pause.
     node_changed: Notify,
 }
 
@@ -110,23 +110,49 @@ impl NodeConnection {
         if self.shared.host.read().await.as_ref().is_none_or(Host::is_own) {
             return Err(Failure::new(Code::Unreachable, "no calotype runs here now", "start it again"));
         }
+        self.open_again().await.map(|()| true)
+    }
+
+    /// Ends the node of this process, does `work`, and starts another. A node of another process goes on.
+    pub async fn while_paused<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let _lock = self.shared.replacement.lock().await;
+        // `ended` holds the lock. It is woken once this is next in line.
+        let (mut host, ()) =
+            tokio::join!(self.shared.host.write(), async { self.shared.node_changed.notify_one() });
+        let own_host = host.take_if(|host| host.is_own());
+        drop(host);
+        if let Some(own_host) = own_host {
+            own_host.close().await;
+        }
+        let result = work.await;
+        if self.control().is_reachable().await {
+            return result;
+        }
+        let opened = self.open_again().await;
+        result.and_then(|done| opened.map(|()| done))
+    }
+
+    async fn open_again(&self) -> Result<()> {
         let new_host = Host::open(&self.shared.settings).await?;
         *self.shared.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();
         *self.shared.host.write().await = Some(new_host);
         self.shared.node_changed.notify_one();
-        Ok(true)
+        Ok(())
     }
 
     /// Completes when a node in this process has ended. The end of other nodes does not count.
     pub async fn ended(&self) -> Result<()> {
         loop {
             let host = self.shared.host.read().await;
-            match host.as_ref() {
-                // The lock can stay held here, because a node in this process is never replaced.
-                Some(own_host) if own_host.is_own() => return own_host.ended().await,
-                _ => drop(host),
+            if let Some(own_host) = host.as_ref().filter(|host| host.is_own()) {
+                tokio::select! {
+                    result = own_host.ended() => return result,
+                    () = self.shared.node_changed.notified() => {}
+                }
+            } else {
+                drop(host);
+                self.shared.node_changed.notified().await;
             }
-            self.shared.node_changed.notified().await;
         }
     }
 

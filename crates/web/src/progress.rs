@@ -31,14 +31,15 @@ enum ResponsePart {
 pub struct Reporter(mpsc::Sender<ResponsePart>);
 
 impl Reporter {
+    /// If the browser reads too slowly, this line is left out. A later one tells more.
+    pub fn report(&self, progress: &Progress) {
+        let _ = self.0.try_send(ResponsePart::Progress(json::to_line(progress).into()));
+    }
+
     /// Asks the node. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then stays.
     pub async fn ask(&self, node: &NodeConnection, request: Request) -> Result<Reply> {
         let stop = CancellationToken::new();
-        let report = |progress: &Progress| {
-            // If the browser reads too slowly, this line is left out. A later one tells more.
-            let _ = self.0.try_send(ResponsePart::Progress(json::to_line(progress).into()));
-        };
-        let work = node.ask_with_progress(request, &stop, report);
+        let work = node.ask_with_progress(request, &stop, |progress| self.report(progress));
         tokio::pin!(work);
         tokio::select! {
             answer = &mut work => answer,

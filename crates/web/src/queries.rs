@@ -3,6 +3,7 @@
 //! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the same JSON that
 //! `--json` prints. `routes.rs` has their addresses.
 
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
@@ -14,9 +15,10 @@ use super::limits::PAGE_IMAGES_MAX;
 use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
 use commands::api::{
-    AlbumCards, Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort, Stage,
-    StageAct, StageState, Standing, Trash,
+    Access, AlbumCards, Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort,
+    Stage, StageAct, StageState, Standing, Trash,
 };
+use commands::sharing::Browser;
 use commands::ui::json;
 
 /// Number of images in an answer if the request does not say how many.
@@ -83,12 +85,19 @@ pub async fn show_status(State(gallery): GalleryState) -> Answer {
 }
 
 /// Who is logged in, their albums, and what the page needs before it has opened one.
-pub async fn show_home(State(gallery): GalleryState, start_album: Result<InAlbum, Answer>) -> Answer {
+pub async fn show_home(
+    State(gallery): GalleryState,
+    Extension(browser): Extension<Browser>,
+    start_album: Result<InAlbum, Answer>,
+) -> Answer {
     #[derive(Serialize)]
     struct HomeAnswer<'a> {
         #[serde(flatten)]
         cards: AlbumCards,
         start_album: Option<String>,
+        /// Whether the browser is on this machine.
+        local: bool,
+        asks_for_words: bool,
         /// These two are as in `api/me`.
         word: &'a str,
         largest: u64,
@@ -99,7 +108,10 @@ pub async fn show_home(State(gallery): GalleryState, start_album: Result<InAlbum
             let start_album = start_album.ok().map(|InAlbum(id)| id);
             let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
-            let answer = HomeAnswer { cards, start_album, word, largest };
+            let local = browser.access() >= Access::Local;
+            let asks_for_words =
+                local && cards.user.is_some() && !gallery.guard.records.folder.are_words_kept();
+            let answer = HomeAnswer { cards, start_album, local, asks_for_words, word, largest };
             response("application/json", Body::from(json::to_line(&answer)))
         }
         Err(failure) => json_response(Err(failure)),

@@ -14,7 +14,7 @@ use super::responses::{Answer, json_response};
 use super::{
     Gallery, GalleryState, changes, downloads, films, news, pairing, picture_routes, queries, uploads,
 };
-use super::{command, timeline};
+use super::{command, computer, timeline};
 use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
@@ -47,6 +47,7 @@ pub fn router(gallery: &Arc<Gallery>) -> Router {
         .route(&path("filtered/{hash}"), get(picture_routes::send_filtered_picture))
         .route(&path("made/{hash}/{first}"), get(picture_routes::send_stage_rows))
         .nest(&path_prefix, uploads::routes())
+        .nest(&path_prefix, computer::routes())
         .nest(&path_prefix, pairing::routes())
         .fallback(send_page_file)
         .with_state(gallery.clone());

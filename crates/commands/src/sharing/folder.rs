@@ -12,6 +12,8 @@ use super::Record;
 use crate::prelude::*;
 
 const RECORD: &str = "record.json";
+/// An empty file, once the user has shown that they have their recovery words.
+const WORDS_KEPT: &str = "words-kept";
 /// How long a change waits for that of another process.
 const LOCK_WAIT: Duration = Duration::from_secs(20);
 const LOCK_RETRY: Duration = Duration::from_millis(5);
@@ -76,6 +78,14 @@ impl GalleryFolder {
             self.write(RECORD, &serde_json::to_vec(&record).expect("plain data has a JSON text"))?;
         }
         Ok(result)
+    }
+
+    pub fn are_words_kept(&self) -> bool {
+        self.path(WORDS_KEPT).exists()
+    }
+
+    pub fn note_words_kept(&self) -> Result<()> {
+        self.lock().and_then(|_lock| self.write(WORDS_KEPT, b""))
     }
 
     /// Replaces a file, durably.

@@ -48,6 +48,13 @@ phone   api/browsers/end {"id":"none"}
 phone   api/guest-links
 phone   api/guest-links/make {"seconds":60,"add":false,"originals":false}
 phone   api/guest-links/end {"id":"none"}
+desktop api/computer/words-kept {}
+desktop api/computer/service
+desktop api/computer/service {"on":false}
+desktop api/computer/folders {"folder":"none"}
+desktop api/computer/backup
+desktop api/computer/backup {"folder":"none"}
+desktop api/computer/restore {"folder":"none"}
 visitor info*
 visitor verify*
 visitor rate* {"stars":3}
@@ -171,6 +178,7 @@ fn the_table_has_every_command_and_route() {
     let routers = [
         include_str!("../../../../crates/web/src/routes.rs"),
         include_str!("../../../../crates/web/src/guests/routes.rs"),
+        include_str!("../../../../crates/web/src/computer/mod.rs"),
         include_str!("../../../../crates/web/src/pairing/routes.rs"),
         include_str!("../../../../crates/web/src/uploads/in_pieces.rs"),
     ];

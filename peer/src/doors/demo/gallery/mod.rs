@@ -6,6 +6,7 @@ use super::world::World;
 use crate::doors::{CANCELLED, exit_code_of_output};
 use commands::api::Result;
 use commands::gallery::LinkWish;
+use commands::sharing::GalleryFolder;
 use commands::ui::Ui;
 use platform::signals::Signals;
 
@@ -16,6 +17,10 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
         let files = sample::write_photos(world.pictures_dir(), world.photos.clone());
         let ((), files) = tokio::try_join!(start_peers(world), files)?;
         sample::fill(world, files).await?;
+        // Nobody knows their passwords, so the page must not ask for their recovery words.
+        for home in [world.alice.home(), world.bob.home()] {
+            GalleryFolder::of_home(&home).note_words_kept()?;
+        }
         let (home, album) = (world.alice.home(), Some(sample::ALBUM.to_owned()));
         let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None, by_name: false };
         web::print_link(wish, world.alice.control(), ui).await

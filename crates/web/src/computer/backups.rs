@@ -1,0 +1,115 @@
+//! Makes and restores backups for the page, and lists the folders to choose from: a browser's own chooser tells no path.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use axum::body::Body;
+use axum::extract::State;
+use platform::dirs::{UserFolders, other_drives};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::as_json;
+use crate::GalleryState;
+use crate::changes::read_json;
+use crate::progress::{Reporter, answer_with_progress};
+use crate::responses::Answer;
+use commands::api::{Access, Backup, Code, Failure, Progress, Reply, RestoreBackup, Result};
+use commands::host::run_blocking;
+use node::run::{clock_ms, rfc3339};
+
+/// The file in the gallery's folder that says where and when the page made its last backup.
+const LAST_BACKUP: &str = "last-backup.json";
+/// Most folders in a list. Others can be typed.
+const FOLDERS_MAX: usize = 1000;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Chosen {
+    folder: PathBuf,
+    /// A folder within it, which is made if need be.
+    name: Option<String>,
+}
+
+impl Chosen {
+    /// `folder` has to exist, or a backup for a drive that is not plugged in would fill this disk.
+    fn path(&self) -> Result<PathBuf> {
+        if !self.folder.is_absolute() || !self.folder.is_dir() {
+            let why = format!("there is no folder {}", self.folder.display());
+            return Err(Failure::new(Code::NotFound, why, "plug the drive in, or choose another folder"));
+        }
+        Ok(self.name.as_ref().map_or_else(|| self.folder.clone(), |name| self.folder.join(name)))
+    }
+}
+
+/// The folders in a folder; for an empty path, the drives and the user's own folder.
+pub async fn list_folders(body: Body) -> Answer {
+    let answer = async {
+        let chosen: Chosen = read_json(body).await?;
+        run_blocking(move || folder_list(&chosen)).await?
+    };
+    as_json(answer.await)
+}
+
+fn folder_list(chosen: &Chosen) -> Result<Value> {
+    let folders = match chosen.folder.as_os_str().is_empty() {
+        true => other_drives().into_iter().chain(UserFolders::OWN.home()).collect(),
+        false => folders_in(&chosen.path()?)?,
+    };
+    let folders: Vec<&str> = folders.iter().filter_map(|path| path.to_str()).take(FOLDERS_MAX).collect();
+    Ok(json!({"folders": folders}))
+}
+
+fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
+    let unread = |error| {
+        Failure::new(
+            Code::Denied,
+            format!("cannot read {}: {error}", folder.display()),
+            "choose another folder",
+        )
+    };
+    let entries = fs::read_dir(folder).map_err(unread)?.flatten();
+    let shown = entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+    let mut folders: Vec<PathBuf> = shown.map(|entry| entry.path()).filter(|path| path.is_dir()).collect();
+    folders.sort_by_cached_key(|path| path.to_string_lossy().to_lowercase());
+    Ok(folders)
+}
+
+pub async fn show_last(State(gallery): GalleryState) -> Answer {
+    let text = tokio::fs::read(gallery.guard.records.folder.path(LAST_BACKUP)).await.unwrap_or_default();
+    as_json(Ok(json!({"last": serde_json::from_slice::<Value>(&text).ok()})))
+}
+
+pub async fn make(State(gallery): GalleryState, body: Body) -> Answer {
+    let work = |reporter: Reporter| async move {
+        let dir = read_json::<Chosen>(body).await?.path()?;
+        let backup = Backup { dir, settings: gallery.node.settings().file.clone(), verify: false };
+        let reply = reporter.ask(&gallery.node.for_sender(Access::Local), backup.into()).await?;
+        if let Reply::BackedUp(report) = &reply
+            && !report.stopped
+        {
+            let last = json!({"folder": report.dir, "at": rfc3339(clock_ms())}).to_string();
+            // The backup is good also if this disk is too full for the note.
+            let _ =
+                run_blocking(move || gallery.guard.records.folder.write(LAST_BACKUP, last.as_bytes())).await;
+        }
+        Ok(reply)
+    };
+    answer_with_progress(work, Reply::json).await
+}
+
+/// Goes on to the end if the browser leaves, since no node starts in a home that is half restored.
+pub async fn restore(State(gallery): GalleryState, body: Body) -> Answer {
+    let work = |reporter: Reporter| async move {
+        let dir = read_json::<Chosen>(body).await?.path()?;
+        let settings = gallery.node.settings().clone();
+        let restore = run_blocking(move || {
+            RestoreBackup::restore(&dir, &settings, &mut |done, total| {
+                reporter.report(&Progress::new("restoring", done, total, "bytes"));
+                true
+            })
+        });
+        gallery.node.while_paused(async { restore.await? }).await.map(Reply::RestoredBackup)
+    };
+    answer_with_progress(work, Reply::json).await
+}

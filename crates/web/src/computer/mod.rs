@@ -1,0 +1,78 @@
+//! The routes that only a browser on this machine has: backups and the service. They name its folders and need this process's
+//! settings, so they are no commands of the page.
+
+mod backups;
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn};
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use serde::{Deserialize, Serialize};
+
+use crate::changes::read_json;
+use crate::responses::{Answer, json_response, or_failure, response};
+use crate::{Gallery, GalleryState};
+use commands::api::{Access, Result};
+use commands::host::run_blocking;
+use commands::service::{HomeService, ServiceReport, install};
+use commands::sharing::Browser;
+use commands::ui::json::to_line;
+
+pub fn routes() -> Router<Arc<Gallery>> {
+    Router::new()
+        .route("/api/computer/words-kept", post(note_words_kept))
+        .route("/api/computer/service", get(show_service).post(switch_service))
+        .route("/api/computer/folders", post(backups::list_folders))
+        .route("/api/computer/backup", get(backups::show_last).post(backups::make))
+        .route("/api/computer/restore", post(backups::restore))
+        .route_layer(from_fn(admit))
+}
+
+async fn admit(Extension(browser): Extension<Browser>, request: Request, next: Next) -> Answer {
+    match browser.access().require(Access::Local) {
+        Ok(()) => next.run(request).await,
+        Err(failure) => json_response(Err(failure)),
+    }
+}
+
+fn as_json(answer: Result<impl Serialize>) -> Answer {
+    or_failure(answer.map(|object| response("application/json", Body::from(to_line(&object)))))
+}
+
+async fn note_words_kept(State(gallery): GalleryState) -> Answer {
+    let noted = run_blocking(move || gallery.guard.records.folder.note_words_kept()).await;
+    as_json(noted.flatten().map(|()| serde_json::Map::new()))
+}
+
+async fn show_service(State(gallery): GalleryState) -> Answer {
+    as_json(service(gallery, None).await)
+}
+
+async fn switch_service(State(gallery): GalleryState, body: Body) -> Answer {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Switch {
+        on: bool,
+    }
+    let answer = async {
+        let Switch { on } = read_json(body).await?;
+        service(gallery, Some(on)).await
+    };
+    as_json(answer.await)
+}
+
+/// On a thread of its own: it waits for the system's programs, and must not stop halfway if the browser goes.
+async fn service(gallery: Arc<Gallery>, on: Option<bool>) -> Result<ServiceReport> {
+    run_blocking(move || {
+        let (settings, runtime) = (gallery.node.settings(), tokio::runtime::Handle::current());
+        match on {
+            Some(true) => runtime.block_on(install(settings, None)),
+            Some(false) => runtime.block_on(HomeService::of(settings).remove()),
+            None => runtime.block_on(HomeService::of(settings).report()),
+        }
+    })
+    .await?
+}
