@@ -6,6 +6,8 @@ mod demo_gallery;
 mod everyday;
 mod follow;
 mod gallery;
+#[cfg(target_os = "linux")]
+mod notices;
 mod prompt;
 mod service;
 mod sockets;
