@@ -59,7 +59,14 @@ impl SentCommand {
             paths: files.iter().map(|file| file.path.clone()).collect(),
             strip_gps: gallery.strip_gps,
         });
-        let command = PageCommand { album, command, fields: fields.unwrap_or_default(), images, uploads };
+        let command = PageCommand {
+            album,
+            command,
+            fields: fields.unwrap_or_default(),
+            images,
+            uploads,
+            is_local: false,
+        };
         let sender = browser.access();
         reporter.ask(&gallery.node.for_sender(sender), command.sent_by(sender)).await
     }

@@ -195,7 +195,7 @@ commands! {
     gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     browse: asks Months asks Tiles says HomeAlbums answers AlbumCards(AlbumCards) answers Months(MonthCounts) answers Tiles(TilePage);
-    page_command: asks PageCommand asks VisitorCommand asks LocalCommand;
+    page_command: asks PageCommand asks VisitorCommand;
     page_find: asks FindHits asks MapPlaces asks MapWindow answers Hits(HitList) answers MapPlaces(PlaceOverview) answers MapWindow(MapMarks);
     at_place: asks AtPlace;
     last_copies: asks LastCopies answers LastCopies(LastCopyList);

@@ -30,6 +30,9 @@ pub struct PageCommand {
     pub images: Option<Vec<PageImage>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploads: Option<PageUploads>,
+    /// Whether the browser is on this machine. [`PageCommand::sent_by`] sets it.
+    #[serde(default)]
+    pub is_local: bool,
 }
 
 /// Files that the gallery's server has received. The server fills this in, never the page.
@@ -43,10 +46,6 @@ pub struct PageUploads {
 /// would ignore a field.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct VisitorCommand(pub PageCommand);
-
-/// The command of a browser on this machine.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct LocalCommand(pub PageCommand);
 
 /// The request for a command of the page.
 fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Request> {
@@ -324,10 +323,15 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
 }
 
 impl Command for PageCommand {
-    const ACCESS: Access = Access::Paired;
+    const ACCESS: Access = Access::Local;
+
+    fn access(&self) -> Access {
+        if self.is_local { Self::ACCESS } else { Access::Paired }
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.run_for(Self::ACCESS, node, progress_sender).await
+        let sender = self.access();
+        self.run_for(sender, node, progress_sender).await
     }
 }
 
@@ -339,26 +343,15 @@ impl Command for VisitorCommand {
     }
 }
 
-impl Command for LocalCommand {
-    const ACCESS: Access = Access::Local;
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.0.run_for(Self::ACCESS, node, progress_sender).await
-    }
-}
-
 impl PageCommand {
     /// The request that carries this command with no more than its sender's access.
     pub fn sent_by(self, sender: Access) -> Request {
-        match sender {
-            Access::Guest | Access::Visitor => VisitorCommand(self).into(),
-            Access::Paired => self.into(),
-            Access::Local | Access::Terminal => LocalCommand(self).into(),
-        }
+        let command = Self { is_local: sender >= Access::Local, ..self };
+        if sender >= Access::Paired { command.into() } else { VisitorCommand(command).into() }
     }
 
     async fn run_for(self, sender: Access, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, command, fields, images, uploads } = self;
+        let Self { album, command, fields, images, uploads, .. } = self;
         let make_request = move |node: &mut Node| {
             let mut page = Input::new(node, album, fields, images, uploads);
             let request = request_for(&command, &mut page, sender)?;
