@@ -8,6 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-never}"
+export CALOTYPE_NO_DESKTOP=1
 export CALOTYPE="${CARGO_TARGET_DIR:-target}/debug/calotype"
 
 # Tests and scripts that cannot run here add a line to this file (scripts/lib/skip.rs, skip.sh).

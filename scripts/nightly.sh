@@ -11,6 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 REPORT=docs/internals/reliability.md
 LOGS="${NIGHTLY_LOGS:-${CARGO_TARGET_DIR:-target}/nightly}"
+export CALOTYPE_NO_DESKTOP=1
 export CARGO_TERM_COLOR=never
 # Each test's own words hold its figures.
 SHOW="--nocapture --test-threads=1"

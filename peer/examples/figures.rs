@@ -71,7 +71,10 @@ impl World {
     fn command(&self, home: &str) -> Command {
         let mut command = Command::new(&self.binary);
         command.arg("--home").arg(self.dir.join(home)).env("CALOTYPE_CENTRAL_DIR", self.dir.join("central"));
-        command.env("XDG_CONFIG_HOME", self.dir.join("config")).current_dir(&self.dir);
+        command
+            .env("CALOTYPE_NO_DESKTOP", "1")
+            .env("XDG_CONFIG_HOME", self.dir.join("config"))
+            .current_dir(&self.dir);
         command
     }
 

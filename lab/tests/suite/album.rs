@@ -49,6 +49,7 @@ impl Album<'_> {
         command
             .env("XDG_RUNTIME_DIR", self.folder)
             .env("HOME", self.folder)
+            .env("CALOTYPE_NO_DESKTOP", "1")
             .env("SSL_CERT_FILE", at("lab.crt"));
         command.output().unwrap()
     }

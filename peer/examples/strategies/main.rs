@@ -239,6 +239,7 @@ impl Peer {
             .env("CALOTYPE_CENTRAL_DIR", dir.join("central"))
             .env("XDG_CONFIG_HOME", dir.join("config"))
             .env("XDG_RUNTIME_DIR", dir)
+            .env("CALOTYPE_NO_DESKTOP", "1")
             .arg("--home")
             .arg(dir.join(name))
             .args(["--replication", strategy, "up", "--register", "--user", name])

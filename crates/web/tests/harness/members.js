@@ -1,6 +1,6 @@
 // The people of the tests: each has a home, and a node that runs as `calotype up`.
 import { execFile, spawn } from "node:child_process";
-import { closeSync, existsSync, openSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -14,7 +14,8 @@ export function environment() {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(CALOTYPE_(HOME|CENTRAL|DEVICE_NAME|MODEL_CACHE)|DISPLAY|WAYLAND_DISPLAY)$/.test(name));
   const user = inWorld("user");
   const folders = { HOME: user, XDG_CONFIG_HOME: user, XDG_DATA_HOME: user, XDG_CACHE_HOME: user, XDG_RUNTIME_DIR: inWorld("run") };
-  return { ...Object.fromEntries(inherited), ...folders, CALOTYPE_CENTRAL_DIR: inWorld("central"), CALOTYPE_TEST_CHEAP_PASSWORDS: "1", TZ: "UTC" };
+  const system = { CALOTYPE_NO_DESKTOP: "1", CALOTYPE_TEST_SYSTEM: inWorld("system") };
+  return { ...Object.fromEntries(inherited), ...folders, ...system, CALOTYPE_CENTRAL_DIR: inWorld("central"), CALOTYPE_TEST_CHEAP_PASSWORDS: "1", TZ: "UTC" };
 }
 
 /**
@@ -112,6 +113,9 @@ export class Member {
     const member = await Member.withoutAccount(name);
     await once(`account-${name}`, () => member.start("--register", "--user", name, "--password-file", inWorld("password")));
     await member.start();
+    // So that the page does not ask for the recovery words.
+    mkdirSync(resolve(member.home, "gallery"), { recursive: true, mode: 0o700 });
+    writeFileSync(resolve(member.home, "gallery/words-kept"), "");
     return member;
   }
 
