@@ -26,6 +26,8 @@ function uploadsOf(page) {
   /** @type {(paths: string[], by?: import("@playwright/test").Locator) => Promise<void>} */
   const choose = async (paths, by = page.getByRole("button", { name: "Add", exact: true })) => {
     const [chooser] = await Promise.all([page.waitForEvent("filechooser"), by.click()]);
+    // With it a phone would change the files.
+    expect((await chooser.element().getAttribute("accept")) === null).toBe(await page.evaluate(() => navigator.maxTouchPoints > 0));
     await chooser.setFiles(paths);
   };
   return { pieces, panel, choose, says: (/** @type {string} */ text) => expect(panel.getByRole("heading")).toHaveText(text, { timeout: 300_000 }) };

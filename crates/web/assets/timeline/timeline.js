@@ -7,6 +7,7 @@ import { isAtLeast } from "../core/rights.js";
 import { addressParts } from "../core/router.js";
 import { sources } from "../core/sources.js";
 import { count, month } from "../core/text.js";
+import { chooseFiles } from "../upload/choose.js";
 import { Choice } from "./choice.js";
 import { ChoiceBar } from "./choice_bar.js";
 import { Filter } from "./filter.js";
@@ -38,7 +39,7 @@ function summary({ months, total, isFiltered }) {
 export async function showTimeline(root, { api, me, parts, signal }, base) {
   const tiles = new TileList(api);
   const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor");
-  const add = () => import("../upload/upload.js").then(({ chooseFiles }) => chooseFiles({ api, me })).catch(showError);
+  const add = () => chooseFiles().then(async (files) => (await import("../upload/upload.js")).sendFiles(files, api)).catch(showError);
   const listAnew = () => {
     grid.startAt(0);
     return tiles.reload().catch(showError);

@@ -1,13 +1,7 @@
 // Which files are photos and films, which belong together, and what is in a folder that was dropped.
 
+import { ENDINGS, FILM_ENDINGS } from "./choose.js";
 import { Sidecars, isSidecar } from "./sidecars.js";
-
-const PHOTO_ENDINGS = "jpg jpeg png gif webp bmp tif tiff heic heif hif avif jxl dng cr2 cr3 crw nef nrw arw raf orf rw2 pef srw mrw x3f psd jp2";
-const FILM_ENDINGS = "mp4 m4v mov 3gp avi mkv webm mts m2ts mpg mpeg vob mod tod wmv flv dv mxf ogv";
-const ENDINGS = `${PHOTO_ENDINGS} ${FILM_ENDINGS}`.split(" ");
-
-/** For the `accept` of a file input. The endings add what a system does not know as a photo, such as RAW files. */
-export const ACCEPTED = ["image/*", "video/*", ...ENDINGS.map((ending) => `.${ending}`)].join();
 
 const endingOf = (/** @type {{name: string}} */ { name }) => name.slice(name.lastIndexOf(".") + 1).toLowerCase();
 

@@ -2,8 +2,10 @@
 
 import { h, icon, isTyping, useStyle } from "../core/dom.js";
 import { showError, toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
-import { ACCEPTED, droppedFiles, withSidecars } from "./files.js";
+import { chooseFiles } from "./choose.js";
+import { droppedFiles, withSidecars } from "./files.js";
 import { showBrokenOff, showProgress, showSummary } from "./panel.js";
 import { Sending } from "./sending.js";
 
@@ -25,6 +27,7 @@ const noteKey = (/** @type {Target["api"]} */ api) => `upload.${api.id ?? "guest
  * @param {string[]} [unread] Names of files that the browser does not give.
  */
 async function send(wishes, unread = []) {
+  await styled;
   if (running?.isStopped) await ended;
   if (!wishes.length && !unread.length) return;
   const sending = running ?? new Sending();
@@ -44,9 +47,9 @@ async function send(wishes, unread = []) {
 }
 
 /** @type {(files: FileList | null | undefined, api: Target["api"]) => Promise<void>} */
-function sendFiles(files, api) {
+export function sendFiles(files, api) {
   const chosen = withSidecars(Array.from(files ?? [], (file) => ({ file })));
-  if (files?.length && !chosen.length) toast("There is no photo or film in it");
+  if (files?.length && !chosen.length) toast(t("There is no photo or film in it"));
   return send(chosen.map((it) => ({ ...it, api })));
 }
 
@@ -75,26 +78,14 @@ function stayOpen(signal) {
 }
 
 /**
- * Opens the device's own chooser.
- * @param {Target} target
- */
-export function chooseFiles({ api }) {
-  const input = h("input", { type: "file", class: "upload-input", multiple: true, accept: ACCEPTED, hidden: true });
-  input.addEventListener("change", () => sendFiles(input.files, api));
-  // Safari forgets the choice of an input that is not in the page.
-  document.querySelector(".upload-input")?.remove();
-  document.body.append(input);
-  input.click();
-}
-
-/**
  * Says so if an upload to this album broke off when the page was closed.
  * @param {Target & {signal?: AbortSignal}} target
  */
-export function offerToResume({ api, me, signal }) {
+async function offerToResume({ api, signal }) {
+  await styled;
   const left = Number(recall(noteKey(api)));
-  if (running || !(left > 0)) return;
-  const hide = showBrokenOff(left, { onChoose: () => chooseFiles({ api, me }), onClose: () => remember(noteKey(api), "0") });
+  if (running || signal?.aborted || !(left > 0)) return;
+  const hide = showBrokenOff(left, { onChoose: () => chooseFiles().then((files) => sendFiles(files, api)), onClose: () => remember(noteKey(api), "0") });
   signal?.addEventListener("abort", hide);
 }
 
@@ -105,7 +96,7 @@ export function offerToResume({ api, me, signal }) {
  */
 export function acceptDrops(element, { api, me, signal }) {
   if (signal.aborted) return;
-  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, "Drop photos, films or folders to add them"));
+  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, films or folders to add them")));
   // A tile that is dragged within the page counts as a file too.
   let isOwnDrag = false;
   const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files");
@@ -119,7 +110,7 @@ export function acceptDrops(element, { api, me, signal }) {
     event.preventDefault();
     hint.remove();
     const { chosen, unread } = await droppedFiles(event.dataTransfer);
-    if (!chosen.length && !unread.length) toast("There is no photo or film in it");
+    if (!chosen.length && !unread.length) toast(t("There is no photo or film in it"));
     await send(chosen.map((it) => ({ ...it, api })), unread);
   };
   // On the whole window: beside the element the browser would leave the page and open the file.
