@@ -2,7 +2,8 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { errorText, noteUndoable, undo } from "../core/feedback.js";
-import { bytes, count } from "../core/text.js";
+import { t, tn } from "../core/language.js";
+import { bytes } from "../core/text.js";
 
 /** @typedef {import("./sending.js").Sending} Sending */
 /** @typedef {import("./sending.js").Wish} Wish */
@@ -10,6 +11,8 @@ import { bytes, count } from "../core/text.js";
 
 /** Most files that a list names. */
 const LISTED_MAX = 200;
+/** How long the panel stays after a plain success: as long as a toast with a button. */
+const SUCCESS_MS = 12_000;
 /** Failures that sending the file again would not mend. */
 const LASTING = ["not_an_image", "damaged", "too_large", "usage", "denied", "unreadable"];
 
@@ -17,12 +20,19 @@ const LASTING = ["not_an_image", "damaged", "too_large", "usage", "denied", "unr
 const title = h("h2", { "aria-live": "polite" });
 const [mark, body] = [h("span", { class: "upload-mark" }), h("div", { class: "upload-body" })];
 const corner = h("span");
-const panel = h("section", { class: "upload-panel", "aria-label": "Upload" }, h("header", null, mark, title, corner), body);
+const panel = h("section", { class: "upload-panel", "aria-label": t("Upload") }, h("header", null, mark, title, corner), body);
 
 const close = () => panel.remove();
+let closing = 0;
+
+/** It stays while it is in use, or nobody can see it. */
+function closeSoon() {
+  closing = setTimeout(() => (document.hidden || panel.matches(":hover, :focus-within") ? closeSoon() : close()), SUCCESS_MS);
+}
 
 /** @type {(iconName: string, text: string, action: HTMLElement, ...children: Child[]) => void} */
 function show(iconName, text, action, ...children) {
+  clearTimeout(closing);
   const hadFocus = panel.contains(document.activeElement);
   if (!panel.isConnected) document.body.append(panel);
   fill(mark, icon(iconName));
@@ -33,25 +43,25 @@ function show(iconName, text, action, ...children) {
 }
 
 /** @type {(onClose?: () => unknown) => HTMLElement} */
-const closeButton = (onClose) => button({ label: "Close", icon: "close", kind: "plain", iconOnly: true, onClick: () => (close(), onClose?.()) });
+const closeButton = (onClose) => button({ label: t("Close"), icon: "close", kind: "plain", iconOnly: true, onClick: () => (close(), onClose?.()) });
 
 /** @param {Sending} sending */
 export function showProgress(sending) {
-  const [bar, detail] = [h("progress", { "aria-label": "Sent" }), h("p", { class: "muted upload-numbers" })];
-  const stop = button({ label: "Stop", kind: "plain", onClick: () => sending.stop() });
+  const [bar, detail] = [h("progress", { "aria-label": t("Sent") }), h("p", { class: "muted upload-numbers" })];
+  const stop = button({ label: t("Stop"), kind: "plain", onClick: () => sending.stop() });
   show("upload", "", stop, bar, detail);
   const update = () => {
     const { state, total, progress, known, failed } = sending;
     const isWaiting = state === "waiting" && !sending.isStopped;
-    const heading = sending.isStopped ? "Stopping…" : isWaiting ? "Waiting for the connection…" : `Adding ${count(total.files, "file")}`;
+    const heading = sending.isStopped ? t("Stopping…") : isWaiting ? t("Waiting for the connection…") : tn(total.files, "Adding {n} file", "Adding {n} files");
     if (title.textContent !== heading) {
       fill(title, heading);
       fill(mark, icon(isWaiting ? "offline" : "upload"));
     }
     bar.value = total.bytes ? progress.bytes / total.bytes : 0;
-    const numbers = `${progress.files} of ${total.files} · ${bytes(progress.bytes)} of ${bytes(total.bytes)}`;
-    const others = [known.length && `${known.length} already there`, failed.length && `${failed.length} not added`].filter(Boolean);
-    const note = isWaiting ? "It will go on where it was." : others.join(" · ") || "Keep this page open.";
+    const numbers = [[progress.files, total.files], [bytes(progress.bytes), bytes(total.bytes)]].map(([done, all]) => t("{done} of {all}", { done, all })).join(" · ");
+    const others = [known.length && t("{n} already there", { n: known.length }), failed.length && t("{n} not added", { n: failed.length })].filter(Boolean);
+    const note = isWaiting ? t("It will go on where it was.") : others.join(" · ") || t("Keep this page open.");
     fill(detail, numbers, h("br"), note);
   };
   sending.addEventListener("change", () => sending.state !== "done" && update());
@@ -64,7 +74,7 @@ const list = (label, entries, render) =>
     "ul",
     { class: "upload-list", tabindex: "0", "aria-label": label },
     entries.slice(0, LISTED_MAX).map((entry) => h("li", null, render(entry))),
-    entries.length > LISTED_MAX && h("li", { class: "muted" }, `and ${entries.length - LISTED_MAX} more`),
+    entries.length > LISTED_MAX && h("li", { class: "muted" }, t("and {n} more", { n: entries.length - LISTED_MAX })),
   );
 
 /**
@@ -83,46 +93,48 @@ export function showSummary({ added, known, failed, unsure, unread, left, undoab
   const sampled = known.flatMap(({ bySamples }) => (bySamples ? [{ ...bySamples, readsWhole: true }] : []));
   const isFull = failed.some(({ code }) => code === "disk_full");
   const buttons = [
-    changes.length > 0 && button({ label: "Undo", onClick: undoAll }),
-    again.length > 0 && button({ label: "Try again", kind: "primary", onClick: () => send(again) }),
+    changes.length > 0 && button({ label: t("Undo"), onClick: undoAll }),
+    again.length > 0 && button({ label: t("Try again"), kind: "primary", onClick: () => send(again) }),
   ].filter(Boolean);
-  const nothing = known.length && !failed.length && !left ? "Nothing new to add" : "Nothing was added";
+  const nothing = known.length && !failed.length && !left ? t("Nothing new to add") : t("Nothing was added");
   show(
     failed.length ? "warning" : "check",
-    added ? `Added ${count(added, "file")}` : nothing,
+    added ? tn(added, "Added {n} file", "Added {n} files") : nothing,
     closeButton(),
-    left > 0 && h("p", { class: "muted" }, `You stopped it: ${count(left, "file was", "files were")} not sent.`),
+    left > 0 && h("p", { class: "muted" }, tn(left, "You stopped it: {n} file was not sent.", "You stopped it: {n} files were not sent.")),
     known.length > 0 &&
       h(
         "details",
         null,
-        h("summary", null, `${count(known.length, "file was", "files were")} in the album already`),
-        list("In the album already", known, ({ name }) => h("bdi", null, name)),
+        h("summary", null, tn(known.length, "{n} file was in the album already", "{n} files were in the album already")),
+        list(t("In the album already"), known, ({ name }) => h("bdi", null, name)),
         sampled.length > 0 && [
-          h("p", { class: "muted" }, "Long films were compared by their size and by samples."),
-          button({ label: "Compare them whole", onClick: () => send(sampled) }),
+          h("p", { class: "muted" }, t("Long films were compared by their size and by samples.")),
+          button({ label: t("Compare them whole"), onClick: () => send(sampled) }),
         ],
       ),
     unsure.length > 0 &&
       h(
         "details",
         null,
-        h("summary", null, `${count(unsure.length, "file")} may still tell where ${unsure.length > 1 ? "they were" : "it was"} taken`),
-        list("May tell their place", unsure, (name) => h("bdi", null, name)),
+        h("summary", null, tn(unsure.length, "{n} file may still tell where it was taken", "{n} files may still tell where they were taken")),
+        list(t("May tell their place"), unsure, (name) => h("bdi", null, name)),
       ),
     unread.size > 0 &&
       h(
         "details",
         null,
-        h("summary", null, `Words of ${count(unread.size, "file")} did not come along`),
-        list("Not understood", [...unread], (line) => h("bdi", null, line)),
+        h("summary", null, tn(unread.size, "Words of {n} file did not come along", "Words of {n} files did not come along")),
+        list(t("Not understood"), [...unread], (line) => h("bdi", null, line)),
       ),
     failed.length > 0 && [
-      h("p", { class: "problem" }, `${count(failed.length, "file was", "files were")} not added${isFull ? ": the album’s disk is full" : ""}`),
-      list("Not added", failed, (failure) => [h("bdi", null, failure.name), h("small", { class: "muted" }, errorText(failure))]),
+      h("p", { class: "problem" }, tn(failed.length, "{n} file was not added", "{n} files were not added")),
+      isFull && h("p", { class: "problem" }, t("There is no room left on the disk.")),
+      list(t("Not added"), failed, (failure) => [h("bdi", null, failure.name), h("small", { class: "muted" }, errorText(failure))]),
     ],
     buttons.length > 0 && h("div", { class: "row" }, buttons),
   );
+  if (!(left || failed.length || unsure.length || unread.size || sampled.length)) closeSoon();
 }
 
 /**
@@ -133,10 +145,10 @@ export function showSummary({ added, known, failed, unsure, unread, left, undoab
 export function showBrokenOff(left, { onChoose, onClose }) {
   show(
     "upload",
-    "An upload broke off",
+    t("An upload broke off"),
     closeButton(onClose),
-    h("p", { class: "muted" }, `${count(left, "file is", "files are")} missing. Choose all the same ones again: what has arrived is not sent twice.`),
-    h("div", { class: "row" }, button({ label: "Choose them again", kind: "primary", onClick: onChoose })),
+    h("p", { class: "muted" }, tn(left, "{n} file is missing.", "{n} files are missing."), " ", t("Choose all the same ones again: what has arrived is not sent twice.")),
+    h("div", { class: "row" }, button({ label: t("Choose them again"), kind: "primary", onClick: onChoose })),
   );
-  return () => title.textContent === "An upload broke off" && close();
+  return () => title.textContent === t("An upload broke off") && close();
 }

@@ -1,6 +1,7 @@
 // Sends one piece of a file. It uses XMLHttpRequest, because `fetch` does not tell how much has gone out.
 
 import { ApiError, word } from "../core/api.js";
+import { t } from "../core/language.js";
 
 /** A connection that takes no byte for so long is given up. A phone that has left its network gets no error. */
 const STALL_MS = 40_000;
@@ -30,7 +31,7 @@ export function sendPiece(url, bytes, { onProgress, signal }) {
       if (response?.file) resolve(response.file.received);
       else if (response?.error) reject(new ApiError({ ...response.error, status }));
       // Whoever has answered is not calotype, or does not know the word. The next request finds out.
-      else reject(new ApiError({ code: status ? "cut" : "offline", status, message: `sending was refused with status ${status}` }));
+      else reject(new ApiError({ code: status ? "cut" : "offline", status, message: t("Sending was refused with status {status}.", { status }) }));
     };
     signal.addEventListener("abort", abort);
     request.open("POST", url);

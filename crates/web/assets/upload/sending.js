@@ -2,6 +2,7 @@
 // After any break the group begins again with the question, whose answer says where to go on. See src/uploads/in_pieces.rs.
 
 import { ApiError } from "../core/api.js";
+import { t } from "../core/language.js";
 import { byShot, isFilm } from "./files.js";
 import { SAMPLED_BYTES_MIN, fingerprint } from "./fingerprint.js";
 import { framesOf } from "./frames.js";
@@ -18,7 +19,7 @@ const PAUSE_MS = { first: 500, longest: 5000 };
 const PASSING = ["offline", "busy", "unreachable"];
 const MAY_PASS = ["cut", "not_found"];
 const TRIES_MAX = 6;
-const UNREADABLE = { code: "unreadable", message: "this browser cannot read it", hint: "choose it again" };
+const UNREADABLE = { code: "unreadable", message: t("This browser cannot read it. Choose it again.") };
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {{code: string, message: string, hint?: string}} Failure */

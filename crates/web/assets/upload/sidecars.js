@@ -1,6 +1,8 @@
 // The files that say something about the photos beside them: XMP, Google's JSON, iCloud's lists. This only picks those that may belong to
 // some photos. The server reads them, and says which photos their owner has hidden before any is sent.
 
+import { t } from "../core/language.js";
+
 /** @typedef {{file: File, folder?: string}} Found */
 
 /** Most text of XMP in one request, which has room for 4 MiB. */
@@ -69,7 +71,7 @@ export class Sidecars {
       const fits = isXmp ? xmpBytes + size <= XMP_BYTES_MAX : size <= JSON_BYTES_MAX;
       if (fits && isXmp) xmpBytes += size;
       if (fits) texts[pathOf(found)] = await textOf(found.file);
-      else unread.add(`${name}: it is too large to be sent with these photos`);
+      else unread.add(`${name}: ${t("That is too large.")}`);
     }
     const stems = photos.map(({ file }) => stemOf(file).replace(/^img_e|(_hevc)?(-\d{1,2})?$/g, ""));
     for (const table of this.#tables) {
