@@ -44,6 +44,6 @@ test("the chat is live, and one's own deeds can be undone", async ({ page, open,
   await expect(events).toContainText("alice rated photo-2.jpg");
   await expect(events.getByRole("button", { name: "Undo" })).toHaveCount(1);
   await events.getByRole("button", { name: "Undo" }).click();
-  await expect(events.getByRole("listitem").filter({ hasText: "You rated photo-1.jpg" })).toContainText("Undone");
+  await expect(events.getByRole("listitem").filter({ hasText: "carol rated photo-1.jpg" })).toContainText("Undone");
   expect((await album.run(carol, "get-images")).images.map(({ rating }) => rating.count)).toEqual([0, 1]);
 });

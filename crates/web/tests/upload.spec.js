@@ -198,3 +198,21 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
   await expect(page.locator("[data-fact=place]")).toContainText("Italy · from Google Photos");
   await shot(page, "upload-place");
 });
+
+test("the panel of a plain success goes, and Activity has the upload as one line with one Undo @desktop", async ({ page, open, alice, newAlbum }) => {
+  const [album, photos] = [await newAlbum({ photos: 2 }), await makePhotos(70)];
+  const { panel, choose, says } = uploadsOf(page);
+  await page.clock.install();
+  await open(alice, `#/album/${album.id}`);
+  await choose(photos);
+  await says("Added 70 files");
+  await page.clock.fastForward(12_000);
+  await expect(panel).toBeHidden();
+
+  await page.getByRole("link", { name: "Activity" }).click();
+  const lines = page.getByRole("group", { name: "Events" }).getByRole("listitem");
+  await expect(lines).toHaveText([/alice added 70 photos/, /alice added 2 photos/, /alice made the album/]);
+  await lines.first().getByRole("button", { name: "Undo" }).click();
+  await expect(lines).toHaveText([/alice removed 70 photos/, /alice added 70 photos.*Undone/, /added 2/, /made/]);
+  expect(Object.keys(await album.hashes())).toHaveLength(2);
+});

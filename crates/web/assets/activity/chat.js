@@ -2,10 +2,11 @@
 
 import { button, emptyState, fill, fillList, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { locale, t } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { sentence } from "../core/text.js";
 
 /** @typedef {{user: string, at: string, text: string}} Line */
 
@@ -17,7 +18,7 @@ const PAUSE_MS = 10 * 60_000;
 function timeOf(at) {
   const date = new Date(at);
   const isToday = date.toDateString() === new Date().toDateString();
-  return date.toLocaleString("en-GB", { dateStyle: isToday ? undefined : "medium", timeStyle: "short" });
+  return date.toLocaleString(locale, { dateStyle: isToday ? undefined : "medium", timeStyle: "short" });
 }
 
 /** @param {Line & {isMine: boolean, isFirst: boolean}} line */
@@ -26,7 +27,7 @@ const bubble = ({ user, at, text, isMine, isFirst }) =>
     "li",
     { class: `line${isMine ? " mine" : ""}${isFirst ? " first" : ""}` },
     isFirst && !isMine && avatar(user),
-    isFirst && h("small", { class: "muted" }, h("bdi", null, isMine ? "You" : user), " · ", h("time", { datetime: at }, timeOf(at))),
+    isFirst && h("small", { class: "muted" }, h("bdi", null, isMine ? t("You") : nameOf(user)), " · ", h("time", { datetime: at }, timeOf(at))),
     h("p", { dir: "auto" }, text),
   );
 
@@ -35,13 +36,13 @@ export async function chat(context) {
   const { api, me, signal } = context;
   let limit = LINES_AT_ONCE;
   const list = h("ol");
-  const none = emptyState({ icon: "comment", title: "Nobody has said anything yet", text: "Those who are away read it when they are back." });
+  const none = emptyState({ icon: "comment", title: t("Nobody has said anything yet"), text: t("Those who are away read it when they are back.") });
   const showEarlier = () => {
     limit += LINES_AT_ONCE;
     load().catch(showError);
   };
-  const earlier = button({ label: "Earlier messages", onClick: showEarlier });
-  const log = h("div", { class: "scrolls lines", role: "log", "aria-label": "Messages", tabindex: 0 }, h("div", null, earlier, none, list));
+  const earlier = button({ label: t("Earlier messages"), onClick: showEarlier });
+  const log = h("div", { class: "scrolls lines", role: "log", "aria-label": t("Messages"), tabindex: 0 }, h("div", null, earlier, none, list));
 
   async function load() {
     /** @type {{lines: Line[], total: number}} */
@@ -55,7 +56,7 @@ export async function chat(context) {
     none.hidden = total > 0;
   }
 
-  const input = h("input", { "aria-label": "Message", placeholder: "Write to all members", autocomplete: "off", enterkeyhint: "send", dir: "auto" });
+  const input = h("input", { "aria-label": t("Message"), placeholder: t("Write to all members"), autocomplete: "off", enterkeyhint: "send", dir: "auto" });
   /** Messages are sent one after another, so that they keep their order. */
   let sending = Promise.resolve();
   const submit = (/** @type {Event} */ event) => {
@@ -74,10 +75,10 @@ export async function chat(context) {
       log.scrollTop = 0;
     });
   };
-  const composer = h("form", { class: "composer", on: { submit } }, input, button({ label: "Send", icon: "send", iconOnly: true, kind: "primary", submits: true }));
-  if (!isAtLeast(me, "viewer")) fill(composer, h("p", { class: "muted" }, sentence(`you cannot write here: ${me.why ?? "you are no member"}`)));
+  const composer = h("form", { class: "composer", on: { submit } }, input, button({ label: t("Send"), icon: "send", iconOnly: true, kind: "primary", submits: true }));
+  if (!isAtLeast(me, "viewer")) fill(composer, h("p", { class: "muted", title: me.why }, t("You cannot write here now.")));
 
   await load();
   keepCurrent(load, (notice) => ["chat", "more-changes"].includes(notice.kind) && isAbout(notice, context), signal);
-  return h("section", { class: "card chat", "aria-label": "Chat" }, h("h2", null, "Chat"), log, composer);
+  return h("section", { class: "card chat", "aria-label": t("Chat") }, h("h2", null, t("Chat")), log, composer);
 }

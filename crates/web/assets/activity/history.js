@@ -2,27 +2,19 @@
 
 import { button, fillList, h } from "../core/dom.js";
 import { showError, undo } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { ago } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { runsOf } from "./runs.js";
+import { sentenceOf } from "./sentences.js";
 
-/**
- * An entry of the reply of `log`.
- * @typedef {object} Entry
- * @property {string} id
- * @property {string} user
- * @property {string | null} at
- * @property {string | null} seen
- * @property {string} text
- * @property {import("../core/types.js").ImageId[]} pictures
- * @property {{kind: string}[]} did
- * @property {string | null} held
- * @property {string | null} undone_by
- */
-
-const ENTRIES_AT_ONCE = 30;
+const LINES_AT_ONCE = 30;
+/** As `LISTED_MAX` of the node. */
+const ENTRIES_MAX = 10_000;
+const PICTURES_MAX = 6;
 const MINUTE_MS = 60_000;
 /** The effects that `undo` can take back. */
 const UNDOABLE = ["added", "restored", "removed", "rated", "noted", "unnoted", "renamed"];
@@ -30,23 +22,26 @@ const UNDOABLE = ["added", "restored", "removed", "rated", "noted", "unnoted", "
 /** @param {import("../core/types.js").ViewContext} context */
 export async function history(context) {
   const { api, me, signal } = context;
-  let limit = ENTRIES_AT_ONCE;
+  let [lines, limit] = [LINES_AT_ONCE, 2 * LINES_AT_ONCE];
   const list = h("ol", { class: "list" });
   const reload = () => load().catch(showError);
   const showOlder = () => {
-    limit += ENTRIES_AT_ONCE;
+    lines += LINES_AT_ONCE;
     reload();
   };
-  const older = button({ label: "Show more", onClick: showOlder });
+  const older = button({ label: t("Show more"), onClick: showOlder });
 
-  /** @param {Entry} entry */
-  function row({ id, user, at, seen, text, pictures, did, held, undone_by }) {
+  /** @param {import("./runs.js").Entry[]} run */
+  function row(run) {
+    const [{ user, at, seen, held, undone_by }] = run;
+    const [did, commands] = [run.flatMap((entry) => entry.did), run.map((entry) => entry.id)];
+    const pictures = run.flatMap((entry) => entry.pictures).slice(0, PICTURES_MAX);
     const has = (/** @type {string} */ kind) => did.some((effect) => effect.kind === kind);
     const isUndoable = did.length > 0 && did.every(({ kind }) => UNDOABLE.includes(kind)) && !undone_by && !held;
     const picture = (/** @type {import("../core/types.js").ImageId} */ image) =>
       h("a", { href: `#/album/${api.id}/${has("removed") ? "trash" : `photo/${image.hash}`}`, "aria-label": image.name }, thumbnail(api, image));
     const time = at ?? seen;
-    const remarks = [undone_by && "Undone", held && `On hold: ${held}`].filter(Boolean).map((remark) => ` · ${remark}`);
+    const remarks = [undone_by && t("Undone"), held && t("On hold")].filter(Boolean).map((remark) => ` · ${remark}`);
     return h(
       "li",
       { class: undone_by || held ? "event void" : "event" },
@@ -54,24 +49,31 @@ export async function history(context) {
       h(
         "div",
         { class: "grows" },
-        h("p", null, h("strong", null, h("bdi", null, user === me.user ? "You" : user)), " ", text),
-        h("small", { class: "muted" }, time ? h("time", { datetime: time }, ago(time)) : "Earlier", remarks),
+        sentenceOf(run),
+        h("small", { class: "muted", title: held }, time ? h("time", { datetime: time }, ago(time)) : t("Earlier"), remarks),
         pictures.length > 0 && !has("purged") && h("div", { class: "event-pictures" }, pictures.map(picture)),
       ),
-      isUndoable && user === me.user && isAtLeast(me, "viewer") && button({ label: "Undo", kind: "plain", onClick: () => undo({ api, commands: [id] }).then(reload) }),
+      isUndoable && user === me.user && isAtLeast(me, "viewer") && button({ label: t("Undo"), kind: "plain", onClick: () => undo({ api, commands }).then(reload) }),
     );
   }
 
+  /** @returns {Promise<void>} */
   async function load() {
     const { entries, more } = await api.run("log", { limit }, null, { signal });
-    fillList(list, entries, row);
-    older.hidden = !more;
+    const runs = runsOf(entries);
+    // The last run may go on in the entries that were not read.
+    if (more && runs.length <= lines && entries.length < ENTRIES_MAX) {
+      limit = 2 * entries.length;
+      return load();
+    }
+    fillList(list, runs.slice(0, lines), row);
+    older.hidden = runs.length <= lines;
   }
 
   await load();
   keepCurrent(load, (notice) => isAbout(notice, context) && !/^(chat|peer-|stage-|bytes-)/.test(notice.kind), signal);
   const clock = setInterval(() => list.querySelectorAll("time").forEach((time) => (time.textContent = ago(time.dateTime))), MINUTE_MS);
   signal.addEventListener("abort", () => clearInterval(clock));
-  const scroller = h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": "Events" }, list, older);
-  return h("section", { class: "card events", "aria-label": "What happened" }, h("h2", null, "What happened"), scroller);
+  const scroller = h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": t("Events") }, list, older);
+  return h("section", { class: "card events", "aria-label": t("What happened") }, h("h2", null, t("What happened")), scroller);
 }

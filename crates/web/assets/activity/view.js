@@ -1,6 +1,7 @@
 // The album's chat, and the list of what happened: side by side, and one at a time on a phone.
 
 import { h, useStyle } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { chat } from "./chat.js";
 import { history } from "./history.js";
 
@@ -17,6 +18,6 @@ export async function show(root, context) {
       tabs[index].setAttribute("aria-pressed", String(section === chosen));
     });
   choose(talk);
-  const title = h("div", null, h("h1", null, "Activity"), h("p", { class: "muted" }, h("bdi", null, context.me.album)));
+  const title = h("div", null, h("h1", null, t("Activity")), h("p", { class: "muted" }, h("bdi", null, context.me.album)));
   root.append(h("div", { class: "page activity" }, h("header", { class: "page-head" }, title, h("div", { class: "row tabs" }, tabs)), talk, events));
 }

@@ -1,6 +1,7 @@
 // Sends files to their albums, a group at a time: asks which of them the album lacks, sends those, and has them added.
 // After any break the group begins again with the question, whose answer says where to go on. See src/uploads/in_pieces.rs.
 
+import { noteUpload } from "../activity/runs.js";
 import { ApiError } from "../core/api.js";
 import { t } from "../core/language.js";
 import { byShot, isFilm } from "./files.js";
@@ -239,6 +240,7 @@ export class Sending extends EventTarget {
     const commands = [...answer.commands, ...(this.undoable.get(api.id)?.commands ?? [])];
     // A guest, whose routes name no album, cannot undo.
     if (api.id && commands.length) this.undoable.set(api.id, { api, commands });
+    noteUpload(commands);
     if (answer.added) document.dispatchEvent(new Event("photos-added"));
   }
 

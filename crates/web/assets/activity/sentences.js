@@ -1,0 +1,78 @@
+// Says what a member did.
+
+import { h } from "../core/dom.js";
+import { isEnglish, t, tParts, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
+import { ROLES } from "../members/roles.js";
+
+/** @import { Entry } from "./runs.js" */
+/** @typedef {Entry["did"][number]} Effect */
+/** @typedef {[import("../core/dom.js").Child, (string | null)?]} Sentence With the words or the value that it is about. */
+
+/** What else a command with one of these did is a part of it. */
+const LEADING = ["purged", "called-back", "created", "added", "restored", "removed"];
+const DETAIL_MAX = 200;
+
+/** @type {(count: number, first?: {name: string}) => string} */
+const photos = (count, first) => (count === 1 && first?.name) || tn(count, "{n} photo", "{n} photos");
+
+/** @type {(who: Element, effect: Extract<Effect, {kind: "noted"}>) => Sentence | undefined} */
+function ofNotes(who, { field, count, notes }) {
+  const values = { who, what: photos(count, notes[0]) };
+  const [{ key, value }] = notes;
+  const ifAlike = (/** @type {string | null} */ text) => (notes.every((note) => note.key === key && note.value === value) ? text : null);
+  switch (String(field)) {
+    case "comment": return [tParts("{who} commented on {what}", values), ifAlike(value)];
+    case "caption": return [tParts("{who} changed the caption of {what}", values), ifAlike(value)];
+    case "tag": return [tParts("{who} changed the tags of {what}", values), ifAlike(`${value === null ? "−" : "+"} ${key}`)];
+    case "person": return [tParts("{who} changed who is in {what}", values), ifAlike(`${value === null || value === "no" ? "−" : "+"} ${key}`)];
+    case "name": return [tParts("{who} renamed {what}", values)];
+    case "taken": return [tParts("{who} changed the date of {what}", values)];
+    case "place": return [tParts("{who} changed the place of {what}", values)];
+    case "turn": return [tParts("{who} turned {what}", values)];
+    case "top": return [tParts("{who} chose which version of {what} is shown", values)];
+    case "cover": return [tParts("{who} changed the cover", values)];
+    case "description": return [tParts("{who} changed the description", values), value];
+    case "deleted": return value === null ? undefined : [tParts("{who} deleted the album", values)];
+  }
+}
+
+/** @type {(who: Element, effects: Effect[]) => Sentence | undefined} They are of one kind. */
+function ofEffects(who, effects) {
+  const [effect] = effects;
+  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count : 1), 0);
+  const about = (/** @type {{name: string}} */ first) => ({ who, what: photos(count, first) });
+  switch (effect?.kind) {
+    case "created": return [tParts("{who} made the album", { who }), effect.name];
+    case "renamed": return [tParts("{who} renamed the album", { who }), effect.name];
+    case "added": return [effect.images[0]?.recipe ? tParts("{who} saved an edit: {what}", about(effect.images[0])) : tParts("{who} added {what}", about(effect.images[0]))];
+    case "removed": return [tParts("{who} removed {what}", about(effect.images[0]))];
+    case "restored":
+    case "called-back": return [tParts("{who} brought back {what}", about(effect.images[0]))];
+    case "purged": return [tParts("{who} deleted {what} for good", about(effect.images[0]))];
+    case "rated": return effect.stars ? [tParts("{who} rated {what}", about(effect)), "★".repeat(effect.stars)] : [tParts("{who} took back the stars of {what}", about(effect))];
+    case "noted": return ofNotes(who, effect);
+    case "member-added": return [tParts("{who} let {name} in", { who, name: nameOf(effect.user) }), ROLES[effect.role]?.label];
+    case "member-changed":
+      if (effect.role === "none") return [tParts("{who} removed {name} from the album", { who, name: nameOf(effect.user) })];
+      return [tParts("{who} changed what {name} can do", { who, name: nameOf(effect.user) }), ROLES[effect.role]?.label];
+    case "member-quit": return [t("{name} has left the album", { name: nameOf(effect.user) })];
+    case "revoked": return [tParts("{who} shut a computer out", { who })];
+  }
+}
+
+/** Rare deeds are told in the node's words, which are English. @type {(who: Element, entry: Entry) => Sentence} */
+function ofOthers(who, { text, undoes }) {
+  if (isEnglish) return [[who, " ", text]];
+  return undoes ? [tParts("{who} took a change back", { who })] : [tParts("{who} changed something", { who }), text];
+}
+
+/** @param {Entry[]} run */
+export function sentenceOf(run) {
+  const who = h("strong", null, h("bdi", null, nameOf(run[0].user)));
+  const effects = run.flatMap((entry) => entry.did);
+  const kind = LEADING.find((leading) => effects.some((it) => it.kind === leading)) ?? effects[0]?.kind;
+  const [words, detail] = ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);
+  const shown = detail && [...detail].slice(0, DETAIL_MAX).join("");
+  return [h("p", null, words), shown && h("p", { class: "muted" }, h("bdi", null, shown, shown !== detail && "…"))];
+}
