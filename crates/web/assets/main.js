@@ -1,5 +1,6 @@
 // The gallery's page: shows the view that the address names, beside the navigation. Each view is a folder with a `view.js`.
 
+import { remindOfWords } from "./account/reminder.js";
 import { albumApi, ApiError, home } from "./core/api.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
@@ -130,3 +131,4 @@ addEventListener("keydown", (event) => {
 
 show();
 followNews();
+remindOfWords();

@@ -16,6 +16,7 @@ export const HOME_PLACES = [
   { name: "albums", folder: "albums", label: t("Albums"), icon: "albums" },
   { name: "welcome", folder: "welcome" },
   { name: "browsers", folder: "sharing", label: t("Browsers"), icon: "phone", atEnd: true },
+  { name: "account", folder: "account", label: t("Account"), icon: "key", atEnd: true },
 ];
 
 /** At `#/album/ID/NAME`. The first takes all other addresses in an album. @type {Place[]} */

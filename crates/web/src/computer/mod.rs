@@ -26,7 +26,8 @@ pub fn routes() -> Router<Arc<Gallery>> {
         .route("/api/computer/words-kept", post(note_words_kept))
         .route("/api/computer/service", get(show_service).post(switch_service))
         .route("/api/computer/folders", post(backups::list_folders))
-        .route("/api/computer/backup", get(backups::show_last).post(backups::make))
+        .route("/api/computer/last-backup", get(backups::show_last))
+        .route("/api/computer/backup", post(backups::make))
         .route("/api/computer/restore", post(backups::restore))
         .route_layer(from_fn(admit))
 }

@@ -52,7 +52,7 @@ desktop api/computer/words-kept {}
 desktop api/computer/service
 desktop api/computer/service {"on":false}
 desktop api/computer/folders {"folder":"none"}
-desktop api/computer/backup
+desktop api/computer/last-backup
 desktop api/computer/backup {"folder":"none"}
 desktop api/computer/restore {"folder":"none"}
 visitor info*

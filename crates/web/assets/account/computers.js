@@ -1,0 +1,83 @@
+// The computers of the account: adds one by a code, and shuts a lost one out.
+
+import { dialog } from "../core/dialogs.js";
+import { button, fillList, h, icon } from "../core/dom.js";
+import { showError, toast } from "../core/feedback.js";
+import { formDialog } from "../core/forms.js";
+import { t, tn } from "../core/language.js";
+import { keepCurrent } from "../core/news.js";
+import { ago } from "../core/text.js";
+import { passwordField, run, section } from "./fields.js";
+
+/** @typedef {import("../core/types.js").Commands["devices"]["devices"][number]} Computer */
+
+const NAMES_SHOWN = 10;
+
+const labelOf = (/** @type {{label: string | null, device: string}} */ { label, device }) => label || device.slice(0, 8);
+
+/** The code ends with its dialog. */
+async function addComputer() {
+  const title = t("Add a computer");
+  const made = await formDialog({ title, fields: passwordField(), yes: t("Make a code"), submit: (values, options) => run("approve-device", values, options) });
+  if (!made) return;
+  const element = dialog({
+    title,
+    body: [
+      h("p", null, t("Open calotype on the other computer, choose “I have an account”, and type this code:")),
+      h("p", { class: "account-code", translate: "no" }, [made.code, made.central ?? made.network?.central].filter(Boolean).join("@")),
+      made.network && h("p", { class: made.network.closed && "problem" }, made.network.closed ? t("Other computers cannot reach this one now.") : t("Both must be in the same network.")),
+      h("p", { class: "muted" }, t("Keep this open. It works once, for ten minutes.")),
+    ],
+    buttons: [{ label: t("Cancel") }],
+  });
+  const stop = new AbortController();
+  element.addEventListener("close", () => stop.abort());
+  const added = await run("approval", {}, { signal: stop.signal }).finally(() => element.close());
+  toast(t("{name} is one of your computers now", { name: labelOf(added) }));
+}
+
+/** @param {Computer} computer */
+async function shutOut(computer) {
+  const { device } = computer;
+  const { last_copies: names } = await run("last-copies", { device });
+  await formDialog({
+    title: t("Shut {name} out?", { name: labelOf(computer) }),
+    fields: [
+      h("p", null, t("Do this if it is lost or stolen. It gets nothing new and can change nothing. This cannot be undone.")),
+      names.length > 0 && [
+        h("p", { class: "problem" }, tn(names.length, "Only it has the original of {n} photo, which would be lost.", "Only it has the originals of {n} photos, which would be lost.")),
+        h("p", { class: "muted" }, names.slice(0, NAMES_SHOWN).join(", ")),
+      ],
+      passwordField(),
+    ],
+    yes: t("Shut out"),
+    submit: ({ password }, options) => run("revoke-device", { device, password }, options),
+  });
+}
+
+/** @param {Computer} computer */
+function stateOf({ revoked, here, online, last_seen: seen }) {
+  if (revoked) return t("No longer yours");
+  if (here) return t("This computer");
+  return online ? t("Online") : seen && t("Last seen {when}", { when: ago(seen) });
+}
+
+/** @param {AbortSignal} signal */
+export async function computersSection(signal) {
+  const list = h("ul", { class: "list" });
+  const load = async () => fillList(list, (await run("devices", {}, { signal })).devices, row);
+  const reloadAfter = (/** @type {Promise<void>} */ work) => work.then(load).catch(showError);
+  /** @type {(computer: Computer) => HTMLElement} */
+  const row = (computer) =>
+    h(
+      "li",
+      null,
+      icon("laptop"),
+      h("div", { class: "grows" }, h("p", null, h("bdi", null, labelOf(computer))), h("small", { class: "muted" }, stateOf(computer))),
+      !computer.here && (!computer.revoked || computer.unaware.length > 0) && button({ label: t("Shut out"), onClick: () => reloadAfter(shutOut(computer)) }),
+    );
+  await load();
+  keepCurrent(load, ({ kind }) => kind.startsWith("peer-"), signal);
+  const add = button({ label: t("Add a computer"), icon: "plus", onClick: () => reloadAfter(addComputer()) });
+  return section(t("Your computers"), t("Each of them has your albums."), list, h("div", { class: "row" }, add));
+}
