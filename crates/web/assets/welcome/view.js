@@ -1,10 +1,16 @@
-// The first page of a home: start an album, join one, or log in.
+// The first page of a home: start an album, join one, bring an account here, or log in. `#/welcome/words` shows the recovery words again.
 
+import { accountName, newPassword, newPasswordFields, passwordField, run } from "../account/fields.js";
+import { changePassword } from "../account/password.js";
 import { codeField, nameField } from "../albums/actions.js";
-import { ApiError, home } from "../core/api.js";
-import { fill, h, icon, useStyle } from "../core/dom.js";
+import { home } from "../core/api.js";
+import { button, fill, h, icon, useStyle } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
 import { field, form } from "../core/forms.js";
+import { t } from "../core/language.js";
+import { isNameToShow, nameOf } from "../core/names.js";
 import { go } from "../core/router.js";
+import { WAYS_BACK } from "./returning.js";
 import { keepWords } from "./words.js";
 
 /** @import { Commands } from "../core/types.js" */
@@ -25,33 +31,41 @@ import { keepWords } from "./words.js";
 /** @type {Way[]} */
 const WAYS = [
   {
-    title: "Start an album",
-    text: "Add your photos, then invite family and friends.",
+    title: t("Start an album"),
+    text: t("Add your photos, then invite family and friends."),
     icon: "plus",
-    yes: "Start",
+    yes: t("Start"),
     field: nameField,
-    makeAccount: (_values, account, options) => home.run("register", account, null, options),
+    makeAccount: (_values, account, options) => run("register", account, options),
     enter: ({ name }, options) => home.run("create-album", { name }, null, options),
   },
   {
-    title: "Join with a code",
-    text: "Somebody has told you a number and three words, or sent a link.",
+    title: t("Join with a code"),
+    text: t("Somebody has told you a number and three words, or sent a link."),
     icon: "key",
-    yes: "Join",
+    yes: t("Join"),
     field: codeField,
     makeAccount: ({ code, vault }, account, options) => home.run("begin", { code, vault, account }, null, options),
     enter: ({ code, vault }, options) => home.run("join", { code, vault }, null, options),
   },
 ];
 
-const accountFields = () => [
-  field("Your name", "user", { autocomplete: "username", autocapitalize: "none", spellcheck: false }),
-  field("Password", "password", { type: "password", autocomplete: "new-password" }),
-  field("Password again", "again", { type: "password", autocomplete: "new-password" }),
-];
+/** It says what is wrong with a name before the form is sent. */
+function yourNameField() {
+  /** @param {{target: HTMLInputElement}} event */
+  const input = ({ target }) => {
+    const isGood = isNameToShow(target.value) || /^[^\s@~:,/\\]{0,64}$/.test(target.value.trim());
+    target.setCustomValidity(isGood ? "" : t("A name is short, and has only letters, digits, spaces and . , - ' &"));
+  };
+  return field(t("Your name"), "user", { autocomplete: "username", spellcheck: false, on: { input } });
+}
 
-/** @type {(root: HTMLElement, context: {me: import("../core/types.js").Home, signal: AbortSignal}) => Promise<void>} */
-export async function show(root, { me, signal }) {
+/** @type {(way: {title: string, text: string, icon: string}, click: () => unknown) => HTMLElement} */
+const choice = (way, click) =>
+  h("button", { type: "button", class: "card way", on: { click } }, icon(way.icon), h("strong", null, way.title), h("span", { class: "muted" }, way.text));
+
+/** @type {(root: HTMLElement, context: {me: import("../core/types.js").Home, parts: string[], signal: AbortSignal}) => Promise<void>} */
+export async function show(root, { me, parts, signal }) {
   await useStyle(import.meta.url, "welcome.css");
   let { user } = me;
   const panel = h("div", { class: "welcome" });
@@ -67,23 +81,39 @@ export async function show(root, { me, signal }) {
     (panel.querySelector("input") ?? heading).focus();
   }
 
-  function showWays() {
+  function endStep() {
     step.abort();
     step = new AbortController();
-    const choice = (/** @type {Way} */ way) =>
-      h(
-        "button",
-        { type: "button", class: "card way", on: { click: () => showForm(way, "") } },
-        icon(way.icon),
-        h("strong", null, way.title),
-        h("span", { class: "muted" }, way.text),
-      );
+  }
+
+  function showWays() {
+    endStep();
     showStep(
-      user ? `Welcome, ${user}` : "Welcome to calotype",
-      h("p", { class: "lead" }, "Shared photo albums that live on your own machines."),
-      h("div", { class: "ways" }, WAYS.map(choice)),
-      !user && h("p", { class: "muted" }, h("small", null, "Do you use calotype on another machine? Then “calotype link” brings your account here.")),
+      user ? t("Welcome, {name}", { name: nameOf(user) }) : t("Welcome to calotype"),
+      h("p", { class: "lead" }, t("Shared photo albums that live on your own computers.")),
+      h("div", { class: "ways" }, WAYS.map((way) => choice(way, () => showForm(way, "")))),
+      !user && me.local && button({ label: t("I have an account"), onClick: showWaysBack }),
     );
+  }
+
+  function showWaysBack() {
+    endStep();
+    const ways = WAYS_BACK.map((way) => choice(way, () => showWayBack(way)));
+    showStep(t("I have an account"), h("div", { class: "ways ways-back" }, ways), button({ label: t("Back"), onClick: showWays }));
+  }
+
+  /** @param {import("./returning.js").WayBack} way */
+  function showWayBack(way) {
+    /** @type {typeof way.submit} */
+    const submit = (values, options) => way.submit(values, options).then(() => go("#/albums", { replace: true }));
+    const back = { label: t("Back"), onClick: showWaysBack };
+    showStep(way.title, h("p", { class: "lead" }, way.text), form({ fields: way.fields(), yes: t("Go on"), submit, signal: step.signal, back }));
+  }
+
+  function showWordsAgain() {
+    const leave = () => go("#/account", { replace: true });
+    const submit = async (/** @type {Record<string, string>} */ values) => keepWords(await run("recovery-words", values), showStep, signal).then(leave);
+    showStep(t("Your recovery words"), form({ fields: passwordField(), yes: t("Show the words"), submit, signal, back: { label: t("Cancel"), onClick: leave } }));
   }
 
   /** @type {(way: Way, value: string, error?: unknown) => void} */
@@ -92,49 +122,52 @@ export async function show(root, { me, signal }) {
     const submit = async (values, options) => {
       const typed = values.name ?? values.code;
       if (user) return openAlbum(await way.enter(values, options));
-      if (values.password !== values.again) throw new ApiError({ code: "usage", message: "the two passwords differ" });
-      const session = await way.makeAccount(values, { user: values.user, password: values.password }, options).catch((failure) => {
+      const account = { user: accountName(values.user), password: newPassword(values) };
+      const session = await way.makeAccount(values, account, options).catch((failure) => {
         // The account may have been made before something else failed, and its words must be shown.
         if (!failure.reply?.recovery_words) throw failure;
         return /** @type {Commands["register"]} */ (failure.reply);
       });
-      user = session.user ?? values.user;
+      user = session.user ?? account.user;
+      if (account.user !== values.user.trim()) await run("set-name", { name: values.user }).catch(showError);
       // The album is entered meanwhile, so that a code does not expire while the words are written down.
       const entered = Promise.allSettled([way.enter(values, { signal })]);
       const { recovery_words } = session;
       if (recovery_words) await keepWords({ ...session, recovery_words, user }, showStep, signal);
-      showStep("Opening the album", h("progress", { "aria-label": "Opening the album" }));
+      showStep(t("Opening the album"), h("progress", { "aria-label": t("Opening the album") }));
       const [result] = await entered;
       if (result.status === "fulfilled") openAlbum(result.value);
       else showForm(way, typed, result.reason);
     };
-    const fields = [way.field(value), !user && accountFields()];
+    const fields = [way.field(value), !user && [yourNameField(), newPasswordFields(t("Password"))]];
     showStep(
       way.title,
-      !user && h("p", { class: "lead" }, "Members see your name. You need no e-mail address."),
-      form({ fields, yes: way.yes, submit, error, signal: step.signal, back: { label: "Back", onClick: showWays } }),
+      !user && h("p", { class: "lead" }, t("Members see your name. You need no e-mail address.")),
+      form({ fields, yes: way.yes, submit, error, signal: step.signal, back: { label: t("Back"), onClick: showWays } }),
     );
   }
 
   /** @param {string} account */
   function showLogin(account) {
     const submit = async (/** @type {Record<string, string>} */ { password }) => {
-      await home.run("login", { user: account, password });
+      await run("login", { user: account, password });
       go("#/", { replace: true });
     };
     const fields = [
       h("input", { hidden: true, autocomplete: "username", value: account }),
-      field("Password", "password", { type: "password", autocomplete: "current-password" }),
+      passwordField(),
     ];
     showStep(
-      `Welcome back, ${account}`,
-      h("p", { class: "lead" }, "Log in to add photos and to hear from the others."),
-      form({ fields, yes: "Log in", submit, signal, back: { label: "Only look", onClick: () => go("#/albums") } }),
+      t("Welcome back, {name}", { name: nameOf(account) }),
+      h("p", { class: "lead" }, t("Log in to add photos and to hear from the others.")),
+      form({ fields, yes: t("Log in"), submit, signal, back: { label: t("Only look"), onClick: () => go("#/albums") } }),
+      me.local && button({ label: t("I forgot my password"), kind: "plain", onClick: () => changePassword({ isForgotten: true }) }),
     );
     /** @type {HTMLElement | null} */ (panel.querySelector("[type=password]"))?.focus();
   }
 
   if (!user && me.account) showLogin(me.account);
+  else if (user && me.local && parts[0] === "words") showWordsAgain();
   else showWays();
 }
 

@@ -1,20 +1,25 @@
-// Shows a new account's recovery words, and lets the user go on only when they can tell two of them.
+// Shows an account's recovery words, and lets the user go on only when they can tell two of them.
 
-import { ApiError } from "../core/api.js";
+import { EXACT, mistake } from "../account/fields.js";
+import { home } from "../core/api.js";
 import { button, h, icon } from "../core/dom.js";
 import { field, form } from "../core/forms.js";
+import { t } from "../core/language.js";
 
-/** @typedef {{user: string, recovery_words: string, central?: string}} Session */
+/** @typedef {{user: string, recovery_words: string, central?: string | null}} Session */
+
+/** Ends the reminders. If this fails, there is one more. */
+export const noteWordsKept = () => home.post("api/computer/words-kept", {}).catch(() => null);
 
 /** @param {Session} session */
 function howToRecover({ user, central }) {
   const isElsewhere = central && !/^(embedded$|127\.|localhost|\[::1\])/.test(central);
-  return `To get the account back, run “calotype recover” with the name ${user}${isElsewhere ? ` and the server ${central}` : ""}.`;
+  return isElsewhere ? t("Keep your name {user} and the server {central} with them.", { user, central }) : t("Keep your name {user} with them.", { user });
 }
 
 /** @type {(session: Session, words: string[]) => void} */
 function saveFile(session, words) {
-  const text = `Recovery words of ${session.user} for calotype\n\n${words.join(" ")}\n\n${howToRecover(session)}\n`;
+  const text = `calotype · ${t("Recovery words")}\n\n${words.join(" ")}\n\n${howToRecover(session)}\n`;
   const href = URL.createObjectURL(new Blob([text], { type: "text/plain;charset=utf-8" }));
   h("a", { href, download: "calotype-recovery-words.txt" }).click();
 }
@@ -32,16 +37,16 @@ export async function keepWords(session, showStep, signal) {
   await new Promise((resolve) => {
     const showWords = () =>
       showStep(
-        "Your recovery words",
-        h("p", { class: "lead" }, "If you lose your machines, only these 24 words bring your account back. Write them down, and keep them with your papers."),
-        h("ol", { class: "card words", "aria-label": "Recovery words" }, words.map((word) => h("li", null, word))),
-        h("p", { class: "words-note" }, icon("lock"), `Show them to nobody: whoever has them can act as you. ${howToRecover(session)}`),
+        t("Your recovery words"),
+        h("p", { class: "lead" }, t("If you lose your computer or your password, only your 24 recovery words bring your account back."), " ", t("Write them down, and keep them with your papers.")),
+        h("ol", { class: "card words", lang: "en", translate: "no", "aria-label": t("Recovery words") }, words.map((word) => h("li", null, word))),
+        h("p", { class: "words-note" }, icon("lock"), t("Show them to nobody: whoever has them can act as you."), " ", howToRecover(session)),
         h(
           "div",
           { class: "sheet-buttons" },
-          button({ label: "Print", icon: "print", onClick: () => print() }),
-          button({ label: "Save as a file", icon: "download", onClick: () => saveFile(session, words) }),
-          button({ label: "I have kept them", kind: "primary", onClick: askForTwo }),
+          button({ label: t("Print"), icon: "print", onClick: () => print() }),
+          button({ label: t("Save as a file"), icon: "download", onClick: () => saveFile(session, words) }),
+          button({ label: t("I have kept them"), kind: "primary", onClick: askForTwo }),
         ),
       );
 
@@ -50,17 +55,18 @@ export async function keepWords(session, showStep, signal) {
       const asked = [0, half].map((first) => first + Math.floor(Math.random() * half));
       const submit = async (/** @type {Record<string, string>} */ values) => {
         const wrong = asked.find((index) => values[index].trim().toLowerCase() !== words[index]);
-        if (wrong !== undefined) throw new ApiError({ code: "usage", message: `that is not word ${wrong + 1}`, hint: "look at the words again" });
+        if (wrong !== undefined) throw mistake(t("That is not word {n}. Look at the words again.", { n: wrong + 1 }));
         resolve(undefined);
       };
-      const fields = asked.map((index) => field(`Word ${index + 1}`, String(index), { autocapitalize: "none", spellcheck: false }));
+      const fields = asked.map((index) => field(t("Word {n}", { n: index + 1 }), String(index), EXACT));
       showStep(
-        "Check your copy",
-        h("p", { class: "lead" }, "Type two of the words from what you have kept."),
-        form({ fields, yes: "Go on", submit, signal, back: { label: "Show the words", onClick: showWords } }),
+        t("Check your copy"),
+        h("p", { class: "lead" }, t("Type two of the words from what you have kept.")),
+        form({ fields, yes: t("Go on"), submit, signal, back: { label: t("Show the words"), onClick: showWords } }),
       );
     };
     showWords();
   });
   removeEventListener("beforeunload", warn);
+  await noteWordsKept();
 }
