@@ -10,6 +10,7 @@ import { askName } from "../members/name.js";
 import { backupSection } from "./backup.js";
 import { computersSection } from "./computers.js";
 import { section } from "./fields.js";
+import { givingBackSection } from "./giving_back.js";
 import { changePassword } from "./password.js";
 import { serviceSection } from "./service.js";
 
@@ -49,7 +50,7 @@ export async function show(root, { me, signal }) {
   const ofComputer = me.local
     ? [secretsSection(me), backupSection(), serviceSection(), computersSection(signal)]
     : [h("p", { class: "muted" }, t("For the password, recovery words and backups, open calotype on the computer itself."))];
-  const [sections] = await Promise.all([Promise.allSettled([...ofComputer, noticesSection()]), useStyle(import.meta.url, "account.css")]);
+  const [sections] = await Promise.all([Promise.allSettled([...ofComputer, noticesSection(), me.local && givingBackSection(me)]), useStyle(import.meta.url, "account.css")]);
   const name = h("bdi", null, nameOf(user));
   const rename = button({ label: t("Change your name"), icon: "pencil", onClick: () => askName().then(() => fill(name, nameOf(user))) });
   const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Account")), h("p", { class: "muted" }, name)), rename);

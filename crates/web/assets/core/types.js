@@ -35,6 +35,7 @@
  *   "list": Rust.Albums,
  *   "quit-album": Rust.QuitReport,
  *   "invite": Rust.InviteCode,
+ *   "invite-back": Rust.InviteCode,
  *   "invite-link": Rust.MadeLink,
  *   "invites": Rust.InviteList,
  *   "cancel-invite": Rust.DoneMessage,

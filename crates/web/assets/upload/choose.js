@@ -2,8 +2,8 @@
 
 import { h } from "../core/dom.js";
 
-const PHOTO_ENDINGS = "jpg jpeg png gif webp bmp tif tiff heic heif hif avif jxl dng cr2 cr3 crw nef nrw arw raf orf rw2 pef srw mrw x3f psd jp2";
-export const FILM_ENDINGS = "mp4 m4v mov 3gp avi mkv webm mts m2ts mpg mpeg vob mod tod wmv flv dv mxf ogv";
+const PHOTO_ENDINGS = "jpg jpeg png gif webp bmp tif tiff heic heif hif avif jxl dng cr2 cr3 crw nef nrw arw raf orf rw2 pef srw mrw x3f psd jp2"; // untranslated
+export const FILM_ENDINGS = "mp4 m4v mov 3gp avi mkv webm mts m2ts mpg mpeg vob mod tod wmv flv dv mxf ogv"; // untranslated
 export const ENDINGS = `${PHOTO_ENDINGS} ${FILM_ENDINGS}`.split(" ");
 
 /** The endings add what a system does not know as a photo, such as RAW files. */

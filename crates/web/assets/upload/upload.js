@@ -99,7 +99,7 @@ export function acceptDrops(element, { api, me, signal }) {
   const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, films or folders to add them")));
   // A tile that is dragged within the page counts as a file too.
   let isOwnDrag = false;
-  const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files");
+  const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files"); // untranslated
   const onOver = (/** @type {DragEvent} */ event) => {
     if (!hasFiles(event)) return;
     event.preventDefault();

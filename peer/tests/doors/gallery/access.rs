@@ -117,6 +117,7 @@ desktop recovery-words
 desktop change-password {"new_password":"a long secret"}
 desktop approve-device
 desktop approval
+desktop invite-back {"user":"none"}
 desktop link {"code":"7-carpet-monkey-lamp"}
 desktop revoke-device {"device":"none"}
 desktop last-copies {"device":"none"}

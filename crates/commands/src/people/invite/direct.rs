@@ -49,7 +49,7 @@ pub(super) async fn invite_without_central(
 }
 
 impl Command for InviteBack {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = self.user.clone();

@@ -227,6 +227,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             uses: page.uses()?,
         }
         .into(),
+        "invite-back" => InviteBack { user: page.get("user")? }.into(),
         "invites" => Request::Invites,
         "cancel-invite" => CancelInvite { number: page.get("number")? }.into(),
         "set-role" => {
