@@ -20,6 +20,7 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
   }
   const dialog = page.getByRole("dialog", { name: "Scan this with the phone" });
   const link = await linkOfCode(dialog);
+  await expect(dialog).toContainText("Keep this open");
   await checkAccessible(page);
   await shot(page, "pair-phone");
 

@@ -5,6 +5,7 @@ import { closed, confirm, dialog } from "../core/dialogs.js";
 import { button, fillList, h, icon, useStyle } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
 import { copyButton } from "../core/forms.js";
+import { t } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { ago } from "../core/text.js";
 import { connectionsSection } from "./connections.js";
@@ -28,6 +29,7 @@ async function pairPhone() {
     title: "Scan this with the phone",
     body: [
       h("div", { class: "qr-box" }, qrCode(phone.lasting_url ?? url), copyButton("Copy the link", url)),
+      h("p", null, h("strong", null, t("Keep this open. It works once, for ten minutes."))),
       h("p", null, "The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page."),
       phone.lasting_url && h("details", { class: "muted" }, h("summary", null, "The phone does not find this machine"), h("p", null, "This code has its address in place of its name:"), qrCode(url)),
       h(
