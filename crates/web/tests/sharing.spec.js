@@ -31,6 +31,9 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
   await expect(rows.filter({ hasText: "Safari on iPhone" })).toHaveCount(1);
   await checkAccessible(page);
   await shot(page, "browsers");
+  await phone.goto(`${phone.url().split("#")[0]}#/account`);
+  await expect(phone.getByText("open calotype on the computer itself")).toBeVisible();
+  await expect(phone.getByRole("button", { name: /password|words|computer|folder/ })).toHaveCount(0);
 
   consoleErrors.allow(/net::ERR_/, /status of (403|503)/);
   await phone.context().clearCookies({ name: "calotype" });

@@ -2,25 +2,13 @@
 import { readFileSync } from "node:fs";
 
 import { PASSWORD, checkAccessible, expect, shot, test } from "./harness/index.js";
+import { shownWords, typeAskedWords } from "./harness/words.js";
 
 /** @type {(page: import("@playwright/test").Page, name: string, again?: string) => Promise<void>} */
 async function sendAccount(page, name, again = PASSWORD) {
   await page.getByLabel("Your name").fill(name);
   await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await page.getByLabel("Password again").fill(again);
-  await page.keyboard.press("Enter");
-}
-
-/** @type {(page: import("@playwright/test").Page) => Promise<string[]>} */
-async function shownWords(page) {
-  const words = page.getByRole("list", { name: "Recovery words" }).getByRole("listitem");
-  await expect(words).toHaveCount(24);
-  return words.allTextContents();
-}
-
-/** @type {(page: import("@playwright/test").Page, words: string[]) => Promise<void>} */
-async function typeAskedWords(page, words) {
-  for (const label of await page.getByText(/^Word \d+$/).all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
   await page.keyboard.press("Enter");
 }
 
@@ -85,4 +73,29 @@ test("a new home joins with the code that another page shows", async ({ page, op
   await expect(host.getByRole("dialog")).toContainText(`${user.name} has joined`);
   await host.getByRole("button", { name: "Done" }).click();
   await expect(host.getByLabel(`Role of ${user.name}`)).toHaveValue("viewer");
+});
+
+test("a name may have spaces, and words that were not kept are asked for until they are", async ({ page, open, newHome }) => {
+  const user = await newHome();
+  page.on("dialog", (dialog) => dialog.accept());
+  const address = await open(user);
+  await page.getByRole("button", { name: /Start an album/ }).click();
+  await page.keyboard.type("Our family");
+  await page.getByLabel("Your name").fill("<b>Zoë</b>");
+  expect(await page.getByLabel("Your name").evaluate((input) => input.validationMessage)).toContain("only letters");
+  await sendAccount(page, `Zoë ${user.name}`);
+  const words = await shownWords(page);
+
+  await page.goto(address);
+  const reminder = page.getByRole("region", { name: "Your recovery words" });
+  await expect(reminder).toBeVisible();
+  await shot(page, "words-reminder");
+  await reminder.getByRole("button", { name: "Show the words" }).click();
+  await page.getByLabel("Password").fill(PASSWORD);
+  await page.keyboard.press("Enter");
+  expect(await shownWords(page)).toEqual(words);
+  await page.getByRole("button", { name: "I have kept them" }).click();
+  await typeAskedWords(page, words);
+  await expect(page.getByText(`Zoë ${user.name}`)).toBeVisible();
+  expect(await (await page.request.get(`${address}api/home`)).json()).toMatchObject({ user: `Zoë-${user.name}`, asks_for_words: false });
 });

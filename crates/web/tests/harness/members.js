@@ -89,7 +89,7 @@ export class Member {
     this.home = inWorld("homes", name);
     /** The flags that make the program this member's. */
     this.flags = ["--home", this.home, "--central", central, "--device-name", "laptop", "--no-input"];
-    /** What the node has in its environment besides. */
+    /** What the program has in its environment besides. */
     this.variables = {};
   }
 
@@ -126,7 +126,7 @@ export class Member {
    */
   attempt(...words) {
     return new Promise((done, fail) => {
-      const options = { env: environment(), maxBuffer: 1 << 28 };
+      const options = { env: { ...environment(), ...this.variables }, maxBuffer: 1 << 28 };
       const child = execFile(PROGRAM, [...this.flags, "--json", ...words.map(String)], options, (error, out, log) => {
         try {
           done({ code: error?.code ?? 0, reply: JSON.parse(out.trim().split("\n").at(-1)) });
@@ -174,7 +174,7 @@ export class Member {
    */
   async gallery(...flags) {
     const label = `${this.name}.gallery${readdirSync(inWorld()).filter((name) => name.endsWith(".out")).length}`;
-    const reply = await launch(label, [...this.flags, "gallery", ...flags], "stdout");
+    const reply = await launch(label, [...this.flags, "gallery", ...flags], "stdout", this.variables);
     if (reply.error) throw new Error(`${this.name}: gallery: ${JSON.stringify(reply)}`);
     return reply;
   }
