@@ -11,7 +11,7 @@ const MEANINGS = [
   { buttons: ["MediaFastForward", 417], key: "ArrowRight", shiftKey: true },
   { buttons: ["MediaTrackPrevious"], key: "ArrowLeft" },
   { buttons: ["MediaTrackNext"], key: "ArrowRight" },
-  { buttons: ["Info", 457], key: "i" },
+  { buttons: ["Info", 457], key: "i" }, // untranslated
 ];
 
 /** @param {KeyboardEvent} event */

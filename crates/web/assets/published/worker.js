@@ -12,7 +12,7 @@ const NETWORK_PATIENCE = 3000;
 async function pageFile(request) {
   const fresh = fetch(request).catch(() => Response.error());
   const name = request.mode === "navigate" ? "index.html" : request.url;
-  const kept = await caches.match(name, { cacheName: `${SCOPE} page`, ignoreVary: true }).catch(() => null);
+  const kept = await caches.match(name, { cacheName: `${SCOPE} page`, ignoreVary: true }).catch(() => null); // untranslated
   if (!kept) return fresh;
   const answer = await Promise.race([fresh, new Promise((resolve) => setTimeout(resolve, NETWORK_PATIENCE))]);
   // Some hosts redirect index.html to its folder, and a browser opens no stored answer that tells of a redirect.
@@ -42,7 +42,7 @@ async function filmRange({ url, headers }) {
   if (!bytes) return new Response(null, { status: 502 });
   if (!bytes.length) return new Response(null, { status: 416, headers: { "content-range": `bytes */${size}` } });
   const body = last ? bytes.subarray(0, Number(last) + 1 - start) : bytes;
-  const range = { "content-range": `bytes ${start}-${start + body.length - 1}/${size}`, "content-length": String(body.length) };
+  const range = { "content-range": `bytes ${start}-${start + body.length - 1}/${size}`, "content-length": String(body.length) }; // untranslated
   return new Response(body, { status: 206, headers: { ...range, "accept-ranges": "bytes", "content-type": "video/mp4" } });
 }
 
