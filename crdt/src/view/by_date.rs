@@ -16,6 +16,8 @@ pub struct DatedFile {
     pub file: BlobHash,
     /// When it was taken, mended or as its entry says, as the number `YYYYMMDD`; 0 if that is not known.
     pub day: u32,
+    /// As the number `HHMMSS`.
+    pub time_of_day: u32,
     /// What [`Album::received`] was just before its entry came.
     pub arrival: u32,
     /// Whether the user who was asked about wrote its entry.
@@ -45,6 +47,7 @@ impl Album {
         let dated = |(time, _, entry, file): (u64, u64, FactPosition, BlobHash)| DatedFile {
             file,
             day: (time / TIME_OF_DAY) as u32,
+            time_of_day: (time % TIME_OF_DAY) as u32,
             arrival: entry.op,
             is_own: Some(self.user_of(entry)) == user,
         };

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::BlobHash;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use siglip::{Model, Vector};
 
-use super::Kept;
 use super::index::{self, Kind};
+use super::{Kept, Scope};
 use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::run::Handle;
@@ -62,14 +62,14 @@ pub fn download_bytes(handle: &Handle) -> u64 {
 }
 
 /// Never starts the model, nor asks a member.
-pub async fn coverage(handle: &Handle, album: AlbumId) -> Result<Indexed, Failure> {
-    Ok(scan(handle, index::files_of(handle, album).await?, None, 0.0).await.0.indexed)
+pub async fn coverage(handle: &Handle, scope: impl Into<Scope>) -> Result<Indexed, Failure> {
+    Ok(scan(handle, scope.into().files(handle).await?, None, 0.0).await.0.indexed)
 }
 
 /// The album's files that show what a text says. Fails: `not_found` without the model, with how to get it.
 pub async fn by_text(
     handle: &Handle,
-    album: AlbumId,
+    scope: impl Into<Scope>,
     text: &str,
     cut_off: f32,
     progress: &ProgressSender,
@@ -77,22 +77,24 @@ pub async fn by_text(
     if !has_model(handle) {
         return Err(siglip::not_installed());
     }
-    let pull = tokio::time::timeout(PULL_WAIT_MAX, index::pull_vectors(handle, album, progress));
+    let scope = scope.into();
+    let pull = tokio::time::timeout(PULL_WAIT_MAX, pull_vectors(handle, &scope, progress));
     let (vector, _) = tokio::join!(text_vector(handle, text), pull);
-    rank(handle, album, vector?, cut_off, progress).await
+    rank(handle, &scope, vector?, cut_off, progress).await
 }
 
 /// The album's other files that look like this one. It needs no model if a member has made the vectors.
 /// Fails: `not_found` if the file has no vector, with the reason.
 pub async fn by_file(
     handle: &Handle,
-    album: AlbumId,
+    scope: impl Into<Scope>,
     file: BlobHash,
     cut_off: f32,
     progress: &ProgressSender,
 ) -> Result<Matches, Failure> {
-    index::pull_vectors(handle, album, progress).await;
-    index::update_files(handle, album, Kind::Vector, vec![file]).await?;
+    let scope = scope.into();
+    pull_vectors(handle, &scope, progress).await;
+    scope.update_files(handle, Kind::Vector, &[file]).await?;
     let index = index::of(handle);
     let vector = match blocking(move || index.vectors.get(&[file]).pop().flatten()).await {
         Some(row) => row.value.ok_or_else(|| {
@@ -104,9 +106,31 @@ pub async fn by_file(
             return Err(Failure::new(Code::NotFound, "there is no preview of it here to compare", hint));
         }
     };
-    let mut matches = rank(handle, album, Some(vector), cut_off, progress).await?;
+    let mut matches = rank(handle, &scope, Some(vector), cut_off, progress).await?;
     matches.hits.retain(|(hit, _)| *hit != file);
     Ok(matches)
+}
+
+async fn pull_vectors(handle: &Handle, scope: &Scope, progress: &ProgressSender) {
+    for album in scope.albums() {
+        index::pull_vectors(handle, *album, progress).await;
+    }
+}
+
+/// Makes the vectors of the first album that lacks only a few, so that the wait does not grow with the albums. Returns their files.
+async fn make_few(
+    handle: &Handle,
+    scope: &Scope,
+    lacking: &[BlobHash],
+    progress: &ProgressSender,
+) -> Result<Vec<BlobHash>, Failure> {
+    for album in scope.albums() {
+        let made = index::update_if_few(handle, *album, lacking, VECTORS_ON_DEMAND_MAX, progress).await?;
+        if !made.is_empty() {
+            return Ok(made);
+        }
+    }
+    Ok(Vec::new())
 }
 
 /// `None` if the model knows no word of it.
@@ -122,14 +146,13 @@ async fn text_vector(handle: &Handle, text: &str) -> Result<Option<Vector>, Fail
 
 async fn rank(
     handle: &Handle,
-    album: AlbumId,
+    scope: &Scope,
     query: Option<Vector>,
     cut_off: f32,
     progress: &ProgressSender,
 ) -> Result<Matches, Failure> {
-    let (mut matches, lacking) =
-        scan(handle, index::files_of(handle, album).await?, query.clone(), cut_off).await;
-    match index::update_if_few(handle, album, &lacking, VECTORS_ON_DEMAND_MAX, progress).await {
+    let (mut matches, lacking) = scan(handle, scope.files(handle).await?, query.clone(), cut_off).await;
+    match make_few(handle, scope, &lacking, progress).await {
         Ok(made) => {
             let tried = made.len() as u64;
             let (late, _) = scan(handle, made, query, cut_off).await;

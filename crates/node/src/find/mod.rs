@@ -8,6 +8,7 @@ pub mod duplicates;
 pub mod index;
 mod kept;
 pub mod places;
+pub mod scope;
 pub(crate) mod sharing;
 pub mod words;
 
@@ -22,6 +23,7 @@ use store::Home;
 use crate::run::{Handle, Node};
 use index::Index;
 pub(crate) use kept::Kept;
+pub use scope::Scope;
 
 /// What finding keeps between commands. It is outside the node's loop, as all its work is.
 pub(crate) struct Finding {
@@ -39,6 +41,7 @@ struct Caches {
     last_text: content::LastText,
     members: sharing::Members,
     places: places::KeptPlaces,
+    timeline: scope::KeptTimeline,
     words: words::KeptWords,
 }
 
@@ -62,7 +65,9 @@ async fn read_album<T: Send + 'static>(
     album: AlbumId,
     read: impl FnOnce(&Node, &Album) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    handle.with(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(|| {
-        Failure::new(Code::NotFound, "the album is not here any more", "/list shows the albums you may enter")
-    })
+    handle.with(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(album_gone)
+}
+
+fn album_gone() -> Failure {
+    Failure::new(Code::NotFound, "the album is not here any more", "/list shows the albums you may enter")
 }

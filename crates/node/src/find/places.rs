@@ -1,13 +1,13 @@
 //! Where the photos of an album were taken. The index has the files' positions, and `find::places` the names. An [`Atlas`] joins the
-//! two for one album; it is made when it is asked for, and kept while it is used.
+//! two for one scope; it is made when it is asked for, and kept while it is used.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::sync::{Arc, LazyLock};
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::BlobHash;
 use crdt::story::Undos;
 use find::places::{Address, Gazetteer, Level, Names, Town};
 pub use find::places::{Area, Position};
@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Kept;
 use super::index::{self, CameraFacts, Table};
+use super::scope::{Marks, Scope, newest_first};
 use crate::blobs::blocking;
 use crate::run::{Handle, Node};
 use crate::stacks;
@@ -68,8 +69,8 @@ type LazyTowns = LazyLock<Gazetteer>;
 #[derive(Default)]
 pub(crate) struct KeptPlaces {
     towns: Kept<(), LazyTowns>,
-    /// With its album, and the marks of the album's entries and of the camera facts.
-    atlas: Kept<(AlbumId, u64, u64), Atlas>,
+    /// With the marks of the albums' entries and of the camera facts.
+    atlas: Kept<(Marks, u64), Atlas>,
 }
 
 fn towns(handle: &Handle) -> Arc<LazyTowns> {
@@ -94,17 +95,16 @@ pub async fn places_at(handle: &Handle, positions: Vec<Option<Position>>) -> Vec
     .await
 }
 
-/// The atlas of an album, by the camera facts that the index has now.
-pub async fn atlas(handle: &Handle, album: AlbumId) -> Result<Arc<Atlas>, Failure> {
-    let (index, towns) = (index::of(handle), towns(handle));
-    let entries_mark = super::read_album(handle, album, |_, album| album.entries_mark()).await?;
-    let (kept, state) = (&handle.finding.caches.places.atlas, (album, entries_mark, index.cameras.mark()));
+/// The atlas of a scope, by the camera facts that the index has now.
+pub async fn atlas(handle: &Handle, scope: impl Into<Scope>) -> Result<Arc<Atlas>, Failure> {
+    let (scope, index, towns) = (scope.into(), index::of(handle), towns(handle));
+    let marks = scope.marks(handle, Album::entries_mark).await?;
+    let (kept, state) = (&handle.finding.caches.places.atlas, (marks, index.cameras.mark()));
     if let Some(atlas) = kept.get(&state) {
         return Ok(atlas);
     }
     let (files, noted) =
-        super::read_album(handle, album, |node, album| (files_of(node, album), NotedPlaces::of(album)))
-            .await?;
+        scope.read(handle, |node, albums| (files_of(node, albums), NotedPlaces::of(albums))).await?;
     let atlas = Arc::new(blocking(move || Atlas::new(&files, &noted, &index.cameras, towns)).await);
     kept.set(state, atlas.clone());
     Ok(atlas)
@@ -115,8 +115,8 @@ pub async fn atlas(handle: &Handle, album: AlbumId) -> Result<Arc<Atlas>, Failur
 pub struct NotedPlaces(HashMap<BlobHash, (f64, f64)>);
 
 impl NotedPlaces {
-    fn of(album: &Album) -> Self {
-        Self(album.places().collect())
+    fn of(albums: &[&Album]) -> Self {
+        Self(albums.iter().flat_map(|album| album.places()).collect())
     }
 
     /// Only those of these files.
@@ -147,11 +147,17 @@ enum Standing {
 }
 
 /// The newest first.
-fn files_of(node: &Node, album: &Album) -> Vec<(BlobHash, Standing)> {
-    let stacks = stacks::current(node, album);
-    let standing = |file| stacks.top_above(&file).map_or(Standing::Photo, Standing::Beneath);
-    let live = album.files_by_date(None).into_iter().map(|dated| (dated.file, standing(dated.file)));
-    live.chain(album.removed_files(Undos::Count).into_iter().map(|file| (file, Standing::Removed))).collect()
+fn files_of(node: &Node, albums: &[&Album]) -> Vec<(BlobHash, Standing)> {
+    let mut live = Vec::new();
+    for album in albums {
+        let stacks = stacks::current(node, album);
+        let standing = |file| stacks.top_above(&file).map_or(Standing::Photo, Standing::Beneath);
+        live.extend(album.files_by_date(None).into_iter().map(|dated| (dated, standing(dated.file))));
+    }
+    live.sort_by_key(|(dated, _)| newest_first(dated));
+    let live = live.into_iter().map(|(dated, standing)| (dated.file, standing));
+    let removed = albums.iter().flat_map(|album| album.removed_files(Undos::Count));
+    live.chain(removed.map(|file| (file, Standing::Removed))).collect()
 }
 
 /// Where the files of an album were taken, and with which cameras. Its methods may take a while: do not call them on the loop.
@@ -195,7 +201,9 @@ impl Atlas {
             let is_shown = standing != Standing::Removed && of_top.is_none();
             Some(Located { file, position, address: towns.at(position), is_shown })
         };
-        let located: Vec<Located> = files.par_iter().filter_map(locate).collect();
+        let mut located: Vec<Located> = files.par_iter().filter_map(locate).collect();
+        let mut seen = HashSet::with_capacity(located.len());
+        located.retain(|located| seen.insert(located.file));
         let numbers = located.iter().map(|located| located.file).zip(0..).collect();
         Self { towns, located, numbers, files_by_camera }
     }

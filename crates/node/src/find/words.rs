@@ -5,13 +5,14 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::BlobHash;
 use crdt::{Album, note};
 use find::words::{Catalog, Quality, QueryError, Texts};
 pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
 
 use super::places::{self, Atlas};
+use super::scope::{Marks, Scope, entries_of};
 use super::{Kept, index};
 use crate::blobs::blocking;
 use crate::run::{Handle, Node, clock_ms, rfc3339};
@@ -35,8 +36,8 @@ pub struct Found {
     pub explanation: Explanation,
 }
 
-/// The words of the album that was searched last, with that album, the number of its ops and the mark of the camera facts.
-pub(crate) type KeptWords = Kept<(AlbumId, u64, u64), AlbumWords>;
+/// The words of the scope that was searched last, with the number of each album's ops and the mark of the camera facts.
+pub(crate) type KeptWords = Kept<(Marks, u64), AlbumWords>;
 
 /// Reads what a person typed.
 /// Fails: `usage` if it has no word; `too_large`.
@@ -53,16 +54,17 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
     })
 }
 
-/// Searches an album, with the camera facts that the index has now.
-pub async fn search(handle: &Handle, album: AlbumId, query: Query) -> Result<Found, Failure> {
-    let received = super::read_album(handle, album, |_, album| album.received()).await?;
-    let (kept, state) = (&handle.finding.caches.words, (album, received, index::of(handle).cameras.mark()));
+/// Searches a scope, with the camera facts that the index has now. A file has the words of all its albums.
+pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
+    let scope = scope.into();
+    let marks = scope.marks(handle, Album::received).await?;
+    let (kept, state) = (&handle.finding.caches.words, (marks, index::of(handle).cameras.mark()));
     let words = match kept.get(&state) {
         Some(words) => words,
         None => {
             // The atlas is made beside the loop while that copies the texts.
             let (atlas, copied) =
-                tokio::try_join!(places::atlas(handle, album), super::read_album(handle, album, Copied::of))?;
+                tokio::try_join!(places::atlas(handle, scope.clone()), scope.read(handle, Copied::of))?;
             let words = Arc::new(blocking(move || AlbumWords::new(copied, &atlas)).await);
             kept.set(state, words.clone());
             words
@@ -70,8 +72,11 @@ pub async fn search(handle: &Handle, album: AlbumId, query: Query) -> Result<Fou
     };
     let mut qualities = BTreeMap::new();
     for quality in query.qualities() {
-        let files = super::read_album(handle, album, move |node, album| {
-            files_with(quality, album, &stacks::current(node, album))
+        let files = scope.read(handle, move |node, albums| {
+            albums
+                .iter()
+                .flat_map(|album| files_with(quality, album, &stacks::current(node, album)))
+                .collect()
         });
         qualities.insert(quality, files.await?);
     }
@@ -140,17 +145,23 @@ struct Copied {
 }
 
 impl Copied {
-    fn of(node: &Node, album: &Album) -> Self {
+    fn of(node: &Node, albums: &[&Album]) -> Self {
         let (mut copied, mut by_member) = (Self::default(), BTreeMap::<_, Vec<_>>::new());
-        for (glance, name, member) in album.named_glances() {
+        let mut glances: Vec<_> = albums.iter().flat_map(|album| album.named_glances()).collect();
+        glances.sort_by_key(|(glance, ..)| glance.file);
+        for (glance, name, member) in glances {
+            let time = glance.taken.as_deref().map_or(0, time_number);
             if copied.files.push(glance.file) {
-                copied.times.push(glance.taken.as_deref().map_or(0, time_number));
+                copied.times.push(time);
+            } else if let Some(other) = copied.times.last_mut().filter(|other| **other != time) {
+                let first = entries_of(albums, &glance.file).into_iter().next();
+                *other = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
             }
             let number = copied.times.len() as u32 - 1;
             copied.texts.add(number, Field::Name, name);
             by_member.entry(member).or_default().push(number);
         }
-        for (file, field, text) in album.words() {
+        for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
             let field = match field {
                 note::Field::Caption => Field::Caption,
                 note::Field::Tag => Field::Tag,

@@ -235,19 +235,16 @@ impl Stacks {
     }
 }
 
-/// The stacks that were found last, with the album and its state at that time.
+/// The stacks that were found last in each album, with the mark of its entries at that time. Lists over all albums need them all.
 #[derive(Default)]
-pub(crate) struct LastStacks(Mutex<Option<(AlbumState, Arc<Stacks>)>>);
-
-/// An album, and the mark of its entries.
-type AlbumState = (AlbumId, u64);
+pub(crate) struct LastStacks(Mutex<BTreeMap<AlbumId, (u64, Arc<Stacks>)>>);
 
 impl LastStacks {
     fn get_or(&self, album: &Album, find: impl FnOnce() -> Stacks) -> Arc<Stacks> {
-        let state = (album.id(), album.entries_mark());
+        let mark = album.entries_mark();
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        last.take_if(|(last_state, _)| *last_state != state);
-        last.get_or_insert_with(|| (state, Arc::new(find()))).1.clone()
+        last.retain(|id, (last_mark, _)| *id != album.id() || *last_mark == mark);
+        last.entry(album.id()).or_insert_with(|| (mark, Arc::new(find()))).1.clone()
     }
 }
 

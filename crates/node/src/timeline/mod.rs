@@ -3,8 +3,8 @@
 
 mod film_lengths;
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::{BTreeMap, HashSet};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, DatedFile};
@@ -16,6 +16,7 @@ use crate::stacks::{self, Stacks};
 pub struct Timeline {
     tops: Vec<DatedFile>,
     stacks: Arc<Stacks>,
+    films: OnceLock<HashSet<BlobHash>>,
     /// What it was made of: [`Album::entries_mark`], and whose entries count as own.
     source: (u64, Option<UserId>),
 }
@@ -30,13 +31,21 @@ impl Timeline {
         &self.stacks
     }
 
+    /// The films of its album. The first call reads every entry.
+    pub fn films(&self, album: &Album) -> &HashSet<BlobHash> {
+        self.films.get_or_init(|| {
+            let media = album.entries().filter_map(|(image, _)| Some((image.hash, image.shape?.media)));
+            media.filter(|(_, media)| media.starts_with("video/")).map(|(file, _)| file).collect()
+        })
+    }
+
     /// The file that stands for this one in the timeline.
     pub fn top_of(&self, file: BlobHash) -> BlobHash {
         self.stacks.top_above(&file).unwrap_or(file)
     }
 }
 
-/// The timelines that were asked for. Each takes 44 bytes a file.
+/// The timelines that were asked for. Each takes 48 bytes a file.
 #[derive(Default)]
 pub(crate) struct Timelines {
     by_album: Mutex<BTreeMap<AlbumId, Arc<Timeline>>>,
@@ -56,7 +65,7 @@ pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
         if stacks.entries_beneath() > 0 {
             tops.retain(|top| !stacks.is_beneath(&top.file));
         }
-        Arc::new(Timeline { tops, stacks, source })
+        Arc::new(Timeline { tops, stacks, films: OnceLock::new(), source })
     };
     by_album.entry(album.id()).or_insert_with(make).clone()
 }

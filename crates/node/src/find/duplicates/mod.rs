@@ -13,7 +13,7 @@ mod sorting;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::BlobHash;
 use crdt::{Album, ImageView};
 use find::duplicates::Fingerprint;
 use messages::Failure;
@@ -21,8 +21,9 @@ use serde::{Deserialize, Serialize};
 
 use self::candidate::Candidate;
 use self::sorting::Crowd;
+use super::Kept;
 use super::index::{self, Kind, Table};
-use super::{Kept, read_album};
+use super::scope::{Marks, Scope};
 use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::run::Handle;
@@ -76,33 +77,42 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// The last result, with its album, the mark of its entries, the number of files here and the mark of the fingerprints.
-pub(crate) type LastDuplicates = Kept<(AlbumId, (u64, usize), u64), Duplicates>;
+/// The last result, with the marks of the albums' entries, the number of files here and the mark of the fingerprints.
+pub(crate) type LastDuplicates = Kept<(Marks, usize, u64), Duplicates>;
 
-/// Finds an album's duplicates, the oldest group first. Makes the fingerprints that are missing, until `progress` is closed.
+/// Finds a scope's duplicates, the oldest group first. Makes the fingerprints that are missing, until `progress` is closed.
 pub async fn find(
     handle: &Handle,
-    album: AlbumId,
+    scope: impl Into<Scope>,
     progress: &ProgressSender,
 ) -> Result<Arc<Duplicates>, Failure> {
-    let stopped = index::update(handle, album, Kind::Fingerprint, progress).await?.stopped;
+    let scope = scope.into();
+    let stopped = scope.update_index(handle, Kind::Fingerprint, progress).await?.stopped;
     let index = index::of(handle);
-    let marks =
-        read_album(handle, album, |node, album| (album.entries_mark(), node.engine.blob_count())).await?;
-    let (last, state) = (&handle.finding.caches.duplicates, (album, marks, index.fingerprints.mark()));
+    let marks = scope.marks(handle, Album::entries_mark).await?;
+    let files_here = handle.with(|node| node.engine.blob_count()).await?;
+    let (last, state) = (&handle.finding.caches.duplicates, (marks, files_here, index.fingerprints.mark()));
     if let Some(duplicates) = last.get(&state) {
         return Ok(duplicates);
     }
-    let candidates = read_album(handle, album, |node, album| {
-        let stacks = stacks::current(node, album);
-        album.entries().filter_map(|(image, _)| Candidate::of(image, &stacks)).collect()
+    let candidates = scope.read(handle, |node, albums| {
+        // One file in two albums takes its room once, and is meant to be in both.
+        let (mut candidates, mut first_album) = (Vec::new(), HashMap::new());
+        for (position, album) in albums.iter().enumerate() {
+            let stacks = stacks::current(node, album);
+            let of_album = album.entries().filter_map(|(image, _)| Candidate::of(image, &stacks));
+            candidates
+                .extend(of_album.filter(|it| *first_album.entry(it.file).or_insert(position) == position));
+        }
+        candidates
     });
     let candidates = candidates.await?;
     let Suspects { crowds, mut twice, added, compared } =
         blocking(move || Suspects::among(candidates, &index.fingerprints)).await;
     let mut duplicates = Duplicates::default();
     let sorted =
-        index::until_stopped(progress, sorting::sort(handle, album, crowds, progress, &mut duplicates)).await;
+        index::until_stopped(progress, sorting::sort(handle, &scope, crowds, progress, &mut duplicates))
+            .await;
     let stopped = sorted.transpose()?.is_none() || stopped;
     duplicates.groups.iter().flatten().for_each(|file| _ = twice.remove(file));
     duplicates.groups.extend(twice.into_iter().map(|file| vec![file]));

@@ -24,7 +24,7 @@ pub(super) type Crowd = Vec<(Candidate, Fingerprint)>;
 /// Adds to `found` crowd by crowd, so it may be dropped at any time.
 pub(super) async fn sort(
     handle: &Handle,
-    album: crdt::id::AlbumId,
+    scope: &crate::find::Scope,
     mut crowds: Vec<Crowd>,
     progress: &ProgressSender,
     found: &mut Duplicates,
@@ -33,7 +33,7 @@ pub(super) async fn sort(
     let total = crowds.iter().map(|crowd| crowd.len() as u64).sum();
     let files: Vec<_> = crowds.iter().flatten().map(|it| it.0.file).collect();
     let _ = progress.try_send(Progress::new("comparing", 0, total, "images"));
-    index::update_files(handle, album, Kind::Camera, files.clone()).await?;
+    scope.update_files(handle, Kind::Camera, &files).await?;
     let index = index::of(handle);
     let rows = blocking(move || index.cameras.get(&files)).await;
     for ((candidate, _), row) in crowds.iter_mut().flatten().zip(rows) {

@@ -1,0 +1,159 @@
+//! A *scope*: the albums among which photos are listed or searched, one or all. A file that several of them have counts once, and
+//! the album that had it first speaks for it.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use crdt::id::{AlbumId, BlobHash};
+use crdt::{Album, DatedFile, ImageView};
+use messages::Failure;
+
+use super::Kept;
+use super::index::{self, Coverage, Kind};
+use crate::ProgressSender;
+use crate::run::{Handle, Node};
+use crate::timeline::Timeline;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Scope(Arc<[AlbumId]>);
+
+/// Each album of a scope, with a number that changes with it.
+pub(super) type Marks = Vec<(AlbumId, u64)>;
+
+pub(super) type KeptTimeline = Kept<Marks, Vec<DatedFile>>;
+
+impl From<AlbumId> for Scope {
+    fn from(album: AlbumId) -> Self {
+        Self(Arc::new([album]))
+    }
+}
+
+impl FromIterator<AlbumId> for Scope {
+    fn from_iter<T: IntoIterator<Item = AlbumId>>(albums: T) -> Self {
+        Self(albums.into_iter().collect())
+    }
+}
+
+impl Scope {
+    pub fn albums(&self) -> &[AlbumId] {
+        &self.0
+    }
+
+    /// [`index::update`] for each album. The counts are sums, so a file counts for each album that has it.
+    pub async fn update_index(
+        &self,
+        handle: &Handle,
+        kind: Kind,
+        progress: &ProgressSender,
+    ) -> Result<Coverage, Failure> {
+        let mut sum = Coverage::default();
+        for album in self.albums() {
+            let Coverage { indexed, failed, of, stopped } =
+                index::update(handle, *album, kind, progress).await?;
+            sum = Coverage {
+                indexed: sum.indexed + indexed,
+                failed: sum.failed + failed,
+                of: sum.of + of,
+                stopped,
+            };
+            if stopped {
+                break;
+            }
+        }
+        Ok(sum)
+    }
+
+    /// [`index::update_files`] for each album, with those of the files that it has.
+    pub(super) async fn update_files(
+        &self,
+        handle: &Handle,
+        kind: Kind,
+        files: &[BlobHash],
+    ) -> Result<(), Failure> {
+        for id in self.albums() {
+            let mut files = files.to_vec();
+            let own_files = super::read_album(handle, *id, move |_, album| {
+                files.retain(|file| album.glances_of(file).next().is_some());
+                files
+            });
+            index::update_files(handle, *id, kind, own_files.await?).await?;
+        }
+        Ok(())
+    }
+
+    /// Calls `read` on the node's loop. Fails: `not_found` if an album was quit meanwhile.
+    pub(super) async fn read<T: Send + 'static>(
+        &self,
+        handle: &Handle,
+        read: impl FnOnce(&Node, &[&Album]) -> T + Send + 'static,
+    ) -> Result<T, Failure> {
+        let ids = self.0.clone();
+        let result = handle.with(move |node| {
+            let albums: Option<Vec<_>> = ids.iter().map(|id| node.engine.album(id)).collect();
+            Some(read(node, &albums?))
+        });
+        result.await?.ok_or_else(super::album_gone)
+    }
+
+    pub(super) async fn marks(&self, handle: &Handle, mark: fn(&Album) -> u64) -> Result<Marks, Failure> {
+        self.read(handle, move |_, albums| albums.iter().map(|album| (album.id(), mark(album))).collect())
+            .await
+    }
+
+    /// Sorted.
+    pub(super) async fn files(&self, handle: &Handle) -> Result<Vec<BlobHash>, Failure> {
+        let mut files = Vec::new();
+        for album in self.albums() {
+            files.extend(index::files_of(handle, *album).await?);
+        }
+        files.sort();
+        files.dedup();
+        Ok(files)
+    }
+}
+
+/// The first entry of a file in each album that has it, with the album's position. The one that speaks for the file comes first.
+pub fn entries_of(albums: &[&Album], file: &BlobHash) -> Vec<(usize, ImageView)> {
+    let first_entry = |at: usize| Some((at, albums[at].images_of_blob(file).into_iter().next()?));
+    let mut entries: Vec<_> = (0..albums.len()).filter_map(first_entry).collect();
+    entries.sort_by_key(|(_, view)| view.image.at);
+    entries
+}
+
+/// The tops of these albums' timelines as one list, the newest first.
+pub fn merged_timeline(
+    handle: &Handle,
+    albums: &[&Album],
+    timelines: &[Arc<Timeline>],
+) -> Arc<Vec<DatedFile>> {
+    let marks: Marks = albums.iter().map(|album| (album.id(), album.entries_mark())).collect();
+    let kept = &handle.finding.caches.timeline;
+    kept.get(&marks).unwrap_or_else(|| {
+        let count = timelines.iter().map(|timeline| timeline.tops().len()).sum();
+        let (mut tops, mut positions) =
+            (Vec::<DatedFile>::with_capacity(count), HashMap::with_capacity(count));
+        for (album, timeline) in timelines.iter().enumerate() {
+            for top in timeline.tops() {
+                let position = *positions.entry(top.file).or_insert(tops.len());
+                let speaks_for_it = || entries_of(albums, &top.file).first().is_some_and(|it| it.0 == album);
+                match tops.get_mut(position) {
+                    None => tops.push(*top),
+                    // Its date was mended in one album only.
+                    Some(other) if newest_first(other) != newest_first(top) && speaks_for_it() => {
+                        *other = *top
+                    }
+                    Some(_) => {}
+                }
+            }
+        }
+        tops.sort_by_key(newest_first);
+        let tops = Arc::new(tops);
+        kept.set(marks, tops.clone());
+        tops
+    })
+}
+
+pub(super) fn newest_first(file: &DatedFile) -> Reverse<(u32, u32)> {
+    Reverse((file.day, file.time_of_day))
+}
