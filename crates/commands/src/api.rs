@@ -26,6 +26,7 @@ pub use crate::albums::entering::EnteredAlbum;
 pub use crate::command::Access;
 pub use crate::copying::CopiedImages;
 pub use crate::dates::typed::TakenChoice;
+pub use crate::find::all_albums::ALL_ALBUMS;
 pub use crate::find::camera_facts::{Place, PlaceAndCamera};
 pub use crate::find::found::{FoundImage, FoundImages};
 pub use crate::find::ranking::Indexed;

@@ -8,10 +8,10 @@ use axum::http::request::Parts;
 
 use super::Gallery;
 use super::responses::{Answer, json_response};
-use commands::api::{Code, Failure};
+use commands::api::{ALL_ALBUMS, Code, Failure};
 use crdt::id::AlbumId;
 
-/// The id of a request's album, in hex.
+/// The id of a request's album, in hex; for `albums/all/` the label of all albums.
 #[derive(Debug, Clone)]
 pub struct InAlbum(pub String);
 
@@ -30,10 +30,11 @@ impl FromRequestParts<Arc<Gallery>> for InAlbum {
 pub fn take_from_address(request: &mut Request, prefix: &str) {
     let split = |address: &str| {
         let (id, rest) = address.strip_prefix(prefix)?.strip_prefix("albums/")?.split_once('/')?;
-        Some((AlbumId::from_hex(id)?, format!("{prefix}{rest}").parse().ok()?))
+        let label = if id == "all" { ALL_ALBUMS.to_owned() } else { AlbumId::from_hex(id)?.hex() };
+        Some((label, format!("{prefix}{rest}").parse().ok()?))
     };
-    if let Some((id, uri)) = request.uri().path_and_query().and_then(|address| split(address.as_str())) {
-        request.extensions_mut().insert(InAlbum(id.hex()));
+    if let Some((label, uri)) = request.uri().path_and_query().and_then(|address| split(address.as_str())) {
+        request.extensions_mut().insert(InAlbum(label));
         *request.uri_mut() = uri;
     }
 }

@@ -1,5 +1,6 @@
 //! `timeline`: counts an album's images by the year and the month in which they were taken.
 
+use crate::find::all_albums::{AllAlbumsFlag, Meant, Shelf};
 use crate::images::entries::heads;
 use crate::images::twins::glances_once;
 use crate::prelude::*;
@@ -19,6 +20,9 @@ pub struct Timeline {
     #[arg(skip)]
     pub album: Option<String>,
     #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     /// The request has what these mean in `select`.
     #[command(flatten)]
@@ -28,7 +32,7 @@ pub struct Timeline {
 
 impl Timeline {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        (self.album, self.select.stacks) = (context.album(), self.stacks.in_list(context));
+        (self.album, self.select.stacks) = (self.all.label(context), self.stacks.in_list(context));
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -58,10 +62,14 @@ impl Command for Timeline {
     selects_by!(select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let count = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
-            let mut counts =
-                ImageCounts { album: album.name().to_owned(), total: 0, undated: 0, years: Vec::new() };
+        let meant = Meant::by(node, self.album.clone()).await?;
+        let count = move |shelf: &Shelf<'_>| {
+            let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
+            let (node, Some(album)) = (shelf.node, shelf.single()) else {
+                let (entries, _) = self.select.find_across(shelf, None)?;
+                entries.iter().for_each(|(_, view)| counts.add(view.image.taken.as_deref()));
+                return Ok(Reply::Timeline(counts));
+            };
             if self.select.narrows() {
                 self.select
                     .find(node, album)?
@@ -80,7 +88,7 @@ impl Command for Timeline {
             }
             Ok(Reply::Timeline(counts))
         };
-        node.with(count).await?
+        meant.read(node, count).await
     }
 }
 
@@ -128,7 +136,7 @@ impl Show for ImageCounts {
         let last = self.years.last().map_or("none".to_owned(), |it| it.year.to_string());
         Page {
             out: lay_out_rows("", &rows),
-            next: Some(format!("/getImages --taken {last}")),
+            next: Some(format!("/getImages --taken {last}{}", AllAlbumsFlag::for_hint(&self.album))),
             ..Page::default()
         }
     }

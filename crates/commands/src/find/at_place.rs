@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use super::all_albums::Meant;
 use super::places::read_atlas;
 use crate::prelude::*;
 use crate::select::PlaceChoice;
@@ -32,8 +33,8 @@ impl Command for AtPlace {
             && let Some(PlaceChoice { name, files }) = &mut select.place
         {
             let (label, name) = (album.map(str::to_owned), name.clone());
-            let album = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
-            let (atlas, _) = read_atlas(node, album, progress_sender).await?;
+            let meant = Meant::by(node, label).await?;
+            let (atlas, _) = read_atlas(node, &meant, progress_sender).await?;
             *files = Some(Arc::new(blocking(move || atlas.files_at(&name)).await?));
         }
         self.request.carry_out_boxed(node.clone(), progress_sender.clone()).await

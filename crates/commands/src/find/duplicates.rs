@@ -5,11 +5,12 @@ use std::collections::{HashMap, HashSet};
 use crdt::ImageView;
 use node::find::duplicates::{self, Compared};
 
+use super::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
 use super::undecided::{self, UndecidedPair};
 use crate::image_choice::ImageChoice;
 use crate::images::entries::{day_text, heads, rating_text, remarks};
 use crate::prelude::*;
-use crate::select::{SelectFlags, placed_entries, stack_remark};
+use crate::select::{SelectFlags, stack_remark};
 
 /// List the photos that are in the album more than once
 ///
@@ -22,11 +23,15 @@ use crate::select::{SelectFlags, placed_entries, stack_remark};
 #[command(after_help = "Example:
   calotype duplicates --album trip
   calotype duplicates --by bob --since 3d
+  calotype duplicates --all-albums
   /duplicates sunset.jpg")]
 #[serde(default)]
 pub struct Duplicates {
     #[arg(skip)]
     pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
     /// Only the copies of these images; names or patterns
     #[arg(id = "names", value_name = "NAME")]
     pub names: Vec<String>,
@@ -39,7 +44,7 @@ const LINES_PER_GROUP: usize = 3;
 
 impl Duplicates {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
+        self.album = self.all.label(context);
         let groups_per_page = context.lines_per_page().map(|lines| lines.div_ceil(LINES_PER_GROUP));
         self.select.limit = self.select.limit.or(groups_per_page);
         Ok(DoorTask::Ask(self.into()))
@@ -79,42 +84,37 @@ impl Command for Duplicates {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let (label, which) = (self.album, ImageChoice { names: self.names, select: self.select });
-        let find_album = move |node: &mut Node| {
-            let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>((album.id(), GroupChoice::new(node, album, which)?))
-        };
-        let (id, choice) = node.with(find_album).await??;
-        let found = duplicates::find(node, id, progress_sender).await?;
-        let read_groups = move |node: &mut Node| {
-            let album = album_here(node, id)?;
-            let mut matching = choice.matching(node, album, &found.groups)?;
-            matching.iter_mut().for_each(|group| choice.select.fold_twins(album, group));
+        let meant = Meant::by(node, self.album).await?;
+        let which = ImageChoice { names: self.names, select: self.select };
+        let choice = meant.read(node, move |shelf| GroupChoice::on_shelf(shelf, which)).await?;
+        let found = duplicates::find(node, meant.scope.clone(), progress_sender).await?;
+        let read_groups = move |shelf: &Shelf<'_>| {
+            let mut matching = choice.matching_on_shelf(shelf, &found.groups)?;
             let only_twins = matching.extract_if(.., |group| group.len() < 2).count();
             let (total, offset) = (matching.len() as u64, choice.select.offset as u64);
             let spare_bytes = matching.iter().map(|group| spare_bytes(group)).fold(0, u64::saturating_add);
             let groups = choice.page(matching);
-            let names = |group: &Vec<ImageView>| group.iter().map(|view| view.name.clone()).collect();
+            let names = |group: &Vec<Shelved>| group.iter().map(|(_, view)| view.name.clone()).collect();
             Ok(Reply::Duplicates(DuplicateGroups {
-                album: album.name().to_owned(),
+                album: shelf.name(),
                 groups: groups.iter().map(names).collect(),
-                images: placed_entries(node, album, groups.into_iter().flatten().collect()),
+                images: shelf.entries(groups.into_iter().flatten().collect()),
                 total,
                 offset,
                 in_album: (found.groups.len() - only_twins) as u64,
                 spare_bytes,
                 compared: found.compared,
-                undecided: undecided::pairs(album, &found),
+                undecided: undecided::pairs(&shelf.albums, &found),
             }))
         };
-        node.with(read_groups).await?
+        meant.read(node, read_groups).await
     }
 }
 
 /// Several entries of one file take its room once.
-fn spare_bytes(group: &[ImageView]) -> u64 {
-    let files = group.chunk_by(|one, other| one.image.hash == other.image.hash);
-    files.skip(1).map(|entries| entries[0].image.size).fold(0, u64::saturating_add)
+fn spare_bytes(group: &[Shelved]) -> u64 {
+    let files = group.chunk_by(|(_, one), (_, other)| one.image.hash == other.image.hash);
+    files.skip(1).map(|entries| entries[0].1.image.size).fold(0, u64::saturating_add)
 }
 
 /// Which groups names and flags mean: those in which one copy fits both.
@@ -158,14 +158,49 @@ impl GroupChoice {
         Ok(taken.filter(|group| group.len() > 1).collect())
     }
 
-    pub(super) fn page(&self, groups: Vec<Vec<ImageView>>) -> Vec<Vec<ImageView>> {
-        groups.into_iter().skip(self.select.offset).take(self.select.limit.unwrap_or(usize::MAX)).collect()
+    /// As `new`. Each name may be of another album.
+    fn on_shelf(shelf: &Shelf<'_>, ImageChoice { names, select }: ImageChoice) -> Result<Self> {
+        let mut named: Option<HashSet<BlobHash>> = None;
+        for name in names {
+            let choice = ImageChoice::from_names(vec![name]);
+            let entries = shelf.find_in_each(&|album| choice.find(shelf.node, album))?;
+            named.get_or_insert_default().extend(entries.iter().map(|(_, view)| view.image.hash));
+        }
+        Ok(Self { named, select })
+    }
+
+    /// As `matching`, with twins folded, and over all albums with each file once. So a group may be left with one entry.
+    fn matching_on_shelf(&self, shelf: &Shelf<'_>, groups: &[Vec<BlobHash>]) -> Result<Vec<Vec<Shelved>>> {
+        if let Some(album) = shelf.single() {
+            let shelve = |mut group: Vec<ImageView>| {
+                self.select.fold_twins(album, &mut group);
+                group.into_iter().map(|view| (0, view)).collect()
+            };
+            return Ok(self.matching(shelf.node, album, groups)?.into_iter().map(shelve).collect());
+        }
+        let group_of: HashMap<_, _> =
+            groups.iter().flat_map(|group| group.iter().map(move |file| (file, group))).collect();
+        let is_named = |file: &BlobHash| self.named.as_ref().is_none_or(|named| named.contains(file));
+        let copies: Vec<BlobHash> = groups.iter().flatten().copied().filter(is_named).collect();
+        let all_pages = SelectFlags { limit: None, offset: 0, ..self.select.clone() };
+        let (selected, _) = all_pages.find_across(shelf, Some(&copies))?;
+        let mut seen = HashSet::new();
+        let groups =
+            selected.iter().map(|(_, view)| group_of[&view.image.hash]).filter(|group| seen.insert(group[0]));
+        Ok(groups.map(|group| group.iter().filter_map(|file| shelf.entry_of(file)).collect()).collect())
+    }
+
+    pub(super) fn page<Group>(&self, groups: Vec<Group>) -> Vec<Group> {
+        self.select.page_of(groups).collect()
     }
 }
 
 impl Show for DuplicateGroups {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let next = "/keepBest NAME keeps the best of one group, /keepBest --all of each";
+        let next = match self.images.iter().any(|image| !image.albums.is_empty()) {
+            true => "/keepBest works within one album; /copyImage NAME --to ALBUM brings the best copy there",
+            false => "/keepBest NAME keeps the best of one group, /keepBest --all of each",
+        };
         Page {
             out: self.table(paint, columns),
             notes: self.summary() + &unseen_note(&self.compared, &self.undecided),

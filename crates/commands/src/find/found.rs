@@ -2,6 +2,7 @@
 
 use node::find::words::{Explanation, Reading};
 
+use super::all_albums::{Meant, Shelf};
 use super::ranking::{Hit, Indexed, Ranking};
 use crate::get_images::{Images, image_table_with};
 use crate::images::entries::ListPart;
@@ -40,21 +41,26 @@ pub struct FoundImage {
 /// The hits that the flags select.
 pub(super) async fn select_page(
     node: &Handle,
-    album: AlbumId,
+    meant: &Meant,
     ranking: Ranking,
     select: SelectFlags,
 ) -> Result<FoundImages> {
     let Ranking { hits, indexed, weaker_files, content_failure, explanation } = ranking;
     let files: Vec<BlobHash> = hits.iter().map(|hit| hit.file).collect();
-    let read_page = move |node: &mut Node| {
-        let album = album_here(node, album)?;
+    let read_page = move |shelf: &Shelf<'_>| {
+        let only_count = SelectFlags { limit: Some(0), sort: None, ..select.clone() };
+        let (node, Some(album)) = (shelf.node, shelf.single()) else {
+            let found = select.find_across(shelf, Some(&files))?;
+            let page_files: Vec<BlobHash> = found.0.iter().map(|(_, view)| view.image.hash).collect();
+            let (_, weaker) = only_count.find_across(shelf, Some(&weaker_files))?;
+            return Ok((Images::across(shelf, found, &select), page_files, weaker));
+        };
         let selected = select.find_ranked(node, album, &files)?;
         let page_files: Vec<BlobHash> = selected.views.iter().map(|view| view.image.hash).collect();
-        let only_count = SelectFlags { limit: Some(0), sort: None, ..select.clone() };
         let weaker = only_count.find_ranked(node, album, &weaker_files)?.total;
         Ok::<_, Failure>((Images::of(node, album, selected, &select), page_files, weaker))
     };
-    let (list, page_files, weaker) = node.with(read_page).await??;
+    let (list, page_files, weaker) = meant.read(node, read_page).await?;
     let on_page: BTreeSet<&BlobHash> = page_files.iter().collect();
     let hits: BTreeMap<BlobHash, Hit> =
         hits.into_iter().filter(|hit| on_page.contains(&hit.file)).map(|hit| (hit.file, hit)).collect();

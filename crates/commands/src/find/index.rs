@@ -172,7 +172,7 @@ impl Index {
 /// The album that is named, or else all; each with its name.
 fn choose_albums(node: &Node, label: Option<&str>) -> Result<Vec<(AlbumId, String)>> {
     let is_entered = |album: &&Album| album.has_genesis() && node.entered_albums.contains(&album.id());
-    let mut albums: Vec<&Album> = match label {
+    let mut albums: Vec<&Album> = match label.filter(|label| *label != crate::api::ALL_ALBUMS) {
         Some(_) => vec![node.album(label)?],
         None => node.engine.albums().filter(is_entered).collect(),
     };

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use node::find::index::{self, Kind};
+use node::find::index::Kind;
 use node::find::places::{self, Atlas};
 
+use super::all_albums::{AllAlbumsFlag, Meant};
 use crate::images::entries::heads;
 use crate::prelude::*;
 
@@ -21,6 +22,16 @@ use crate::prelude::*;
 pub struct Places {
     #[arg(skip)]
     pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
+}
+
+impl Places {
+    pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = self.all.label(context);
+        Ok(DoorTask::Ask(self.into()))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -47,11 +58,9 @@ impl Command for Places {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_album = move |node: &mut Node| {
-            node.album(self.album.as_deref()).map(|album| (album.id(), album.name().to_owned()))
-        };
-        let (id, album) = node.with(read_album).await??;
-        let (atlas, waiting) = read_atlas(node, id, progress_sender).await?;
+        let meant = Meant::by(node, self.album).await?;
+        let album = meant.read(node, |shelf| Ok(shelf.name())).await?;
+        let (atlas, waiting) = read_atlas(node, &meant, progress_sender).await?;
         let count = |it: places::PlaceCount| PlaceCount {
             town: it.place.town,
             country: it.place.country,
@@ -68,15 +77,15 @@ impl Command for Places {
 /// Errors: `partial` if the user stops it, so that no command acts on a part of a place.
 pub(super) async fn read_atlas(
     node: &Handle,
-    album: AlbumId,
+    meant: &Meant,
     progress_sender: &ProgressSender,
 ) -> Result<(Arc<Atlas>, u64)> {
-    let coverage = index::update(node, album, Kind::Camera, progress_sender).await?;
+    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
     if coverage.stopped {
         let hint = "run it again; it goes on where it was";
         return Err(Failure::new(Code::Partial, "stopped while the photos' places were read", hint));
     }
-    Ok((places::atlas(node, album).await?, coverage.waiting()))
+    Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
 }
 
 impl Show for PlaceList {
@@ -101,7 +110,11 @@ impl Show for PlaceList {
         };
         let mut rows = vec![heads(paint, [left("town"), left("country"), right("images")])];
         rows.extend(self.places.iter().map(row));
-        let next = format!("/getImages --place {}", quote_if_needed(&first.town));
+        let next = format!(
+            "/getImages --place {}{}",
+            quote_if_needed(&first.town),
+            AllAlbumsFlag::for_hint(&self.album)
+        );
         Page { out: lay_out_rows("", &rows), notes, next: Some(next) }
     }
 }

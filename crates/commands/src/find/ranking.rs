@@ -4,9 +4,10 @@ use std::collections::HashMap;
 
 use node::find::content;
 pub use node::find::content::Indexed;
-use node::find::index::{self, Kind};
+use node::find::index::Kind;
 use node::find::words::{self, Explanation, Fields};
 
+use super::all_albums::{Meant, Shelf};
 use crate::prelude::*;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -41,18 +42,19 @@ pub struct Ranking {
     pub explanation: Explanation,
 }
 
-/// Searches an album. Words that name a date, a place or a member say among which photos the model looks for the other words.
+/// Searches. Words that name a date, a place or a member say among which photos the model looks for the other words.
 /// Errors: `usage` for a query without words; `too_large`.
-pub async fn search(
+pub(crate) async fn search(
     node: &Handle,
-    album: AlbumId,
+    meant: &Meant,
     query: &Query,
     progress_sender: &ProgressSender,
 ) -> Result<Ranking> {
     let parsed = words::parse(&query.text)?;
     // The other words are found even if places and cameras cannot be stored, as on a full disk.
-    let _ = index::update(node, album, Kind::Camera, progress_sender).await;
-    let words::Found { hits, rest, within, explanation } = words::search(node, album, parsed).await?;
+    let _ = meant.scope.update_index(node, Kind::Camera, progress_sender).await;
+    let words::Found { hits, rest, within, explanation } =
+        words::search(node, meant.scope.clone(), parsed).await?;
     let hit_by_words = |hit: &words::Hit| Hit { file: hit.file, fields: hit.matched, score: None };
     let mut ranking =
         Ranking { hits: hits.iter().map(hit_by_words).collect(), explanation, ..Ranking::default() };
@@ -60,13 +62,23 @@ pub async fn search(
         return Ok(ranking);
     }
     if !content::has_model(node) {
-        let of = node.with(move |node| album_here(node, album).map(Album::image_count)).await?? as u64;
+        let of = meant
+            .read(node, |shelf| Ok(shelf.single().map_or_else(|| shelf.file_count(), Album::image_count)))
+            .await? as u64;
         return Ok(Ranking { indexed: Some(Indexed { model: false, images: 0, of }), ..ranking });
     }
-    let matches = match content::by_text(node, album, &rest, content::CUT_OFF_MORE, progress_sender).await {
+    let matches = match content::by_text(
+        node,
+        meant.scope.clone(),
+        &rest,
+        content::CUT_OFF_MORE,
+        progress_sender,
+    )
+    .await
+    {
         Ok(matches) => matches,
         Err(failure) => {
-            let indexed = Some(content::coverage(node, album).await?);
+            let indexed = Some(content::coverage(node, meant.scope.clone()).await?);
             let content_failure = Some(format!("{}; {}", failure.message, failure.hint));
             return Ok(Ranking { indexed, content_failure, ..ranking });
         }
@@ -94,19 +106,23 @@ fn may_be_content(words: &str) -> bool {
 
 /// The files that look like this one, without those of its own stack.
 /// Errors: `not_found` if the file has no vector and none can be made.
-pub async fn similar(
+pub(crate) async fn similar(
     node: &Handle,
-    album: AlbumId,
+    meant: &Meant,
     file: BlobHash,
     more: bool,
     progress_sender: &ProgressSender,
 ) -> Result<Ranking> {
-    let matches = content::by_file(node, album, file, content::SIMILAR_CUT_OFF_MORE, progress_sender).await?;
-    let read_stacks =
-        move |node: &mut Node| album_here(node, album).map(|it| node::stacks::current(node, it));
-    let stacks = node.with(read_stacks).await??;
-    let top_of = |file: &BlobHash| stacks.top_above(file).unwrap_or(*file);
-    let others = matches.hits.into_iter().filter(|(other, _)| top_of(other) != top_of(&file));
+    let matches =
+        content::by_file(node, meant.scope.clone(), file, content::SIMILAR_CUT_OFF_MORE, progress_sender)
+            .await?;
+    let mut hits = matches.hits;
+    let without_its_stack = move |shelf: &Shelf<'_>| {
+        let top = shelf.top_of(file);
+        hits.retain(|(other, _)| shelf.top_of(*other) != top);
+        Ok(hits)
+    };
+    let others = meant.read(node, without_its_stack).await?.into_iter();
     let mut ranking = Ranking { indexed: Some(matches.indexed), ..Ranking::default() };
     let cut_off = if more { content::SIMILAR_CUT_OFF_MORE } else { content::SIMILAR_CUT_OFF };
     ranking.add_guesses(others.map(|(file, cosine)| Hit::by_content(file, cosine)), cut_off);

@@ -1,5 +1,6 @@
 //! `search`: finds images by their words and by what they show.
 
+use super::all_albums::{AllAlbumsFlag, Meant};
 use super::found;
 use super::ranking::{self, Query};
 use crate::prelude::*;
@@ -19,6 +20,7 @@ use crate::select::{SelectFlags, StackFlags};
 #[command(after_help = "Example:
   calotype search dog on a beach --json
   /search Rome 2019
+  /search birthday --all-albums
   /search videos California last summer
   /search july 2024 --by bob --min-rating 4
   /search bicycle --more")]
@@ -26,6 +28,9 @@ use crate::select::{SelectFlags, StackFlags};
 pub struct Search {
     #[arg(skip)]
     pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
     /// What to look for
     #[arg(required = true)]
     pub words: Vec<String>,
@@ -46,7 +51,7 @@ pub struct Search {
 impl Search {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         node::find::words::parse(&self.words.join(" "))?;
-        self.album = context.album();
+        self.album = self.all.label(context);
         self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
     }
@@ -64,9 +69,9 @@ impl Command for Search {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, words, more, words_only, select, .. } = self;
-        let album = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
+        let meant = Meant::by(node, album).await?;
         let query = Query { text: words.join(" "), more, words_only };
-        let ranking = ranking::search(node, album, &query, progress_sender).await?;
-        Ok(Reply::Found(found::select_page(node, album, ranking, select).await?))
+        let ranking = ranking::search(node, &meant, &query, progress_sender).await?;
+        Ok(Reply::Found(found::select_page(node, &meant, ranking, select).await?))
     }
 }

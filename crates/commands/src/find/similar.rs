@@ -1,5 +1,6 @@
 //! `similar`: finds the images that look like a given one.
 
+use super::all_albums::Meant;
 use super::found::{self, FoundImages};
 use super::ranking;
 use crate::prelude::*;
@@ -53,11 +54,11 @@ impl Command for Similar {
         let Self { album, image, more, select, .. } = self;
         let find_image = move |node: &mut Node| {
             let album = node.album(album.as_deref())?;
-            Ok::<_, Failure>((album.id(), image_named(album, &image)?))
+            Ok::<_, Failure>((Meant::from(album.id()), image_named(album, &image)?))
         };
-        let (album, view) = node.with(find_image).await??;
-        let ranking = ranking::similar(node, album, view.image.hash, more, progress_sender).await?;
-        let page = found::select_page(node, album, ranking, select).await?;
+        let (meant, view) = node.with(find_image).await??;
+        let ranking = ranking::similar(node, &meant, view.image.hash, more, progress_sender).await?;
+        let page = found::select_page(node, &meant, ranking, select).await?;
         Ok(Reply::Found(FoundImages { like: Some(view.name), ..page }))
     }
 }

@@ -1,6 +1,7 @@
 //! Names the photos that look like copies and both stay, for `duplicates` and `keep-best`.
 
 use node::find::duplicates::{Compared, Doubt, Duplicates};
+use node::find::scope::entries_of;
 
 use crate::prelude::*;
 
@@ -14,8 +15,8 @@ pub struct UndecidedPair {
     pub why: Doubt,
 }
 
-pub(super) fn pairs(album: &Album, found: &Duplicates) -> Vec<UndecidedPair> {
-    let name = |file: &BlobHash| Some(album.images_of_blob(file).into_iter().next()?.name);
+pub(super) fn pairs(albums: &[&Album], found: &Duplicates) -> Vec<UndecidedPair> {
+    let name = |file: &BlobHash| Some(entries_of(albums, file).into_iter().next()?.1.name);
     let pairs = found.undecided.iter().take(PAIRS_MAX);
     pairs
         .filter_map(|it| {

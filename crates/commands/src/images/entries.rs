@@ -107,6 +107,10 @@ pub fn remarks(image: &ImageEntry) -> String {
         "missing" => remarks.push("not downloaded yet".to_owned()),
         other => remarks.push(shorten(other, 20)),
     }
+    if !image.albums.is_empty() {
+        let names: Vec<String> = image.albums.iter().map(|album| shorten(&album.name, 40)).collect();
+        remarks.push(format!("in {}", human::list_names(&names, 5)));
+    }
     remarks.join(", ")
 }
 

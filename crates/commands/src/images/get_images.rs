@@ -1,5 +1,6 @@
 //! `get-images`: lists the images of an album with their ratings.
 
+use crate::find::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
 use crate::images::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
 use crate::prelude::*;
 use crate::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
@@ -17,11 +18,15 @@ use crate::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
 #[command(after_help = "Example:
   calotype get-images --album trip
   calotype get-images --sort rating --min-rating 4 --limit 20
+  calotype get-images --all-albums --taken 2024
   /getImages --taken 2024-07..2024-08 --tag beach
   /getImages --by bob --name 'IMG*' --since 2026-01-01")]
 pub struct GetImages {
     #[arg(skip)]
     pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
     #[command(flatten)]
     #[serde(default)]
     pub select: SelectFlags,
@@ -33,7 +38,7 @@ pub struct GetImages {
 
 impl GetImages {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
+        self.album = self.all.label(context);
         self.select = self.select.for_list(self.stacks, context);
         Ok(DoorTask::Ask(self.into()))
     }
@@ -76,6 +81,23 @@ impl Images {
         }
     }
 
+    /// The list of what [`SelectFlags::find_across`] has found.
+    pub(crate) fn across(
+        shelf: &Shelf<'_>,
+        (page, total): (Vec<Shelved>, u64),
+        select: &SelectFlags,
+    ) -> Self {
+        Images {
+            album: shelf.name(),
+            images: shelf.entries(page),
+            total,
+            offset: select.offset as u64,
+            in_album: shelf.file_count() as u64,
+            stacked: select.stacks.then(|| shelf.tops().len() as u64),
+            held: shelf.albums.iter().map(|album| album.held_images()).sum(),
+        }
+    }
+
     /// The same list, with other entries.
     pub(crate) fn map<Entry>(self, make_entry: impl FnMut(ImageEntry) -> Entry) -> Images<Entry> {
         let Images { album, images, total, offset, in_album, stacked, held } = self;
@@ -98,12 +120,14 @@ impl Command for GetImages {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_images = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
-            let selected = self.select.find(node, album)?;
-            Ok(Reply::Images(Images::of(node, album, selected, &self.select)))
+        let Self { album, select, .. } = self;
+        let read_images = move |shelf: &Shelf<'_>| {
+            Ok(Reply::Images(match shelf.single() {
+                Some(album) => Images::of(shelf.node, album, select.find(shelf.node, album)?, &select),
+                None => Images::across(shelf, select.find_across(shelf, None)?, &select),
+            }))
         };
-        node.with(read_images).await?
+        Meant::by(node, album).await?.read(node, read_images).await
     }
 }
 

@@ -129,7 +129,7 @@ commands! {
     // Finding.
     search: typed Search(Search) asks Search;
     similar: typed Similar(Similar) asks Similar;
-    places: in_album Places asks Places answers Places(PlaceList);
+    places: typed Places(Places) asks Places answers Places(PlaceList);
     duplicates: typed Duplicates(Duplicates) asks Duplicates answers Duplicates(DuplicateGroups);
     keep_best: typed KeepBest(Arguments) changes KeepBest changes KeepCopies answers KeptBest(KeptBest);
     index: typed Index(Arguments) asks Index answers IndexQuestion(IndexQuestion) answers Indexed(IndexReport);

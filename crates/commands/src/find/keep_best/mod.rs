@@ -128,8 +128,9 @@ impl Command for KeepBest {
             ));
         }
         let (compared, all) = (Some(found.compared), found.clone());
-        let undecided =
-            node.with(move |node| album_here(node, id).map(|album| undecided::pairs(album, &all))).await??;
+        let undecided = node
+            .with(move |node| album_here(node, id).map(|album| undecided::pairs(&[album], &all)))
+            .await??;
         let reply = keep_copies(node, id, move |node, album| {
             let groups = choice.page(choice.matching(node, album, &found.groups)?);
             let is_chosen = |kept: &ImageView| groups.iter().flatten().any(|view| view.id == kept.id);

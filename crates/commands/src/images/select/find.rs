@@ -224,7 +224,7 @@ impl SelectFlags {
             })
         });
         let order =
-            self.sort(node, album, &views, by_age.into_iter().map(|(_, position)| position).collect());
+            self.sort(node, &|_| album, &views, by_age.into_iter().map(|(_, position)| position).collect());
         let total = views.len() as u64;
         let wanted = order.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX));
         let mut views: Vec<Option<ImageView>> = views.into_iter().map(Some).collect();
@@ -233,7 +233,13 @@ impl SelectFlags {
     }
 
     /// Brings the positions of images, which are sorted by age, into the wanted order. Equal ones stay in the order of age.
-    fn sort(&self, node: &Node, album: &Album, views: &[ImageView], mut by_age: Vec<usize>) -> Vec<usize> {
+    pub(super) fn sort<'a>(
+        &self,
+        node: &Node,
+        album_of: &dyn Fn(usize) -> &'a Album,
+        views: &[ImageView],
+        mut by_age: Vec<usize>,
+    ) -> Vec<usize> {
         let Some(sort) = self.sort else {
             if self.reverse {
                 by_age.reverse();
@@ -250,7 +256,7 @@ impl SelectFlags {
                 Sort::Size => Some(SortKey::Falling(Reverse((view.image.size, 0)))),
                 Sort::Taken => view.image.taken.as_deref().map(|taken| SortKey::Text(String::new(), taken)),
                 Sort::Rating => {
-                    let ratings = sum_ratings(album, view);
+                    let ratings = sum_ratings(album_of(*position), view);
                     // In millionths of a star, since floating-point numbers have no total order.
                     let mean = (ratings.stars * 1_000_000).checked_div(ratings.count);
                     mean.map(|mean| SortKey::Falling(Reverse((mean, ratings.count))))

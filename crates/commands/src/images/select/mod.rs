@@ -4,6 +4,7 @@
 //!
 //! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
 
+mod across;
 mod find;
 mod stacks;
 

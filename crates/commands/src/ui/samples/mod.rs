@@ -37,6 +37,7 @@ fn shares() -> Vec<Share> {
 
 pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
     ImageEntry {
+        albums: Vec::new(),
         name: name.into(),
         hash: hash.into(),
         size: 1_250_000,

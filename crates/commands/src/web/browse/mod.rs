@@ -1,21 +1,23 @@
-//! What the gallery reads to show albums: the list of them (`home`), and an album's timeline, first as counts by month and then in
+//! What the gallery reads to show albums: the list of them (`home`), and the timeline of one or all, first as counts by month and then in
 //! pages of tiles (`tiles`). No reply grows with the number of images.
 
 mod home;
 mod tiles;
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
 use node::pattern::Pattern;
 use node::stacks::Reach;
-use node::timeline::{self, Timeline};
+use node::timeline::Timeline;
 
 pub use self::home::{
     AlbumCard, AlbumCards, AlbumCover, CardMember, HomeAlbums, InvitedAlbum, MemberMachine,
 };
 pub use self::tiles::{Tile, TileKind, TilePage, Tiles, TilesFrom};
+use crate::find::all_albums::{ALL_ALBUMS, Meant, Shelf};
 use crate::prelude::*;
 
 /// Which part of the timeline is meant; without any of these, all of it.
@@ -24,6 +26,9 @@ use crate::prelude::*;
 pub struct TimelineView {
     /// What others have added since [`MonthCounts::mark`] was this.
     pub new_since: Option<String>,
+    /// What the user has given five stars.
+    pub favourites: bool,
+    pub films: bool,
     /// This day of earlier years, as `12-27`.
     pub day: Option<String>,
     pub tag: Option<String>,
@@ -37,13 +42,39 @@ pub struct TimelineView {
 
 impl TimelineView {
     /// The tops that are meant, in the timeline's order.
-    pub(super) fn select<'a>(&self, album: &Album, timeline: &'a Timeline) -> Result<Cow<'a, [DatedFile]>> {
+    pub(super) fn select<'a>(&self, shelf: &'a Shelf<'_>) -> Result<Cow<'a, [DatedFile]>> {
+        let albums = shelf.albums.iter().zip(shelf.timelines());
+        let parts = albums.map(|(album, timeline)| self.select_in(album, timeline, shelf.node.user()));
+        let mut parts = parts.collect::<Result<Vec<_>>>()?;
+        if parts.len() == 1 {
+            return Ok(parts.swap_remove(0));
+        }
+        if parts.iter().all(|part| matches!(part, Cow::Borrowed(_))) {
+            return Ok(Cow::Borrowed(shelf.tops()));
+        }
+        let files: HashSet<BlobHash> =
+            parts.iter().flat_map(|part| part.iter()).map(|top| top.file).collect();
+        Ok(shelf.tops().iter().filter(|top| files.contains(&top.file)).copied().collect())
+    }
+
+    fn select_in<'a>(
+        &self,
+        album: &Album,
+        timeline: &'a Timeline,
+        user: Option<UserId>,
+    ) -> Result<Cow<'a, [DatedFile]>> {
         let mut tops = Cow::Borrowed(timeline.tops());
         let mut keep = |is_wanted: &dyn Fn(&DatedFile) -> bool| {
             tops = tops.iter().filter(|top| is_wanted(top)).copied().collect();
         };
         if self.new_since.is_some() {
-            keep(&new_since(self.new_since.as_deref()));
+            keep(&new_since(self.new_since.as_deref(), album));
+        }
+        if self.favourites {
+            keep(&|top| is_favourite(album, &top.file, user));
+        }
+        if self.films {
+            keep(&|top| timeline.films(album).contains(&top.file));
         }
         if let Some(day) = &self.day {
             // A leap year has all days.
@@ -68,6 +99,21 @@ impl TimelineView {
         Ok(tops)
     }
 
+    /// A guest sees one album, and not who has given which stars.
+    fn access(&self, album: Option<&str>) -> Access {
+        if self.favourites || album == Some(ALL_ALBUMS) { Access::Visitor } else { Access::Guest }
+    }
+
+    /// The tops that are new since `seen`.
+    fn new_files(&self, shelf: &Shelf<'_>) -> HashSet<BlobHash> {
+        let mut files = HashSet::new();
+        for (album, timeline) in shelf.albums.iter().zip(shelf.timelines()) {
+            let is_new = new_since(self.seen.as_deref(), album);
+            files.extend(timeline.tops().iter().filter(|top| is_new(top)).map(|top| top.file));
+        }
+        files
+    }
+
     fn today(&self) -> Result<u32> {
         day_number(&self.today.clone().unwrap_or_else(|| terminal::time::date(&rfc3339(clock_ms()))))
     }
@@ -89,8 +135,27 @@ fn earlier_years(day: u32) -> impl Fn(&DatedFile) -> bool {
     move |top| top.day % DAYS_OF_YEAR == day % DAYS_OF_YEAR && top.day < day
 }
 
+fn is_favourite(album: &Album, file: &BlobHash, user: Option<UserId>) -> bool {
+    album.ratings(file).any(|(rater, stars)| Some(rater) == user && stars == 5)
+}
+
+/// The number of ops that an album has received; for all albums `1a2b3c-12.4d5e6f-7`, with the first digits of each id.
+fn mark_of(shelf: &Shelf<'_>) -> String {
+    let part = |album: &&Album| format!("{}{}", mark_prefix(album), album.received());
+    match shelf.single() {
+        Some(album) => album.received().to_string(),
+        None => shelf.albums.iter().map(part).collect::<Vec<_>>().join("."),
+    }
+}
+
+fn mark_prefix(album: &Album) -> String {
+    format!("{}-", &album.id().hex()[..DIGITS_MIN])
+}
+
 /// Tells what others have added since a mark. A browser may keep anything as its mark; then nothing is new.
-fn new_since(mark: Option<&str>) -> impl Fn(&DatedFile) -> bool + use<> {
+fn new_since(mark: Option<&str>, album: &Album) -> impl Fn(&DatedFile) -> bool + use<> {
+    let prefix = mark_prefix(album);
+    let mark = mark.map(|mark| mark.split('.').find_map(|part| part.strip_prefix(&prefix)).unwrap_or(mark));
     let received = mark.and_then(|mark| mark.parse().ok()).unwrap_or(u32::MAX);
     move |top| top.arrival >= received && !top.is_own
 }
@@ -131,26 +196,26 @@ pub struct MonthCount {
 }
 
 impl Command for Months {
-    const ACCESS: Access = Access::Guest;
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
+    fn access(&self) -> Access {
+        self.view.access(self.album.as_deref())
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let count = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
-            let timeline = timeline::current(node, album);
-            let tops = self.view.select(album, &timeline)?;
-            let count_where = |is_counted: &dyn Fn(&DatedFile) -> bool| {
-                timeline.tops().iter().filter(|top| is_counted(top)).count() as u64
-            };
+        let Self { album, view } = self;
+        let count = move |shelf: &Shelf<'_>| {
+            let (tops, is_of_this_day) = (view.select(shelf)?, earlier_years(view.today()?));
             Ok(Reply::Months(MonthCounts {
                 total: tops.len() as u64,
                 months: count_by_month(&tops),
-                mark: album.received().to_string(),
-                new_count: count_where(&new_since(self.view.seen.as_deref())),
-                on_this_day: count_where(&earlier_years(self.view.today()?)),
+                mark: mark_of(shelf),
+                new_count: view.new_files(shelf).len() as u64,
+                on_this_day: shelf.tops().iter().filter(|top| is_of_this_day(top)).count() as u64,
             }))
         };
-        node.with(count).await?
+        Meant::by(node, album).await?.read(node, count).await
     }
 }
 

@@ -5,7 +5,8 @@ use std::time::Instant;
 use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
-use super::{TimelineView, new_since};
+use super::{TimelineView, is_favourite};
+use crate::find::all_albums::{Meant, Shelf};
 use crate::prelude::*;
 
 /// How long a page may read the lengths of its films. Those that are left are read for a later page.
@@ -44,6 +45,9 @@ pub struct Tile {
     pub hash: String,
     pub name: String,
     pub author: String,
+    /// Among all photos: the ids of the albums that have it. The tile is that of the first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub albums: Vec<String>,
     /// In pixels, as it is shown: after the turn.
     pub width: Option<u32>,
     pub height: Option<u32>,
@@ -92,12 +96,17 @@ pub enum TileKind {
 }
 
 impl Command for Tiles {
-    const ACCESS: Access = Access::Guest;
+    const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
 
+    fn access(&self) -> Access {
+        self.view.access(self.album.as_deref())
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read = move |node: &mut Node| Ok::<_, Failure>((self.read(node)?, timeline::film_lengths(node)));
-        let (mut page, lengths) = node.with(read).await??;
+        let meant = Meant::by(node, self.album.clone()).await?;
+        let read = move |shelf: &Shelf<'_>| Ok((self.read(shelf)?, timeline::film_lengths(shelf.node)));
+        let (mut page, lengths) = meant.read(node, read).await?;
         let blobs = node.blobs.clone();
         let add_lengths = move || {
             let deadline = Instant::now() + FILM_READING_TIME;
@@ -112,36 +121,41 @@ impl Command for Tiles {
 }
 
 impl Tiles {
-    fn read(&self, node: &Node) -> Result<TilePage> {
-        let album = node.album(self.album.as_deref())?;
-        let timeline = timeline::current(node, album);
-        let tops = self.view.select(album, &timeline)?;
+    fn read(&self, shelf: &Shelf<'_>) -> Result<TilePage> {
+        let tops = self.view.select(shelf)?;
         let offset = match &self.from {
             TilesFrom::Offset(offset) => *offset,
             TilesFrom::Files(hashes) => {
-                let files = hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)).take(self.limit);
-                let (files, views): (Vec<_>, Vec<_>) = files
-                    .filter_map(|file| Some((file, album.images_of_blob(&file).into_iter().next()?)))
-                    .unzip();
-                let tiles = files.into_iter().zip(node.image_entries(album, views));
-                let tiles = tiles.map(|(file, entry)| tile(album, &timeline, file, entry));
-                return Ok(TilePage { total: hashes.len() as u64, offset: 0, tiles: tiles.collect() });
+                let tiles = self.tiles(shelf, &mut hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)));
+                return Ok(TilePage { total: hashes.len() as u64, offset: 0, tiles });
             }
             TilesFrom::File(hash) => {
-                let file = BlobHash::from_hex(hash).map(|file| timeline.top_of(file));
+                let file = BlobHash::from_hex(hash).map(|file| shelf.top_of(file));
                 file.and_then(|file| tops.iter().position(|top| top.file == file)).ok_or_else(|| {
                     Failure::new(Code::NotFound, "this image is not here any more", "it may be in the trash")
                 })?
             }
         };
-        let shown = tops.iter().skip(offset).take(self.limit);
-        let (shown, views): (Vec<_>, Vec<_>) =
-            shown.filter_map(|top| Some((*top, album.images_of_blob(&top.file).into_iter().next()?))).unzip();
-        let is_new = new_since(self.view.seen.as_deref());
-        let tiles = shown.iter().zip(node.image_entries(album, views));
-        let tiles =
-            tiles.map(|(top, entry)| Tile { is_new: is_new(top), ..tile(album, &timeline, top.file, entry) });
-        Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles: tiles.collect() })
+        let tiles = self.tiles(shelf, &mut tops.iter().skip(offset).map(|top| top.file));
+        Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles })
+    }
+
+    fn tiles(&self, shelf: &Shelf<'_>, files: &mut dyn Iterator<Item = BlobHash>) -> Vec<Tile> {
+        let (albums, timelines, new_files) = (&shelf.albums, shelf.timelines(), self.view.new_files(shelf));
+        // A tile is of an album for whose sake it is in the list.
+        let entry_of = |file: BlobHash| {
+            node::find::scope::entries_of(albums, &file).into_iter().min_by_key(|(at, _)| {
+                timelines[*at].stacks().is_beneath(&file)
+                    || (self.view.favourites && !is_favourite(albums[*at], &file, shelf.node.user()))
+            })
+        };
+        let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
+        let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
+        let tiles = places.into_iter().zip(shelf.entries(shelved)).map(|((at, file), entry)| Tile {
+            is_new: new_files.contains(&file),
+            ..tile(albums[at], &timelines[at], file, entry)
+        });
+        tiles.collect()
     }
 }
 
@@ -161,6 +175,7 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         hash: entry.hash,
         name: entry.name,
         author: entry.author,
+        albums: entry.albums.into_iter().map(|album| album.id).collect(),
         width,
         height,
         turn: entry.turn,

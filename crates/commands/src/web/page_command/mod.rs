@@ -139,7 +139,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         }
         "duplicates" => {
             let select = SelectFlags { limit: page.limit(50)?, twins: true, ..SelectFlags::default() };
-            Duplicates { album: page.album()?, names, select }.into()
+            Duplicates { album: page.album()?, select, ..Duplicates::default() }.into()
         }
         "keep-best" => KeepCopies { album: page.album()?, groups: page.get("groups")? }.into(),
 

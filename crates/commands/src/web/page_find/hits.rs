@@ -7,11 +7,11 @@ use crdt::DatedFile;
 use node::find::content::{self, Indexed};
 use node::find::places::Atlas;
 use node::find::words::Explanation;
-use node::timeline;
 
 use super::clusters::{MapBox, Point, clusters};
-use super::map::{album_id, full_atlas, photo_points, places_of, title_of};
+use super::map::{PlaceNames, full_atlas, photo_points, places_of, title_of};
 use crate::browse::{MonthCount, TimelineView, count_by_month};
+use crate::find::all_albums::{Meant, Shelf};
 use crate::find::ranking::{self, Query, Ranking};
 use crate::prelude::*;
 use crate::select::{SelectFlags, Sort};
@@ -67,6 +67,8 @@ pub struct HitList {
     pub months: Option<Vec<MonthCount>>,
     /// The name of the photo or the place that was asked for.
     pub title: Option<String>,
+    /// Those of a mark.
+    pub places: Option<PlaceNames>,
     /// Around the photos of a place or a mark.
     pub bounds: Option<MapBox>,
     /// How many further photos `more` would give.
@@ -93,41 +95,39 @@ impl Command for FindHits {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let id = album_id(node, self.album.clone()).await?;
+        let meant = Meant::by(node, self.album.clone()).await?;
         let found = match self.wanted.clone() {
             None => None,
             Some(WantedPhotos::Words(text)) => {
                 let query = Query { text, more: self.more, ..Query::default() };
-                Some(ranked(node, ranking::search(node, id, &query, progress_sender).await?))
+                Some(ranked(node, ranking::search(node, &meant, &query, progress_sender).await?))
             }
             Some(WantedPhotos::Similar(hash)) => {
-                Some(similar(node, id, file_of(&hash)?, self.more, progress_sender).await?)
+                Some(similar(node, &meant, file_of(&hash)?, self.more, progress_sender).await?)
             }
             Some(WantedPhotos::Place(name)) => {
-                let (atlas, _) = full_atlas(node, id, progress_sender).await?;
+                let (atlas, _) = full_atlas(node, &meant, progress_sender).await?;
                 Some(blocking(move || at_place(&atlas, name)).await?)
             }
             Some(WantedPhotos::Cluster { hash, level }) => {
-                let (atlas, _) = full_atlas(node, id, progress_sender).await?;
+                let (atlas, _) = full_atlas(node, &meant, progress_sender).await?;
                 Some(blocking(move || under_mark(&atlas, file_of(&hash)?, level)).await?)
             }
         };
-        node.with(move |node| self.list(node, id, found).map(Reply::Hits)).await?
+        meant.read(node, move |shelf| self.list(shelf, found).map(Reply::Hits)).await
     }
 }
 
 impl FindHits {
     /// Folds the files into their stacks, leaves out what the view does not have, and sorts the rest.
-    fn list(&self, node: &Node, id: AlbumId, found: Option<Found>) -> Result<HitList> {
-        let album = album_here(node, id)?;
-        let timeline = timeline::current(node, album);
-        let mut tops = self.view.select(album, &timeline)?.into_owned();
+    fn list(&self, shelf: &Shelf<'_>, found: Option<Found>) -> Result<HitList> {
+        let mut tops = self.view.select(shelf)?.into_owned();
         let mut list = HitList::default();
         if let Some(found) = found {
             // A stack has the rank of its best file.
             let mut ranks = HashMap::new();
             for (rank, file) in found.files.iter().chain(&found.weaker_files).enumerate() {
-                ranks.entry(timeline.top_of(*file)).or_insert(rank);
+                ranks.entry(shelf.top_of(*file)).or_insert(rank);
             }
             tops.retain(|top| ranks.contains_key(&top.file));
             let weaker = tops.extract_if(.., |top| ranks[&top.file] >= found.files.len()).count();
@@ -141,19 +141,24 @@ impl FindHits {
             HitOrder::Best | HitOrder::Newest => {
                 tops.iter().take(HITS_MAX).map(|top| top.file.hex()).collect()
             }
-            HitOrder::Oldest => sorted(node, album, &tops, Sort::Taken)?,
-            HitOrder::Added => sorted(node, album, &tops, Sort::Date)?,
-            HitOrder::Name => sorted(node, album, &tops, Sort::Name)?,
-            HitOrder::Rating => sorted(node, album, &tops, Sort::Rating)?,
+            HitOrder::Oldest => sorted(shelf, &tops, Sort::Taken)?,
+            HitOrder::Added => sorted(shelf, &tops, Sort::Date)?,
+            HitOrder::Name => sorted(shelf, &tops, Sort::Name)?,
+            HitOrder::Rating => sorted(shelf, &tops, Sort::Rating)?,
         };
         list.months = (self.order == HitOrder::Newest).then(|| count_by_month(&tops[..list.files.len()]));
         Ok(list)
     }
 }
 
-fn sorted(node: &Node, album: &Album, tops: &[DatedFile], sort: Sort) -> Result<Vec<String>> {
+fn sorted(shelf: &Shelf<'_>, tops: &[DatedFile], sort: Sort) -> Result<Vec<String>> {
     let (reverse, limit) = (sort == Sort::Date, Some(HITS_MAX));
     let flags = SelectFlags { sort: Some(sort), reverse, limit, ..SelectFlags::default() };
+    let (node, Some(album)) = (shelf.node, shelf.single()) else {
+        let files: Vec<BlobHash> = tops.iter().map(|top| top.file).collect();
+        let (entries, _) = flags.find_across(shelf, Some(&files))?;
+        return Ok(entries.iter().map(|(_, view)| view.image.hash.hex()).collect());
+    };
     let views = tops.iter().filter_map(|top| album.images_of_blob(&top.file).into_iter().next());
     Ok(flags.select_from(node, album, views)?.views.iter().map(|view| view.image.hash.hex()).collect())
 }
@@ -167,16 +172,13 @@ fn ranked(node: &Handle, ranking: Ranking) -> Found {
 
 async fn similar(
     node: &Handle,
-    id: AlbumId,
+    meant: &Meant,
     file: BlobHash,
     more: bool,
     progress_sender: &ProgressSender,
 ) -> Result<Found> {
-    let name_of = move |node: &mut Node| {
-        album_here(node, id)?.images_of_blob(&file).into_iter().next().map(|view| view.name).ok_or_else(gone)
-    };
-    let title = Some(node.with(name_of).await??);
-    let ranking = match ranking::similar(node, id, file, more, progress_sender).await {
+    let title = Some(meant.read(node, move |shelf| shelf.entry_of(&file).ok_or_else(gone)).await?.1.name);
+    let ranking = match ranking::similar(node, meant, file, more, progress_sender).await {
         // The page then offers the model.
         Err(failure) if failure.code == Code::NotFound && !content::has_model(node) => {
             Ranking { indexed: Some(Indexed::default()), ..Ranking::default() }
@@ -201,8 +203,10 @@ fn under_mark(atlas: &Atlas, file: BlobHash, level: u8) -> Result<Found> {
     let cluster = clusters(&points, level).into_iter().filter(|it| it.members.contains(&index));
     let (files, points): (Vec<_>, Vec<_>) =
         cluster.flat_map(|it| it.members).map(|index| (files[index], points[index])).unzip();
-    let title = title_of(&places_of(atlas, files.iter().copied()));
-    Ok(on_map(files, &points, title))
+    let places = places_of(atlas, files.iter().copied());
+    let mut found = on_map(files, &points, title_of(&places));
+    found.list.places = Some(PlaceNames::of(&places));
+    Ok(found)
 }
 
 fn on_map(files: Vec<BlobHash>, points: &[Point], title: String) -> Found {

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use node::find::index::{self, Kind};
+use node::find::index::Kind;
 use node::find::places::{self, Atlas, Place};
 
 use super::clusters::{MapBox, Point, cell_of, clusters};
-use crate::api::AlbumCover;
+use crate::find::all_albums::{Meant, Shelf};
 use crate::prelude::*;
 
 /// Most marks in one answer; the fullest come first. A screen of 3840 by 2160 pixels has room for 1,600.
@@ -43,7 +43,7 @@ pub struct MapPlace {
     pub town: String,
     pub country: String,
     pub count: u64,
-    pub cover: AlbumCover,
+    pub cover: MapCover,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -66,9 +66,10 @@ pub struct MapCluster {
     pub y: f64,
     pub count: u64,
     /// Its newest photo.
-    pub cover: AlbumCover,
+    pub cover: MapCover,
     /// `Rome and 2 other places`.
     pub title: String,
+    pub places: PlaceNames,
     /// Set if all its photos that have a place have this one.
     pub town: Option<String>,
 }
@@ -80,14 +81,37 @@ pub struct MapTown {
     pub y: f64,
 }
 
+/// Has the keys of a tile that its picture needs.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MapCover {
+    pub hash: String,
+    pub turn: u16,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub albums: Vec<String>,
+}
+
+/// What a page needs to word the title of a mark in its own language.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PlaceNames {
+    /// The two with the most photos.
+    pub first: Vec<Place>,
+    pub count: u64,
+}
+
+impl PlaceNames {
+    pub(super) fn of(places: &[Place]) -> Self {
+        Self { first: places.iter().take(2).cloned().collect(), count: places.len() as u64 }
+    }
+}
+
 /// The atlas with all positions that can be had now, and how many files are left to read.
 pub(super) async fn full_atlas(
     node: &Handle,
-    album: AlbumId,
+    meant: &Meant,
     progress_sender: &ProgressSender,
 ) -> Result<(Arc<Atlas>, u64)> {
-    let coverage = index::update(node, album, Kind::Camera, progress_sender).await?;
-    Ok((places::atlas(node, album).await?, coverage.waiting()))
+    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
+    Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
 }
 
 /// The photos that have a position, the newest first, and where each lies.
@@ -115,16 +139,13 @@ pub(super) fn title_of(places: &[Place]) -> String {
     }
 }
 
-pub(super) async fn album_id(node: &Handle, label: Option<String>) -> Result<AlbumId> {
-    node.with(move |node| node.album(label.as_deref()).map(Album::id)).await?
-}
-
-async fn covers(node: &Handle, id: AlbumId, files: Vec<BlobHash>) -> Result<Vec<AlbumCover>> {
-    let read = move |node: &mut Node| {
-        let album = album_here(node, id)?;
-        Ok(files.iter().map(|file| AlbumCover { hash: file.hex(), turn: album.turn(file) }).collect())
+async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Vec<MapCover>> {
+    let cover = |shelf: &Shelf<'_>, file: &BlobHash| {
+        let entry = shelf.entry_of(file);
+        let albums = entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
+        MapCover { hash: file.hex(), turn: entry.map_or(0, |(at, _)| shelf.albums[at].turn(file)), albums }
     };
-    node.with(read).await?
+    meant.read(node, move |shelf| Ok(files.iter().map(|file| cover(shelf, file)).collect())).await
 }
 
 impl Command for MapPlaces {
@@ -132,8 +153,8 @@ impl Command for MapPlaces {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let id = album_id(node, self.album).await?;
-        let (atlas, unread) = full_atlas(node, id, progress_sender).await?;
+        let meant = Meant::by(node, self.album).await?;
+        let (atlas, unread) = full_atlas(node, &meant, progress_sender).await?;
         let read = move || {
             let (_, points) = photo_points(&atlas);
             (atlas.places(), points.len() as u64, MapBox::around(&points))
@@ -141,7 +162,7 @@ impl Command for MapPlaces {
         let (mut counts, placed, bounds) = blocking(read).await;
         let total = counts.len() as u64;
         counts.truncate(self.limit.unwrap_or(usize::MAX));
-        let covers = covers(node, id, counts.iter().map(|it| it.photo).collect()).await?;
+        let covers = covers(node, &meant, counts.iter().map(|it| it.photo).collect()).await?;
         let places = counts.into_iter().zip(covers).map(|(it, cover)| MapPlace {
             town: it.place.town,
             country: it.place.country,
@@ -158,8 +179,8 @@ impl Command for MapWindow {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, level, window } = self;
-        let id = album_id(node, album).await?;
-        let atlas = places::atlas(node, id).await?;
+        let meant = Meant::by(node, album).await?;
+        let atlas = places::atlas(node, meant.scope.clone()).await?;
         let read = move || {
             let (files, points) = photo_points(&atlas);
             let in_sight = clusters(&points, level).into_iter().filter(|it| window.contains(it.at));
@@ -173,11 +194,11 @@ impl Command for MapWindow {
             (marks, newest, towns(&atlas, level, window))
         };
         let (marks, newest, towns) = blocking(read).await;
-        let marks = marks.into_iter().zip(covers(node, id, newest).await?);
+        let marks = marks.into_iter().zip(covers(node, &meant, newest).await?);
         let clusters = marks.map(|((Point { x, y }, count, mut places), cover)| {
-            let title = title_of(&places);
+            let (title, names) = (title_of(&places), PlaceNames::of(&places));
             let town = places.pop().filter(|_| places.is_empty()).map(|place| place.town);
-            MapCluster { x, y, count, cover, title, town }
+            MapCluster { x, y, count, cover, title, places: names, town }
         });
         Ok(Reply::MapWindow(MapMarks { clusters: clusters.collect(), towns }))
     }

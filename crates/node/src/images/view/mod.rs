@@ -31,6 +31,9 @@ pub struct ImageEntry {
     pub hash: String,
     /// Size in bytes.
     pub size: u64,
+    /// In a list of all albums: those that have it. The other keys tell of the first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub albums: Vec<HoldingAlbum>,
     /// Width in pixels; `null` for entries that were added without a file.
     pub width: Option<u32>,
     pub height: Option<u32>,
@@ -82,6 +85,12 @@ pub struct ImageEntry {
     pub tags: Option<Vec<String>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comments: Option<Vec<CommentEntry>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct HoldingAlbum {
+    pub name: String,
+    pub id: String,
 }
 
 impl ImageEntry {
@@ -168,6 +177,7 @@ impl Node {
             name: view.name,
             hash: image.hash.hex(),
             size: image.size,
+            albums: Vec::new(),
             // A film whose size could not be read has zeros.
             width: shape.map(|shape| shape.width).filter(|width| *width > 0),
             height: shape.map(|shape| shape.height).filter(|height| *height > 0),
