@@ -1,5 +1,6 @@
 //! Finding photos: by words, by content, by place, and the same photo twice.
 
+mod all_albums;
 mod duplicates;
 #[path = "../../../crates/models/siglip/tests/suite/hub.rs"]
 mod hub;

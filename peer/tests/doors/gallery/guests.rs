@@ -99,6 +99,7 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     let of_members = [
         "index.html", "api/home", "api/images", "api/members", "api/status", "api/events", "api/trash",
         "api/stage", "api/browsers", "api/guest-links", "download/1", "../../api/home",
+        "albums/all/api/tiles", "albums/all/api/months",
     ];
     let of_other = [format!("albums/{other}/api/tiles"), format!("albums/{other}/small/{private}")];
     for route in of_members
@@ -109,6 +110,7 @@ fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     {
         assert_eq!(get(route).status, 404, "{route}");
     }
+    assert_eq!(get("api/tiles?favourites=true").status, 403);
     assert!(!get(&format!("api/tiles?album={other}")).text().contains(&private));
     let removal = json!({"do": "remove", "images": these(&alice, &["1.bmp"])}).to_string();
     for route in ["api/act", "api/command", "api/download", "api/upload?name=a.bmp", "api/guest-links/make"] {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::acts::{alone, these};
+use super::acts::{JSON, alone, these};
 use super::{Browser, Gallery};
 use crate::images::stacks::add_stacks;
 use crate::world::{World, wait_for};
@@ -78,9 +78,11 @@ fn the_timeline_has_a_tile_for_each_stack_and_follows_each_change() {
     );
 
     // Without its photo, a film has a tile.
+    assert_eq!(browser.tiles("films=true"), [""; 0]);
     home.ok(&["remove-image", "IMG_1.JPG", "--no-stacks"]);
     let tile = browser.get("api/tiles?name=mov").json()["tiles"][0].take();
     assert_eq!(json!([tile["kind"], tile["duration_ms"]]), json!(["film", 500]));
+    assert_eq!(browser.tiles("films=true"), ["IMG_1.MOV"]);
 
     for (query, status) in [
         (format!("limit={PAGE_TILES_MAX}&offset={}", u64::MAX), 200),
@@ -130,4 +132,45 @@ fn what_others_added_since_a_mark_is_new_and_the_albums_tell_who_is_here() {
     wait_for("bob's machine", || bob_shown(true));
     assert_eq!(peers.remove(1).end(), 0);
     wait_for("bob to be away", || bob_shown(false));
+}
+
+#[test]
+fn all_photos_are_one_timeline_in_which_nothing_can_be_changed() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    (1..=4).for_each(|number| world.image(&format!("{number}.bmp"), number));
+    let trip = alice.json(&["get-metadata"])["album_id"].take();
+    let best = alice.json(&["create-album", "best"])["album_id"].take();
+    for (name, album, hour) in [("1.bmp", "trip", 12), ("2.bmp", "best", 11), ("3.bmp", "trip", 10)] {
+        alice.ok(&["add-image", name, "--album", album]);
+        alice.ok(&["set-date", name, "--album", album, "--to", &format!("2020-07-14 {hour}:00")]);
+    }
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    let get = |route: &str| browser.get(&format!("albums/all/api/{route}")).json();
+    let tiles = |query: &str| {
+        let page = get(&format!("tiles?{query}"));
+        Value::from_iter(page["tiles"].as_array().unwrap().iter().map(|it| json!([it["name"], it["albums"]])))
+    };
+    let mark = get("months")["mark"].as_str().unwrap().to_owned();
+    alice.ok(&["copy-image", "3.bmp", "--album", "trip", "--to", "best"]);
+    alice.ok(&["set-date", "3.bmp", "--to", "2021-01-01"]);
+    alice.ok(&["rate-image", "3.bmp", "5"]);
+    alice.ok(&["rate-image", "2.bmp", "4"]);
+    assert_eq!(tiles(""), json!([["1.bmp", [trip]], ["2.bmp", [best]], ["3.bmp", [trip, best]]]));
+    assert_eq!(get("months?today=2024-07-14")["on_this_day"], 3);
+    let third = these(&alice, &["3.bmp"]);
+    assert_eq!(get(&format!("position/{}", hash_of(&third[0])))["offset"], 2);
+    let removal = json!({"command": "remove", "images": third}).to_string();
+    let refusal = browser.post("albums/all/api/command", JSON, removal.as_bytes());
+    assert!(refusal.text().contains("not_found"), "{}", refusal.text());
+
+    alice.ok(&["enter-album", "trip"]);
+    bob.ok(&["add-image", "4.bmp"]);
+    bob.ok(&["rate-image", "4.bmp", "5"]);
+    world.sync(&["alice", "bob"]);
+    assert_eq!(tiles("favourites=true"), json!([["3.bmp", [best, trip]]]));
+    assert_eq!(tiles(&format!("new_since={mark}")), json!([["4.bmp", [trip]]]));
+    assert_eq!(get(&format!("months?seen={mark}"))["new_count"], 1);
 }

@@ -1,0 +1,133 @@
+//! `--all-albums`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::duplicates::draw_copies;
+use crate::images::stacks::add_stacks;
+use crate::world::{Home, World};
+
+/// Runs a command over all albums; `line` has its words.
+fn over_all(home: &Home<'_>, line: &str) -> Value {
+    home.json(&Vec::from_iter(line.split(' ').chain(["--all-albums"])))
+}
+
+fn names(list: &Value) -> Vec<&str> {
+    list.as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap()).collect()
+}
+
+fn run_lines(home: &Home<'_>, lines: &[&str]) {
+    for line in lines {
+        home.ok(&Vec::from_iter(line.split(' ')));
+    }
+}
+
+#[test]
+fn lists_have_each_file_once_with_its_albums() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let home = world.home("alice");
+    (1..=3).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    world.home("bob").ok(&["add-image", "1.bmp"]);
+    world.sync(&["alice", "bob"]);
+    run_lines(
+        &home,
+        &[
+            "add-image 2.bmp",
+            "set-date 2.bmp --to 2019-07-14",
+            "set-place 2.bmp --to Rome",
+            "create-album best",
+            "add-image 3.bmp",
+            "set-place 3.bmp --to Rome",
+            "copy-image 2.bmp --album trip --to best",
+            "tag sea 2.bmp --album trip",
+            "tag dog 2.bmp 3.bmp",
+            "set-date 2.bmp --to 2001-01-01",
+            "rate-image 3.bmp 5",
+            "leave-album",
+        ],
+    );
+    let all = over_all(&home, "get-images");
+    assert_eq!(json!([all["total"], all["in_album"]]), json!([3, 3]));
+    assert_eq!(names(&all["images"][1]["albums"]), ["trip", "best"]);
+    assert!(home.ok(&["get-images", "--all-albums"]).contains("in trip, best"));
+    assert_eq!(home.json(&["get-images", "--album", "best"])["images"][0].get("albums"), None);
+    for (line, expected) in [
+        ("get-images", "1.bmp 2.bmp 3.bmp"),
+        ("get-images --reverse --offset 1 --limit 1", "2.bmp"),
+        ("get-images --sort rating --limit 2", "3.bmp 1.bmp"),
+        ("get-images --by bob", "1.bmp"),
+        ("get-images --place Rome", "2.bmp 3.bmp"),
+        ("get-images --tag dog --sort name", "2.bmp 3.bmp"),
+        ("search dog", "2.bmp 3.bmp"),
+        ("search dog --reverse --limit 1", "3.bmp"),
+        ("search dog --min-rating 5", "3.bmp"),
+        ("search dog sea Rome 2019", "2.bmp"),
+        ("search 2001", ""),
+    ] {
+        assert_eq!(names(&over_all(&home, line)["images"]).join(" "), expected, "{line}");
+    }
+    let counts = over_all(&home, "timeline");
+    assert_eq!(json!([counts["total"], counts["undated"], counts["years"][0]["year"]]), json!([3, 2, 2019]));
+    assert_eq!(over_all(&home, "places")["places"][0]["images"], 2);
+    assert_eq!(home.run(&["get-images", "--all-albums", "--by", "carol"], "").code, 4);
+    assert_eq!(home.run(&["remove-image", "2.bmp", "--all-albums"], "").code, 2);
+
+    home.ok(&["delete-album", "best"]);
+    assert_eq!(names(&over_all(&home, "search bmp --sort name")["images"]), ["1.bmp", "2.bmp"]);
+}
+
+#[test]
+fn a_copy_in_another_album_is_a_duplicate_and_the_same_file_is_none() {
+    let world = World::new();
+    let _peer = world.trip(&["alice"]);
+    let home = world.home("alice");
+    draw_copies(&world, "sea", 1);
+    draw_copies(&world, "hill", 2);
+    add_stacks(&world, &home);
+    run_lines(
+        &home,
+        &[
+            "add-image sea-small.bmp hill.bmp",
+            "create-album best",
+            "add-image sea.bmp hill.bmp",
+            "copy-image DSC_1.JPG --album trip --to best",
+        ],
+    );
+    assert_eq!(home.json(&["duplicates"])["total"], 0);
+    let found = over_all(&home, "duplicates *.bmp");
+    assert_eq!(found["groups"], json!([["sea.bmp", "sea-small.bmp"]]));
+    assert_eq!([0, 1].map(|at| names(&found["images"][at]["albums"])), [["best"], ["trip"]]);
+    assert_eq!(over_all(&home, "duplicates sea.bmp sea-small.bmp")["total"], 1);
+    assert_eq!(over_all(&home, "duplicates hill.bmp")["total"], 0);
+    assert_eq!(over_all(&home, "search dsc")["total"], 2);
+    assert_eq!(names(&over_all(&home, "search dsc --stacks")["images"]), ["DSC_1.JPG"]);
+}
+
+#[test]
+fn amid_adding_copying_and_removing_a_search_finds_what_the_albums_have() {
+    const ALBUMS: [&str; 3] = ["trip", "best", "old"];
+    let world = World::new();
+    let _peer = world.trip(&["alice"]);
+    let home = world.home("alice");
+    run_lines(&home, &["create-album best", "create-album old"]);
+    (0..3).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
+    let mut model = BTreeMap::<String, BTreeSet<&str>>::new();
+    for step in 0..24 {
+        let [file, album, ..] = *blake3::hash(&[step]).as_bytes();
+        let (name, album) = (format!("{}.bmp", file % 3), ALBUMS[usize::from(album) % 3]);
+        let holders = model.entry(name.clone()).or_default();
+        match holders.first() {
+            _ if holders.contains(album) => home.ok(&["remove-image", &name, "--album", album]),
+            Some(from) => home.ok(&["copy-image", &name, "--album", from, "--to", album]),
+            None => home.ok(&["add-image", &name, "--album", album]),
+        };
+        *holders = &*holders ^ &BTreeSet::from([album]);
+        model.retain(|_, holders| !holders.is_empty());
+        let found = over_all(&home, "search bmp --sort name");
+        let images = found["images"].as_array().unwrap().iter();
+        let found = images.map(|it| json!([it["name"], BTreeSet::from_iter(names(&it["albums"]))]));
+        assert_eq!(Value::from_iter(found), json!(Vec::from_iter(&model)), "step {step}");
+    }
+}
