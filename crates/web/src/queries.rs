@@ -95,6 +95,7 @@ pub async fn show_home(
         #[serde(flatten)]
         cards: AlbumCards,
         start_album: Option<String>,
+        start_is_named: bool,
         /// Whether the browser is on this machine.
         local: bool,
         asks_for_words: bool,
@@ -111,7 +112,15 @@ pub async fn show_home(
             let local = browser.access() >= Access::Local;
             let asks_for_words =
                 local && cards.user.is_some() && !gallery.guard.records.folder.are_words_kept();
-            let answer = HomeAnswer { cards, start_album, local, asks_for_words, word, largest };
+            let answer = HomeAnswer {
+                cards,
+                start_album,
+                start_is_named: browser.is_album_named,
+                local,
+                asks_for_words,
+                word,
+                largest,
+            };
             response("application/json", Body::from(json::to_line(&answer)))
         }
         Err(failure) => json_response(Err(failure)),

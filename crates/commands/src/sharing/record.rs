@@ -74,6 +74,9 @@ pub struct PairingLink {
     pub address: SocketAddr,
     /// The album that the page opens with.
     pub album: Option<String>,
+    /// Whether that album was asked for, and not just the current one.
+    #[serde(default)]
+    pub is_album_named: bool,
     pub until: u64,
     /// When the pairing ends, if it is for a limited time.
     pub pairing_until: Option<u64>,
@@ -92,6 +95,9 @@ pub struct Browser {
     #[serde(default)]
     pub by_name: bool,
     pub album: Option<String>,
+    /// Whether that album was asked for, and not just the current one.
+    #[serde(default)]
+    pub is_album_named: bool,
     pub first_seen: u64,
     pub last_seen: u64,
     pub until: Option<u64>,
@@ -277,6 +283,7 @@ mod tests {
             address: SocketAddr::new(THIS_MACHINE, 1),
             by_name: false,
             album: None,
+            is_album_named: false,
             first_seen: 0,
             last_seen,
             until: None,

@@ -46,6 +46,7 @@ pub fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Resu
             token_hash: secret_hash(&token),
             address: port.entrance.address,
             album,
+            is_album_named: wish.album.is_some(),
             until: after(wish.lasts.map_or(life, |lasts| lasts.min(life))),
             pairing_until: wish.lasts.map(after),
             is_used: false,

@@ -180,6 +180,7 @@ async fn open_link(
         address,
         by_name,
         album: link.album.clone(),
+        is_album_named: link.is_album_named,
         first_seen: now,
         last_seen: now,
         until: link.pairing_until,
