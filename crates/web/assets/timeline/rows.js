@@ -1,7 +1,8 @@
 // Breaks a run of photos into justified rows. It knows nothing of the page.
 //
-// The breaks are chosen for the whole run at once, as a typesetter breaks a paragraph, so the last row is full too. Short days
-// share a row; a row that mixes a part of a day with another day costs extra, and is made only to avoid a hole.
+// The breaks are chosen for the whole run at once, as a typesetter breaks a paragraph, so the last row is full too. On a phone each
+// day begins a row, and the photos of a short day are larger. On a wide screen short days share a row; one that mixes a part of a day
+// with another day costs extra, and is made only to avoid a hole.
 
 /**
  * @typedef {object} Shape Sizes for one width of the window, in pixels.
@@ -9,7 +10,7 @@
  * @property {number} rowHeight The height that rows aim at.
  * @property {number} gap
  * @property {number} headingHeight
- * @property {number} countMin Fewest photos in a full row.
+ * @property {number} countMin Fewest photos in a full row, unless its day has no more.
  * @property {[number, number]} ratios Narrowest and widest tile, as width by height. Other photos are cropped.
  *
  * @typedef {{ratio: number, begins: "month" | "day" | null}} Item
@@ -21,6 +22,9 @@ const PHONE_WIDTH = 600;
 const COST_OF_MIXED_DAYS = 0.2;
 const COST_OF_MONTH_IN_ROW = 0.06;
 const COST_OF_HOLE = 1;
+const COST_OF_SHORT_ROW = 0.5;
+/** A photo that has a phone's row to itself is this much wider than its tile in other rows. */
+const LONE_STRETCH = 1.5;
 
 /** @param {number} width @returns {Shape} */
 export function shapeFor(width) {
@@ -45,6 +49,7 @@ export function guessHeight(count, { width, rowHeight, headingHeight, ratios }) 
 
 /** @param {Item[]} items @param {Shape} shape @returns {{rows: Row[], height: number}} */
 export function justify(items, shape) {
+  const keepsDaysApart = shape.width < PHONE_WIDTH && items.some((item) => item.begins);
   /** For each number of items, the cheapest way to lay them out, and its last row. */
   const best = [{ cost: 0, first: 0, height: 0 }];
   for (let end = 1; end <= items.length; end++) {
@@ -61,7 +66,10 @@ export function justify(items, shape) {
       if (count >= shape.countMin && height < shape.rowHeight * 1.7 && cost < best[end].cost) {
         best[end] = { cost, first, height };
       }
-      if (end === items.length && height > shape.rowHeight && before + COST_OF_HOLE < best[end].cost) {
+      if (keepsDaysApart) {
+        if (cost + COST_OF_SHORT_ROW < best[end].cost) best[end] = { cost: cost + COST_OF_SHORT_ROW, first, height };
+        if (items[first].begins) break;
+      } else if (end === items.length && height > shape.rowHeight && before + COST_OF_HOLE < best[end].cost) {
         best[end] = { cost: before + COST_OF_HOLE, first, height: shape.rowHeight };
       }
       if (items[first].begins) innerDays++;
@@ -80,7 +88,8 @@ export function justify(items, shape) {
       left += ratio * height + shape.gap;
       return cell;
     });
-    const row = { top, heading: inRow.some((item) => item.begins) ? shape.headingHeight : 0, height: Math.round(height), cells };
+    const stretch = keepsDaysApart && inRow.length === 1 ? LONE_STRETCH : 1;
+    const row = { top, heading: inRow.some((item) => item.begins) ? shape.headingHeight : 0, height: Math.round(height / stretch), cells };
     top += row.heading + row.height + shape.gap;
     return row;
   });
