@@ -2,6 +2,7 @@
 // stays still while guessed heights become real.
 
 import { h } from "../core/dom.js";
+import { t } from "../core/language.js";
 import { month as monthText } from "../core/text.js";
 import { lastBegun } from "./layout.js";
 
@@ -16,7 +17,7 @@ export class Scrubber {
   #hint = h("div", { class: "scrubber-hint", "aria-hidden": "true" });
   element = h(
     "div",
-    { class: "scrubber", role: "slider", tabindex: "0", "aria-label": "Go to a month", "aria-orientation": "vertical", "aria-valuemin": "0" },
+    { class: "scrubber", role: "slider", tabindex: "0", "aria-label": t("Go to a month"), "aria-orientation": "vertical", "aria-valuemin": "0" },
     this.#years,
     this.#hint,
     this.#handle,
@@ -24,6 +25,7 @@ export class Scrubber {
   /** @type {{month: string, first: number}[]} */
   #months = [];
   #total = 0;
+  #yearsHeight = 0;
   #offset = 0;
   #awakeTimer = 0;
   #goTo;
@@ -51,9 +53,7 @@ export class Scrubber {
     });
     element.addEventListener("lostpointercapture", () => element.classList.remove("dragging"));
     element.addEventListener("keydown", (event) => this.#onKey(event));
-    const observer = new ResizeObserver(() => this.#drawYears());
-    observer.observe(element);
-    signal.addEventListener("abort", () => observer.disconnect());
+    signal.addEventListener("abort", () => clearTimeout(this.#awakeTimer));
   }
 
   /** @param {import("./tiles.js").Month[]} months @param {boolean} isByDay */
@@ -68,6 +68,8 @@ export class Scrubber {
   show(offset, isNeeded) {
     this.element.hidden = !isNeeded || !this.#total;
     if (this.element.hidden) return;
+    // The grid calls this from its ResizeObserver. A second observer would be told too late, which browsers report as an error.
+    if (this.element.clientHeight !== this.#yearsHeight) this.#drawYears();
     if (offset !== this.#offset) {
       this.element.classList.add("awake");
       clearTimeout(this.#awakeTimer);
@@ -93,7 +95,7 @@ export class Scrubber {
   /** @param {number} offset */
   #textAt(offset) {
     const { month } = this.#months[this.#indexAt(offset)];
-    return month ? monthText(month) : `${(offset + 1).toLocaleString("en")} of ${this.#total.toLocaleString("en")}`;
+    return month ? monthText(month) : t("{done} of {total}", { done: offset + 1, total: this.#total });
   }
 
   /** @param {number} clientY */
@@ -114,7 +116,7 @@ export class Scrubber {
   }
 
   #drawYears() {
-    const height = this.element.clientHeight;
+    const height = (this.#yearsHeight = this.element.clientHeight);
     let free = 0;
     const labels = this.#yearStarts().flatMap((index) => {
       const { month, first } = this.#months[index];
