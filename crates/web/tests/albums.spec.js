@@ -45,8 +45,8 @@ test("albums have covers; one is made, renamed, described, deleted and quit", as
   await page.getByRole("button", { name: "Delete the album" }).click();
   await expect(page.getByRole("link", { name: /^Winter/ })).toContainText("Deleted");
   expect(await winter()).toMatchObject({ description: "Snow, mostly", deleted: true });
-  await choose(page, "Winter", "Quit the album");
-  await page.getByRole("button", { name: "Quit the album" }).click();
+  await choose(page, "Winter", "Leave the album");
+  await page.getByRole("button", { name: "Leave the album" }).click();
   await expect(page.getByRole("link", { name: /^Winter/ })).toHaveCount(0);
   expect(await winter()).toBeUndefined();
 });
@@ -59,8 +59,8 @@ test("somebody who is let in opens the album, and may only quit it", async ({ pa
   await expect(page.getByRole("link", { name: /^photo-1\.jpg/ })).toBeVisible();
   await page.getByRole("link", { name: "Albums" }).click();
   await page.getByRole("button", { name: `More for ${album.name}` }).click();
-  await expect(page.getByRole("menuitem")).toHaveText(["Quit the album"]);
+  await expect(page.getByRole("menuitem")).toHaveText(["Leave the album"]);
   await page.keyboard.press("Enter");
-  await page.getByRole("button", { name: "Quit the album" }).click();
+  await page.getByRole("button", { name: "Leave the album" }).click();
   await expect(page.getByRole("heading", { name: album.name, exact: true })).toHaveCount(0);
 });

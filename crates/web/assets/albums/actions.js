@@ -5,8 +5,9 @@ import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { change, progress, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
+import { t, tn } from "../core/language.js";
 import { go } from "../core/router.js";
-import { bytes, count } from "../core/text.js";
+import { bytes } from "../core/text.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string, role?: string}, deleted?: boolean}} Target */
 
@@ -16,28 +17,30 @@ const NAMES_SHOWN = 5;
 const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.length > NAMES_SHOWN ? ", …" : "");
 
 /** @param {string} value */
-export const nameField = (value) => field("Name of the album", "name", { value, placeholder: "Summer by the lake" });
+export const nameField = (value) => field(t("Name of the album"), "name", { value, placeholder: t("Summer by the lake") });
 
 /** @param {string} value */
 export function codeField(value) {
   const exact = { autocapitalize: "none", spellcheck: false };
-  const place = field("Where its vault is, if that is a folder or in your own network", "vault", { ...exact, required: false });
+  const place = field(t("Where its vault is, if that is a folder or in your own network"), "vault", { ...exact, required: false });
   const showPlaceFor = (/** @type {string} */ text) => (place.hidden = !/calotype:/i.test(text));
   const input = (/** @type {Event} */ { target }) => showPlaceFor(/** @type {HTMLInputElement} */ (target).value);
   showPlaceFor(value);
-  return [field("Code or link", "code", { ...exact, value, placeholder: "7-carpet-monkey-lamp", on: { input } }), place];
+  return [field(t("Code or link"), "code", { ...exact, value, placeholder: "7-carpet-monkey-lamp", on: { input } }), place];
 }
 
+export const askNewAlbum = () => formDialog({ title: t("New album"), fields: nameField(""), yes: t("Make it"), submit: (values) => home.run("create-album", values) });
+
 export async function makeAlbum() {
-  const made = await formDialog({ title: "New album", fields: nameField(""), yes: "Make it", submit: (values) => home.run("create-album", values) });
+  const made = await askNewAlbum();
   if (made) go(`#/album/${made.album_id}`);
 }
 
 export async function joinAlbum() {
   const joined = await formDialog({
-    title: "Join with a code",
-    fields: [h("p", { class: "muted" }, "Type the number and the three words that you were told, or paste a link."), codeField("")],
-    yes: "Join",
+    title: t("Join with a code"),
+    fields: [h("p", { class: "muted" }, t("Type the number and the three words that you were told, or paste a link.")), codeField("")],
+    yes: t("Join"),
     submit: (values, options) => home.run("join", values, null, options),
   });
   if (joined && "album_id" in joined) go(`#/album/${joined.album_id}`);
@@ -45,10 +48,10 @@ export async function joinAlbum() {
 
 /** @param {Target} target */
 async function rename({ api, me }) {
-  const answer = await formDialog({ title: "Rename the album", fields: nameField(me.album), yes: "Rename", submit: (values) => api.run("rename-album", values) });
+  const answer = await formDialog({ title: t("Rename the album"), fields: nameField(me.album), yes: t("Rename"), submit: (values) => api.run("rename-album", values) });
   if (!answer) return;
   me.album = answer.album;
-  await change(api, answer, `Renamed to ${answer.album}`);
+  await change(api, answer, t("Renamed to {name}", { name: answer.album }));
 }
 
 /** @param {Target} target */
@@ -58,19 +61,19 @@ async function describe({ api }) {
   if (!known) return;
   const value = known.albums.find(({ id }) => id === api.id)?.description ?? "";
   const answer = await formDialog({
-    title: "Describe the album",
-    fields: h("label", { class: "field" }, "Description", h("textarea", { name: "text", value, rows: 3, dir: "auto" })),
-    yes: "Save",
+    title: t("Describe the album"),
+    fields: h("label", { class: "field" }, t("Description"), h("textarea", { name: "text", value, rows: 3, dir: "auto" })),
+    yes: t("Save"),
     submit: ({ text }) => api.run("describe-album", { text: text.trim() || null }),
   });
-  if (answer) await change(api, answer, "Description saved");
+  if (answer) await change(api, answer, t("Description saved"));
 }
 
 /** @param {Target} target */
 async function deleteAlbum({ api, me }) {
-  const text = "Nobody can change it or be let in any more. Each member is told, and keeps their copy until they quit the album. So do you.";
-  if (!(await confirm({ title: `Delete ${me.album}?`, text, yes: "Delete the album", danger: true }))) return;
-  if (await change(api, api.run("delete-album"), `Deleted ${me.album}`)) go("#/albums");
+  const text = t("Nobody can change it or be let in any more. Each member is told, and keeps their copy until they leave the album. So do you.");
+  if (!(await confirm({ title: t("Delete {album}?", { album: me.album }), text, yes: t("Delete the album"), danger: true }))) return;
+  if (await change(api, api.run("delete-album"), t("Deleted {album}", { album: me.album }))) go("#/albums");
 }
 
 /** @param {Target} target */
@@ -82,21 +85,21 @@ async function quit({ api, me }) {
   /** @type {string[]} */
   const unconfirmed = question.unconfirmed;
   const text = [
-    h("p", null, `You are no member any more, and its photos leave this machine. That frees about ${bytes(question.bytes)}.`),
-    lost.length > 0 && h("p", { class: "problem" }, `No other machine has ${count(lost.length, "photo")}: ${firstNames(lost)}`),
-    unconfirmed.length > 0 && h("p", { class: "problem" }, `Too few members are online to confirm ${count(unconfirmed.length, "photo")}: ${firstNames(unconfirmed)}`),
-    h("p", null, "Photos of which no member proves a copy now are set aside on this machine for 30 days, and then deleted."),
+    h("p", null, t("You are no member any more, and its photos leave this computer. That frees about {size}.", { size: bytes(question.bytes) })),
+    lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
+    unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
+    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer for 30 days, and then deleted.")),
   ];
-  if (!(await confirm({ title: `Quit ${me.album}?`, text, yes: "Quit the album", danger: true }))) return;
-  const work = progress("Checking the other copies");
+  if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;
+  const work = progress(t("Checking the other copies"));
   const onProgress = (/** @type {{done: number, total: number}} */ { done, total }) => work.set(done, total);
   const report = await api.run("quit-album", { consent: { "last-copies": lost.length } }, null, { onProgress }).catch(showError);
   work.end();
   if (!report) return;
   /** @type {{name: string}[]} */
   const aside = report.set_aside;
-  const note = aside.length > 0 ? `. Set aside for 30 days: ${firstNames(aside.map(({ name }) => name))}` : "";
-  if (await change(api, report, `You have quit ${me.album}${note}`)) go("#/albums");
+  const note = aside.length > 0 && t("Set aside for 30 days: {names}", { names: firstNames(aside.map(({ name }) => name)) });
+  if (await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "))) go("#/albums");
 }
 
 /**
@@ -107,10 +110,10 @@ export function albumActions(target) {
   const items =
     target.me.role === "owner" && !target.deleted
       ? [
-          { label: "Rename", icon: "pencil", run: rename },
-          { label: "Describe", icon: "caption", run: describe },
-          { label: "Delete the album", icon: "trash", danger: true, run: deleteAlbum },
+          { label: t("Rename"), icon: "pencil", run: rename },
+          { label: t("Describe"), icon: "caption", run: describe },
+          { label: t("Delete the album"), icon: "trash", danger: true, run: deleteAlbum },
         ]
-      : [{ label: "Quit the album", icon: "leave", danger: true, run: quit }];
+      : [{ label: t("Leave the album"), icon: "leave", danger: true, run: quit }];
   return items.map(({ run, ...item }) => ({ ...item, onClick: () => run(target) }));
 }

@@ -4,11 +4,12 @@ import { albumApi, home } from "../core/api.js";
 import { menu } from "../core/dialogs.js";
 import { button, emptyState, fillList, h, icon, useStyle } from "../core/dom.js";
 import { progress, showError } from "../core/feedback.js";
+import { t, tn, tParts } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { keepCurrent, onNews } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
-import { count } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
 import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
@@ -21,8 +22,8 @@ const AVATARS_SHOWN = 5;
 /** @param {Album} album */
 function summary({ count: photos, first, last, deleted, role }) {
   const years = [...new Set([first, last].map((day) => day?.slice(0, 4)))].filter(Boolean).join("–");
-  const state = deleted ? "Deleted" : role === "none" && "Only to look at";
-  return [state, photos ? count(photos, "photo") : "No photos yet", years].filter(Boolean).join(" · ");
+  const state = deleted ? t("Deleted") : role === "none" && t("Only to look at");
+  return [state, photos ? tn(photos, "{n} photo", "{n} photos") : t("No photos yet"), years].filter(Boolean).join(" · ");
 }
 
 /** @type {(album: Album, load: () => Promise<unknown>) => HTMLElement} */
@@ -30,11 +31,11 @@ function albumCard(album, load) {
   const target = { api: albumApi(album.id), me: { album: album.name, role: album.role }, deleted: album.deleted };
   const openMenu = () =>
     menu(more, [
-      isAtLeast(album, "curator") && !album.deleted && { label: "Invite", icon: "invite", onClick: () => openInvite(target) },
+      isAtLeast(album, "curator") && !album.deleted && { label: t("Invite"), icon: "invite", onClick: () => openInvite(target) },
       ...albumActions(target).map((item) => ({ ...item, onClick: () => item.onClick().then(load).catch(showError) })),
     ]);
   /** @type {HTMLElement} */
-  const more = button({ label: `More for ${album.name}`, icon: "more", iconOnly: true, kind: "plain", onClick: openMenu });
+  const more = button({ label: t("More for {name}", { name: album.name }), icon: "more", iconOnly: true, kind: "plain", onClick: openMenu });
   const members = [...album.members].sort((a, b) => Number(b.online) - Number(a.online));
   const others = members.length - AVATARS_SHOWN;
   return h(
@@ -49,21 +50,21 @@ function albumCard(album, load) {
 /** @param {Home["invited"][number]} album */
 function invitation({ id, name, owner }) {
   const onClick = async () => {
-    const waiting = progress(`Fetching ${name}`);
+    const waiting = progress(t("Downloading {name}", { name }));
     await albumApi(id).run("enter-album").then(() => go(`#/album/${id}`), showError);
     waiting.end();
   };
-  const text = h("p", { class: "grows" }, "You were let into ", h("strong", null, h("bdi", null, name)), ` of ${owner}.`);
-  return h("li", null, icon("invite"), text, button({ label: "Open it", onClick }));
+  const text = h("p", { class: "grows" }, tParts("You were let into {album} of {who}.", { album: h("strong", null, h("bdi", null, name)), who: nameOf(owner) }));
+  return h("li", null, icon("invite"), text, button({ label: t("Open it"), onClick }));
 }
 
 /** @type {(root: HTMLElement, context: {me: Home, signal: AbortSignal}) => Promise<void>} */
 export async function show(root, { me, signal }) {
   if (!me.account) return go("#/welcome", { replace: true });
   await useStyle(import.meta.url, "albums.css");
-  const invitations = h("ul", { class: "card list invitations", "aria-label": "Invitations" });
-  const albums = h("ul", { class: "albums", "aria-label": "Albums" });
-  const none = emptyState({ icon: "albums", title: "No albums yet", text: "Make one, or join somebody’s with their code." });
+  const invitations = h("ul", { class: "card list invitations", "aria-label": t("Invitations") });
+  const albums = h("ul", { class: "albums", "aria-label": t("Albums") });
+  const none = emptyState({ icon: "albums", title: t("No albums yet"), text: t("Make one, or join somebody’s with their code.") });
   const load = async () => draw(await home.get("api/home", {}, signal));
   /** @type {(known: Home) => void} */
   const draw = (known) => {
@@ -75,11 +76,11 @@ export async function show(root, { me, signal }) {
   };
   const buttons = me.user
     ? [
-        button({ label: "Join with a code", icon: "key", onClick: () => joinAlbum().then(load).catch(showError) }),
-        button({ label: "New album", icon: "plus", kind: "primary", onClick: makeAlbum }),
+        button({ label: t("Join with a code"), icon: "key", onClick: () => joinAlbum().then(load).catch(showError) }),
+        button({ label: t("New album"), icon: "plus", kind: "primary", onClick: makeAlbum }),
       ]
-    : button({ label: "Log in", kind: "primary", onClick: () => go("#/welcome") });
-  const head = h("header", { class: "page-head" }, h("h1", null, "Albums"), h("div", { class: "row" }, buttons));
+    : button({ label: t("Log in"), kind: "primary", onClick: () => go("#/welcome") });
+  const head = h("header", { class: "page-head" }, h("h1", null, t("Albums")), h("div", { class: "row" }, buttons));
   draw(me);
   root.classList.add("scrolls");
   root.append(h("div", { class: "page albums-page" }, head, invitations, albums, none));

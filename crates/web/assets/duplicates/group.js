@@ -1,7 +1,9 @@
 // One group of copies of a photo, side by side.
 
 import { button, h, icon } from "../core/dom.js";
-import { ago, bytes, count, day } from "../core/text.js";
+import { t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
+import { ago, bytes, day } from "../core/text.js";
 import { tileOf } from "../viewer/image.js";
 
 /** @typedef {import("../viewer/image.js").Entry} Entry */
@@ -22,7 +24,7 @@ const once = (act) => (/** @type {MouseEvent} */ event) => event.detail < 2 && a
 /** What members have given a copy. @param {Entry} copy */
 function talk({ rating, caption, tags = [], comments = [] }) {
   const stars = rating?.mean && `★ ${Number(rating.mean.toFixed(1))}`;
-  return [stars, caption && `“${caption}”`, tags.join(", "), comments.length && count(comments.length, "comment")].filter(Boolean).join(" · ");
+  return [stars, caption && `“${caption}”`, tags.join(", "), comments.length && tn(comments.length, "{n} comment", "{n} comments")].filter(Boolean).join(" · ");
 }
 
 /** @param {import("../core/types.js").Api} api @param {Entry[]} copies The best first. @param {Actions} actions */
@@ -37,21 +39,22 @@ export function groupCard(api, copies, { keepFirst, keepAll, linkOf, open }) {
     const error = (/** @type {{target: Element}} */ { target }) => target.replaceWith(icon("photo"));
     const picture = h("img", { src: api.picture("small", copy), alt: "", loading: "lazy", on: { error } });
     const onClick = once(() => keepFirst?.([copy, ...copies.filter((other) => other !== copy)]));
-    const keep = keepFirst && button(index ? { label: "Keep this one", onClick } : { label: "Keep the best", kind: "primary", onClick });
-    const mark = !index && h("span", { class: "copy-mark", "data-text": "Best" }, icon("check"));
+    const keep = keepFirst && button(index ? { label: t("Keep this one"), onClick } : { label: t("Keep the best"), kind: "primary", onClick });
+    const label = index ? t("Look at {name}", { name: copy.name }) : t("Look at {name}, the best copy", { name: copy.name });
+    const mark = !index && h("span", { class: "copy-mark", "data-text": t("Best") }, icon("check"));
     return h(
       "li",
       { class: index ? "copy" : "copy best" },
-      h("a", { href: linkOf(copy.hash), "aria-label": `Look at ${copy.name}${index ? "" : ", the best copy"}`, on: { click } }, picture, mark),
+      h("a", { href: linkOf(copy.hash), "aria-label": label, on: { click } }, picture, mark),
       h("strong", null, [width && height && `${width} × ${height}`, bytes(copy.size ?? 0)].filter(Boolean).map((text) => h("span", null, text))),
       h("bdi", { title: copy.name }, copy.name),
-      h("small", { class: "muted" }, `Added by ${copy.author}`, copy.added && `, ${ago(copy.added)}`),
+      h("small", { class: "muted" }, t("Added by {who}", { who: nameOf(copy.author ?? "") }), copy.added && `, ${ago(copy.added)}`),
       talk(copy) && h("small", { class: "muted copy-talk", dir: "auto" }, talk(copy)),
       keep,
     );
   };
   const taken = copies.find((copy) => copy.taken)?.taken;
-  const title = h("div", { class: "grows" }, h("h2", null, day(taken)), h("small", { class: "muted" }, count(copies.length, "copy", "copies")));
-  const head = h("header", null, title, button({ label: "Keep all", kind: "plain", onClick: once(() => keepAll(copies)) }));
-  return h("li", { class: "card copies", "aria-label": `Copies of ${copies[0].name}` }, head, h("ul", null, copies.map(copyCard)));
+  const title = h("div", { class: "grows" }, h("h2", null, day(taken)), h("small", { class: "muted" }, tn(copies.length, "{n} copy", "{n} copies")));
+  const head = h("header", null, title, button({ label: t("Keep all"), kind: "plain", onClick: once(() => keepAll(copies)) }));
+  return h("li", { class: "card copies", "aria-label": t("Copies of {name}", { name: copies[0].name }) }, head, h("ul", null, copies.map(copyCard)));
 }

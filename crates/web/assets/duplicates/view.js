@@ -3,10 +3,11 @@
 import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, fillList, h, useStyle } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
-import { bytes, count, listed } from "../core/text.js";
+import { bytes, listed } from "../core/text.js";
 import { runReading } from "../search/indexing.js";
 import { listOfFiles } from "../search/listings.js";
 import { PhotoAddress } from "../timeline/photo_address.js";
@@ -23,8 +24,9 @@ const keyOf = (copies) => copies.map(({ hash }) => hash.slice(0, 8)).sort().join
 /** @param {{groups: {name: string, removed: unknown[]}[], left: string[]}} answer */
 function keptText({ groups, left }) {
   const removed = groups.reduce((sum, group) => sum + group.removed.length, 0);
-  const done = removed && `Kept ${groups.length === 1 ? groups[0].name : count(groups.length, "photo")}, and moved ${count(removed, "copy", "copies")} to the trash`;
-  const stay = left.length && `Only its owner or a curator can remove ${left.length > 2 ? count(left.length, "copy", "copies") : listed(left)}`;
+  const kept = groups.length === 1 ? groups[0].name : tn(groups.length, "{n} photo", "{n} photos");
+  const done = removed && tn(removed, "Kept {kept}, and moved {n} copy to the trash", "Kept {kept}, and moved {n} copies to the trash", { kept });
+  const stay = left.length && t("You may not remove {names}", { names: left.length > 2 ? tn(left.length, "{n} copy", "{n} copies") : listed(left) });
   return [done, stay].filter(Boolean).join(" · ");
 }
 
@@ -64,8 +66,10 @@ export async function show(root, context) {
   async function keepAllBest() {
     const chosen = shown();
     const others = chosen.reduce((sum, copies) => sum + copies.length - 1, 0);
-    const text = `${count(others, "copy goes", "copies go")} to the trash, with any RAW, film and versions. The words and your stars go to the photos that stay; other members' stars become comments.`;
-    if (await confirm({ title: `Keep the best of ${count(chosen.length, "group")}?`, text, yes: "Keep the best" })) await keepFirst(chosen);
+    const going = tn(others, "{n} copy goes to the trash, with any RAW, film and versions.", "{n} copies go to the trash, with any RAW, film and versions.");
+    const text = `${going} ${t("The words and your stars go to the photos that stay; other members' stars become comments.")}`;
+    const title = tn(chosen.length, "Keep the best of {n} group?", "Keep the best of {n} groups?");
+    if (await confirm({ title, text, yes: t("Keep the best") })) await keepFirst(chosen);
   }
 
   /** @param {() => unknown} edit */
@@ -80,7 +84,7 @@ export async function show(root, context) {
     keepFirst: mayChange ? (copies) => keepFirst([copies]) : null,
     keepAll(copies) {
       changeWanted(() => wanted.add(keyOf(copies)));
-      toast("This browser does not suggest these again", { action: { label: "Undo", onClick: () => changeWanted(() => wanted.delete(keyOf(copies))) } });
+      toast(t("This browser does not suggest these again"), { action: { label: t("Undo"), onClick: () => changeWanted(() => wanted.delete(keyOf(copies))) } });
     },
     linkOf: (hash) => address.of(hash),
     open: (hash) => address.open(hash),
@@ -89,29 +93,31 @@ export async function show(root, context) {
     limit += GROUPS_STEP;
     load().catch(showError);
   };
-  const summary = h("p", { class: "muted", role: "status" }, "Comparing the photos…");
-  const all = button({ label: "Keep the best of each", onClick: keepAllBest });
-  const list = h("ul", { class: "duplicate-groups", "aria-label": "Duplicates" });
+  const summary = h("p", { class: "muted", role: "status" }, t("Comparing the photos…"));
+  const all = button({ label: t("Keep the best of each"), onClick: keepAllBest });
+  const list = h("ul", { class: "duplicate-groups", "aria-label": t("Duplicates") });
   const none = h("div");
-  const more = button({ label: "Show more", onClick: showMore });
-  const again = button({ label: "Show the groups that you kept", kind: "plain", onClick: () => changeWanted(() => wanted.clear()) });
+  const more = button({ label: t("Show more"), onClick: showMore });
+  const again = button({ label: t("Show the groups that you kept"), kind: "plain", onClick: () => changeWanted(() => wanted.clear()) });
 
   function draw() {
     const [visible, { total, compared }] = [shown(), answer];
     const isWhole = groups.length >= total;
     const spare = visible.reduce((sum, copies) => sum + spareBytes(copies), 0);
-    const found = `${count(total - groups.length + visible.length, "photo is", "photos are")} here more than once.`;
+    const found = tn(total - groups.length + visible.length, "{n} photo is here more than once.", "{n} photos are here more than once.");
     const facts = [
       visible.length && found,
-      spare && isWhole && `The other copies take ${bytes(spare)}.`,
-      visible.length && (mayChange ? "The copy that you keep gets the stars and words of all." : "Only contributors and curators can remove copies."),
-      compared.waiting && `${count(compared.waiting, "photo is", "photos are")} not here yet, and not compared.`,
-      compared.undecided && `${count(compared.undecided, "pair looks", "pairs look")} alike, but both photos stay: an original cannot be read here, one is an edit, or each has what the other lacks.`,
+      spare && isWhole && t("The other copies take {size}.", { size: bytes(spare) }),
+      visible.length && (mayChange ? t("The copy that you keep gets the stars and words of all.") : t("You may not remove copies here.")),
+      compared.waiting && tn(compared.waiting, "{n} photo is not here yet, and not compared.", "{n} photos are not here yet, and not compared."),
+      compared.undecided && tn(compared.undecided, "{n} pair looks alike, but both photos stay.", "{n} pairs look alike, but both photos stay."),
+      compared.undecided && t("An original cannot be read here, one is an edit, or each has what the other lacks."),
     ];
     fill(summary, facts.filter(Boolean).join(" "));
     fillList(list, visible, (copies) => groupCard(api, copies, actions));
-    const text = `${count(compared.images, "photo was", "photos were")} compared. Copies that are smaller, saved again or turned would be listed here.`;
-    fill(none, !visible.length && isWhole && emptyState({ icon: "check", title: "No duplicates", text }));
+    const seen = tn(compared.images, "{n} photo was compared.", "{n} photos were compared.");
+    const text = `${seen} ${t("Copies that are smaller, saved again or turned would be listed here.")}`;
+    fill(none, !visible.length && isWhole && emptyState({ icon: "check", title: t("No duplicates"), text }));
     [all.hidden, more.hidden, again.hidden] = [!mayChange || visible.length < 2, isWhole, visible.length === groups.length];
     return tiles.reload();
   }
@@ -128,7 +134,7 @@ export async function show(root, context) {
   await useStyle(import.meta.url, "duplicates.css");
   all.hidden = more.hidden = again.hidden = true;
   root.classList.add("scrolls");
-  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, "Duplicates"), summary), all);
+  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Duplicates")), summary), all);
   root.append(h("div", { class: "page duplicates" }, head, none, list, h("div", { class: "row" }, more, again)));
   await load();
   keepCurrent(load, (notice) => isAbout(notice, context) && !/^(chat|peer-|stage-)/.test(notice.kind), signal);
