@@ -6,7 +6,6 @@ import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
 import { t } from "./core/language.js";
-import { recall, remember } from "./core/memory.js";
 import { showNavigation } from "./core/navigation.js";
 import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
@@ -37,16 +36,16 @@ function placeOfAddress() {
 }
 
 /**
- * Goes to the album that the gallery was started with, else to the one last seen.
+ * Goes to the album that was named when the gallery was started, or to the only one; else to all photos.
  * @param {AbortSignal} signal
  */
 async function goToStart(signal) {
   /** @type {import("./core/types.js").Home} */
-  const { albums, invited, start_album, user } = await home.get("api/home", {}, signal);
+  const { albums, invited, start_album, start_is_named, user } = await home.get("api/home", {}, signal);
   const ids = albums.filter((album) => !album.deleted).map((album) => album.id);
-  const id = [start_album, user && recall("album"), user && ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));
+  const id = [(start_is_named || !user) && start_album, user && ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));
   const hasAlbums = user && albums.length + invited.length > 0;
-  go(id ? `#/album/${id}` : hasAlbums ? "#/albums" : "#/welcome", { replace: true });
+  go(id ? `#/album/${id}` : user && ids.length > 1 ? "#/all" : hasAlbums ? "#/albums" : "#/welcome", { replace: true });
 }
 
 /** The timeline comes with this module, so the first photos wait for no other. @param {string} folder */
@@ -77,7 +76,6 @@ async function openView(root, { name, folder, albumId, parts }, signal) {
   if (signal.aborted) return;
   document.title = "album" in me ? `${clean(me.album)} · calotype` : "calotype";
   if (albumId && "album" in me) {
-    remember("album", albumId);
     followAlbum({ api, me, signal });
   }
   return view.show(root, { api, me, name, parts, signal });

@@ -104,6 +104,19 @@ export class Api {
     this.id = id;
   }
 
+  get isAll() {
+    return this.id === "all";
+  }
+
+  /**
+   * The routes of the album that a tile among all photos is of.
+   * @param {{albums?: string[]}} tile
+   * @returns {Api}
+   */
+  of({ albums }) {
+    return albums ? new Api(albums[0]) : this;
+  }
+
   /**
    * @param {string} path
    * @param {Query} [query]
@@ -117,11 +130,11 @@ export class Api {
   /**
    * The address of an image's picture, or of the version that it shows. It changes with the turn, so that the browser asks again.
    * @param {"small" | "large"} size
-   * @param {{hash: string, turn?: number | null, shows?: {hash: string, turn: number} | null}} image
+   * @param {{hash: string, albums?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} image
    */
   picture(size, image) {
     const { hash, turn } = image.shows ?? image;
-    return this.url(`${size}/${hash}`, { turn: turn || null });
+    return this.of(image).url(`${size}/${hash}`, { turn: turn || null });
   }
 
   /**
@@ -186,6 +199,9 @@ export class Api {
 
 /** The routes without an album. */
 export const home = new Api(null);
+
+/** The routes that list, search and map all albums. */
+export const allAlbums = new Api("all");
 
 /** @param {string | null} id Null on a guest's page, which knows one album only. */
 export const albumApi = (id) => new Api(id);

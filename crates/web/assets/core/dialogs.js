@@ -1,11 +1,7 @@
 // Modal dialogs and menus. Each is in the document only while it is open.
 
-import { albumApi, home } from "./api.js";
 import { button, h, icon } from "./dom.js";
-import { showError } from "./feedback.js";
-import { t, tn } from "./language.js";
-import { isAtLeast } from "./rights.js";
-import { thumbnail } from "./thumbnail.js";
+import { t } from "./language.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {import("./dom.js").ButtonOptions} ButtonOptions */
@@ -131,30 +127,4 @@ export function menu(anchor, items) {
   element.style.left = `${Math.max(margin, Math.min(right, innerWidth - margin) - width)}px`;
   element.style.top = `${fitsBelow ? bottom + margin : Math.max(margin, top - height - margin)}px`;
   return element;
-}
-
-/**
- * Lets the user choose an album that they may add to. Resolves to null if they cancel.
- * @param {string | null} [exceptId]
- * @param {string} [title]
- * @returns {Promise<import("./types.js").Album | null>}
- */
-export async function chooseAlbum(exceptId, title = t("Choose an album")) {
-  /** @type {import("./types.js").Home | undefined} */
-  const known = await home.get("api/home").catch(showError);
-  if (!known) return null;
-  let chosen = null;
-  const albums = known.albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
-  const choices = albums.map((album) => {
-    const click = () => {
-      chosen = album;
-      element.close();
-    };
-    const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, tn(album.count, "{n} photo", "{n} photos")));
-    return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
-  });
-  const none = h("p", null, t("There is no other album that you may add to. Make one under Albums."));
-  const element = dialog({ title, body: choices.length ? h("div", null, choices) : none });
-  await closed(element);
-  return chosen;
 }

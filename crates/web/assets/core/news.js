@@ -44,7 +44,7 @@ export function onReconnect(listener, signal) {
  * @param {Notice} notice
  * @param {{api: import("./api.js").Api, me: import("./types.js").Me}} album
  */
-export const isAbout = (notice, { api, me }) => (notice.album_id ? notice.album_id === api.id : notice.album === me.album);
+export const isAbout = (notice, { api, me }) => api.isAll || (notice.album_id ? notice.album_id === api.id : notice.album === me.album);
 
 /**
  * Calls `load` after news that matter and after a reconnection: once for a burst of news, and never twice at a time.

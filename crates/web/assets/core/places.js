@@ -13,7 +13,10 @@ import { t } from "./language.js";
 
 /** At `#/NAME`. @type {Place[]} */
 export const HOME_PLACES = [
+  { name: "all", folder: "all", label: t("All photos"), icon: "photo" },
   { name: "albums", folder: "albums", label: t("Albums"), icon: "albums" },
+  { name: "favourites", folder: "all", label: t("Favourites"), icon: "heart" },
+  { name: "map", folder: "all", label: t("Map"), icon: "place" },
   { name: "welcome", folder: "welcome" },
   { name: "browsers", folder: "sharing", label: t("Browsers"), icon: "phone", atEnd: true },
   { name: "account", folder: "account", label: t("Account"), icon: "key", atEnd: true },

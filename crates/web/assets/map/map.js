@@ -1,10 +1,11 @@
 // The map itself: a painted world, and on it a mark for each cluster of photos. The node makes the clusters for the part in sight.
 
 import { button, h } from "../core/dom.js";
-import { count } from "../core/text.js";
+import { t, tn } from "../core/language.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { Camera } from "./camera.js";
 import { followInput } from "./input.js";
+import { markTitle } from "./names.js";
 import { paint } from "./paint.js";
 
 /**
@@ -14,7 +15,7 @@ import { paint } from "./paint.js";
  * @property {number} count
  * @property {{hash: string, turn: number}} cover
  * @property {string | null} town Set if its photos are of one place.
- * @property {string} title
+ * @property {import("../../replies.js").PlaceNames} places
  * @typedef {object} Options
  * @property {import("../core/types.js").Api} api
  * @property {import("./world.js").World} world
@@ -31,7 +32,7 @@ const shortCount = (n) => (n < 1000 ? `${n}` : `${Number((n / 1000).toFixed(n < 
 
 export class PhotoMap {
   #canvas = h("canvas");
-  surface = h("div", { class: "map-surface", tabindex: 0, role: "group", "aria-label": "Map. The arrows move it, plus and minus zoom." }, this.#canvas);
+  surface = h("div", { class: "map-surface", tabindex: 0, role: "group", "aria-label": t("Map. The arrows move it, plus and minus zoom.") }, this.#canvas);
   element = h("div", { class: "map" }, this.surface);
   camera = new Camera(() => this.#moved());
   /** By the hash of the cover. @type {Map<string, {cluster: Cluster, element: HTMLElement}>} */
@@ -51,13 +52,13 @@ export class PhotoMap {
     const { showAll, signal } = (this.#options = options);
     const zoom = (/** @type {number} */ steps) => () => this.camera.zoomBy(steps, undefined, true);
     const controls = [
-      { label: "Zoom in", icon: "plus", onClick: zoom(1) },
-      { label: "Zoom out", icon: "minus", onClick: zoom(-1) },
-      { label: "Show all photos", icon: "fullscreen", onClick: showAll },
+      { label: t("Zoom in"), icon: "plus", onClick: zoom(1) },
+      { label: t("Zoom out"), icon: "minus", onClick: zoom(-1) },
+      { label: t("Show all photos"), icon: "fullscreen", onClick: showAll },
     ];
     this.element.append(
       h("div", { class: "map-controls" }, controls.map((control) => button({ ...control, kind: "plain", iconOnly: true }))),
-      h("small", { class: "map-credit" }, "Natural Earth · GeoNames (CC BY 4.0) · © OpenStreetMap"),
+      h("small", { class: "map-credit" }, "Natural Earth · GeoNames (CC BY 4.0) · © OpenStreetMap"), // untranslated
     );
     followInput(this.surface, this.camera, showAll);
     const observer = new ResizeObserver(() => {
@@ -100,7 +101,7 @@ export class PhotoMap {
       const { hash, turn } = cluster.cover;
       const click = () => this.#options.onChoose({ hash, level: this.#level });
       const element = before.get(`${hash} ${turn}`)?.element ?? h("button", { type: "button", class: "map-mark", on: { click } }, thumbnail(api, cluster.cover));
-      element.ariaLabel = element.title = `${cluster.title}: ${count(cluster.count, "photo")}`;
+      element.ariaLabel = element.title = `${markTitle(cluster.places)}: ${tn(cluster.count, "{n} photo", "{n} photos")}`;
       element.dataset.count = cluster.count > 1 ? shortCount(cluster.count) : "";
       this.#marks.set(`${hash} ${turn}`, { cluster, element });
       if (!element.isConnected) this.surface.append(element);

@@ -1,6 +1,7 @@
 // Paints land, borders and names. The colours come from the style sheet.
 
 import { clean } from "../core/text.js";
+import { countryName } from "./names.js";
 import { pathOf } from "./world.js";
 
 /** @typedef {{name: string, x: number, y: number}} Town */
@@ -75,6 +76,6 @@ export function paint(canvas, camera, { world, towns, clusters }) {
     const [[x, y], pixels] = [camera.onScreen(country), country.size * scale];
     if (pixels < Math.max(COUNTRY_SIZE_MIN, country.name.length * 5) || pixels > COUNTRY_SIZE_MAX) continue;
     // A name gives way to a town, as far as it stays in its country.
-    [0, 0.12, -0.12, 0.24, -0.24].some((shift) => write(country.name.toUpperCase(), x, y + shift * pixels));
+    [0, 0.12, -0.12, 0.24, -0.24].some((shift) => write(countryName(country.name).toUpperCase(), x, y + shift * pixels));
   }
 }

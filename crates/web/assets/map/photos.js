@@ -1,14 +1,16 @@
 // The photos of a cluster or a place, beside the map: the newest first. They open in the viewer.
 
+import { mapAddress, timelineAddress } from "../all/albums.js";
 import { button, fill, h, icon } from "../core/dom.js";
+import { t, tn } from "../core/language.js";
 import { go } from "../core/router.js";
-import { count } from "../core/text.js";
 import { listOfFiles } from "../search/listings.js";
 import { listAddress } from "../search/wanted.js";
 import { Grid } from "../timeline/grid.js";
 import { listenToKeys, listenToPointer } from "../timeline/input.js";
 import { PhotoAddress } from "../timeline/photo_address.js";
 import { TileList } from "../timeline/tiles.js";
+import { placeTitle } from "./names.js";
 
 /** @typedef {import("../search/listings.js").Hits & {bounds: import("./world.js").Box | null}} Hits */
 
@@ -18,16 +20,16 @@ import { TileList } from "../timeline/tiles.js";
  * @param {(hits: Hits) => void} onFound
  */
 export function photoPanel({ api, me, signal }, wanted, onFound) {
-  const album = `#/album/${api.id}`;
-  const base = `${album}/map`;
+  const album = timelineAddress(api);
+  const base = mapAddress(api);
   const [title, facts] = [h("h2", { dir: "auto" }), h("p", { class: "muted", role: "status" })];
   const tiles = new TileList(api);
   const list = async () => {
     /** @type {Hits} */
     const hits = await api.run("find", { wanted, order: "newest" }, null, { signal });
-    fill(title, hits.title);
+    fill(title, placeTitle(hits));
     const years = (hits.months ?? []).map(({ month }) => month.slice(0, 4)).filter((year) => year !== "none");
-    fill(facts, [count(hits.total, "photo"), [...new Set([years.at(-1), years[0]])].join(" – ")].filter(Boolean).join(" · "));
+    fill(facts, [tn(hits.total, "{n} photo", "{n} photos"), [...new Set([years.at(-1), years[0]])].join(" – ")].filter(Boolean).join(" · "));
     onFound(hits);
     // There is no room for the headings of days.
     return listOfFiles(api, { ...hits, months: null });
@@ -41,9 +43,9 @@ export function photoPanel({ api, me, signal }, wanted, onFound) {
   const controls = { grid, tiles, choice: null, bar: null, open: (/** @type {string} */ hash) => address.open(hash), openFilter: () => go(inTimeline), signal };
   listenToPointer(controls);
   listenToKeys(controls);
-  const back = button({ label: "All places", icon: "back", kind: "plain", iconOnly: true, onClick: () => go(base) });
-  const wider = h("a", { class: "button plain icon-only", href: inTimeline, title: "Show in the timeline", "aria-label": "Show in the timeline" }, icon("photo"));
+  const back = button({ label: t("All places"), icon: "back", kind: "plain", iconOnly: true, onClick: () => go(base) });
+  const wider = h("a", { class: "button plain icon-only", href: inTimeline, title: t("Show in the timeline"), "aria-label": t("Show in the timeline") }, icon("photo"));
   const head = h("header", { class: "map-photos-head" }, back, h("div", { class: "grows" }, title, facts), wider);
-  const element = h("section", { class: "map-photos", "aria-label": "Photos" }, head, h("div", { class: "timeline-body" }, grid.element));
+  const element = h("section", { class: "map-photos", "aria-label": t("Photos") }, head, h("div", { class: "timeline-body" }, grid.element));
   return { element, back, tiles, address };
 }

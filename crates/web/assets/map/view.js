@@ -1,15 +1,17 @@
 // Where the album's photos were taken: the map, and beside it the places, or the photos of the one that the address names.
 
+import { mapAddress } from "../all/albums.js";
 import { home } from "../core/api.js";
 import { emptyState, fill, fillList, h, useStyle } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { addressParts, go } from "../core/router.js";
-import { count } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { runReading } from "../search/indexing.js";
 import { listAddress, placeName, wantedAt } from "../search/wanted.js";
 import { PhotoMap } from "./map.js";
+import { countryName } from "./names.js";
 import { photoPanel } from "./photos.js";
 import { loadWorld } from "./world.js";
 
@@ -34,7 +36,7 @@ const lastPositions = new Map();
 /** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} context */
 export async function show(root, context) {
   const { api, signal } = context;
-  const base = `#/album/${api.id}/map`;
+  const base = mapAddress(api);
   let limit = PLACES_STEP;
   /** @type {() => Promise<Overview>} */
   const loadOverview = () => runReading(api, "map-places", { limit }, signal);
@@ -58,26 +60,27 @@ export async function show(root, context) {
   /** @type {PhotoMap} */
   const map = new PhotoMap({ api, world, onChoose, showAll: () => showAll(), signal });
   const summary = h("p", { class: "muted" });
-  const list = h("ul", { "aria-label": "Places" });
-  const none = emptyState({ icon: "place", title: "No places yet", text: "Photos appear here if their camera noted where they were taken." });
+  const list = h("ul", { "aria-label": t("Places") });
+  const none = emptyState({ icon: "place", title: t("No places yet"), text: t("Photos appear here if their camera noted where they were taken.") });
   const showMore = () => {
     limit += PLACES_STEP;
     reload().catch(showError);
   };
-  const more = h("button", { type: "button", class: "button", on: { click: showMore } }, "Show more");
-  const places = h("section", { class: "map-places scrolls" }, h("header", null, h("h1", null, "Map"), summary), list, none, more);
+  const more = h("button", { type: "button", class: "button", on: { click: showMore } }, t("Show more"));
+  const places = h("section", { class: "map-places scrolls" }, h("header", null, h("h1", null, t("Map")), summary), list, none, more);
   const side = h("div", { class: "map-side" }, places);
 
   /** @param {Place} place */
   function placeRow(place) {
-    const words = h("span", { class: "grows" }, h("bdi", null, place.town), h("small", { class: "muted" }, place.country));
-    const number = h("span", { class: "muted" }, place.count.toLocaleString("en"), h("span", { class: "visually-hidden" }, place.count === 1 ? " photo" : " photos"));
+    const words = h("span", { class: "grows" }, h("bdi", null, place.town), h("small", { class: "muted" }, countryName(place.country)));
+    const number = h("small", { class: "muted" }, tn(place.count, "{n} photo", "{n} photos"));
     return h("li", null, h("a", { class: "choice", href: listAddress(base, { place: placeName(place) }) }, thumbnail(api, place.cover), words, number));
   }
 
   function showPlaces() {
     const { placed, total, unread } = overview;
-    fill(summary, [placed && `${count(placed, "photo")} in ${count(total, "place")}`, unread && `${count(unread, "photo")} not read yet`].filter(Boolean).join(" · "));
+    const known = placed && tn(total, "{photos} in {n} place", "{photos} in {n} places", { photos: tn(placed, "{n} photo", "{n} photos") });
+    fill(summary, [known, unread && tn(unread, "{n} photo not read yet", "{n} photos not read yet")].filter(Boolean).join(" · "));
     fillList(list, overview.places, placeRow);
     [none.hidden, more.hidden] = [placed > 0, overview.places.length >= total];
     clearTimeout(timer);

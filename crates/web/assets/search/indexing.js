@@ -1,7 +1,8 @@
 // Has the node look at the photos, and shows how far it is.
 
-import { progress, showError, toast } from "../core/feedback.js";
-import { bytes, sentence } from "../core/text.js";
+import { progress, progressText, showError, toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { bytes } from "../core/text.js";
 
 /** How often a search that is on the screen is made anew meanwhile, in milliseconds. */
 const SEARCH_AGAIN = 10_000;
@@ -14,10 +15,10 @@ let isRunning = false;
 
 export const isIndexing = () => isRunning;
 
-/** `Downloading the model · 120 MB of 815 MB`. @param {import("../core/types.js").Progress} report */
-function progressText({ doing, done, total, unit }) {
-  const amount = (/** @type {number} */ n) => (unit === "bytes" ? bytes(n) : n.toLocaleString("en"));
-  return `${sentence(doing).slice(0, -1)}${total ? ` · ${amount(done)} of ${amount(total)}` : ""}`;
+/** `Downloading the model… 120 MB of 815 MB`. @param {import("../core/types.js").Progress} report */
+function reportText({ doing, done, total, unit }) {
+  const amount = (/** @type {number} */ n) => (unit === "bytes" ? bytes(n) : n);
+  return [progressText(doing), total && t("{done} of {total}", { done: amount(done), total: amount(total) })].filter(Boolean).join(" ");
 }
 
 /**
@@ -30,7 +31,7 @@ export function runReading(api, command, fields, signal) {
   /** @type {ReturnType<typeof progress> | undefined} */
   let shown;
   const onProgress = (/** @type {import("../core/types.js").Progress} */ report) => {
-    if (performance.now() - start > QUIET_MS) (shown ??= progress("Reading the photos")).set(report.done, report.total, progressText(report));
+    if (performance.now() - start > QUIET_MS) (shown ??= progress(t("Reading the photos"))).set(report.done, report.total, reportText(report));
   };
   return api.run(command, fields, null, { signal, onProgress }).finally(() => shown?.end());
 }
@@ -43,16 +44,16 @@ export async function index(api, download) {
   if (isRunning) return;
   const tell = () => indexing.dispatchEvent(new Event("change"));
   const stop = new AbortController();
-  const shown = progress("Indexing", () => {
+  const shown = progress(t("Preparing the search"), () => {
     stop.abort();
-    toast("Stopped. What is done stays.");
+    toast(t("Stopped. What is done stays."));
   });
   const timer = setInterval(tell, SEARCH_AGAIN);
   isRunning = true;
   tell();
   try {
-    await api.run("index", { download }, null, { signal: stop.signal, onProgress: (report) => shown.set(report.done, report.total, progressText(report)) });
-    toast("The photos can now be found by what is in them");
+    await api.run("index", { download }, null, { signal: stop.signal, onProgress: (report) => shown.set(report.done, report.total, reportText(report)) });
+    toast(t("The photos can now be found by what is in them"));
   } catch (error) {
     showError(error);
   }

@@ -12,6 +12,7 @@ import { tileOf } from "../viewer/image.js";
  * @property {string[]} files
  * @property {import("../timeline/tiles.js").Month[] | null} months
  * @property {string | null} title Of the photo or the place that was asked for.
+ * @property {import("../../replies.js").PlaceNames | null} places Those of a mark.
  * @property {number} weaker How many more there are with `more`.
  * @property {Indexed | null} indexed
  * @property {number} model_bytes

@@ -1,12 +1,15 @@
 // The search above the timeline. The page's address says what is wanted, so Back and bookmarks work; tag and order narrow and sort it.
 // A guest's search only compares names, as does a text with a `*`.
 
+import { mapAddress } from "../all/albums.js";
 import { ApiError } from "../core/api.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
+import { isEnglish, t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { go } from "../core/router.js";
-import { count, sentence } from "../core/text.js";
+import { sentence } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { placeTitle } from "../map/names.js";
 import { indexing, isIndexing, runReading } from "./indexing.js";
 import { listInOrder, listOfFiles } from "./listings.js";
 import { action, coverage, explanation, offer, suggestions } from "./notes.js";
@@ -16,17 +19,18 @@ import { listAddress, wantedAt } from "./wanted.js";
 export const searchStyle = useStyle(import.meta.url, "search.css");
 
 /**
- * @typedef {{api: import("../core/types.js").Api, me: import("../core/types.js").Me, base: string, signal: AbortSignal}} Album
+ * @typedef {{api: import("../core/types.js").Api, me: import("../core/types.js").Me, base: string, favourites?: boolean, signal: AbortSignal}} Album
  * @typedef {{form: HTMLFormElement, field: HTMLInputElement, tiles: import("../timeline/tiles.js").TileList, onChange: () => void}} Parts
  * @typedef {import("../timeline/tiles.js").View} View
  */
 
 const TYPING_PAUSE = 300; // ms after the last key until the search begins
-const ORDERS = { best: "Best first", newest: "Newest first", oldest: "Oldest first", added: "Last added first", name: "By name", rating: "Best rated first" };
+const ORDERS = { best: t("Best first"), newest: t("Newest first"), oldest: t("Oldest first"), added: t("Last added first"), name: t("By name"), rating: t("Best rated first") };
 
 export class Search {
-  #tag = h("select", { "aria-label": "Tag", hidden: true });
-  #order = h("select", { "aria-label": "Order" });
+  #tag = h("select", { "aria-label": t("Tag"), hidden: true });
+  #kind = h("select", { "aria-label": t("Kind") });
+  #order = h("select", { "aria-label": t("Order") });
   #subject = h("span", { class: "search-subject", hidden: true });
   #notes = h("div", { class: "search-notes" });
   #status = h("p", { class: "visually-hidden", role: "status" });
@@ -52,11 +56,14 @@ export class Search {
   /** @param {Album} album @param {Parts} parts */
   constructor(album, parts) {
     const [{ me, signal }, { form, field, tiles, onChange }] = [(this.#album = album), (this.#parts = parts)];
-    if (!me.guest) field.placeholder = "Things, places, dates, words";
+    if (!me.guest) field.placeholder = t("Things, places, dates, words");
     field.before(this.#subject);
-    field.after(this.#tag, this.#order);
+    field.after(this.#kind, this.#tag, this.#order);
     form.append(this.#notes, this.#status);
-    this.#order.hidden = Boolean(me.guest);
+    this.#kind.hidden = this.#order.hidden = Boolean(me.guest);
+    const kinds = { "": t("Photos and films"), films: t("Films only"), ...(!album.favourites && { favourites: t("Favourites") }) };
+    fill(this.#kind, Object.entries(kinds).map(([value, label]) => h("option", { value }, label)));
+    this.#kind.addEventListener("change", onChange);
     field.addEventListener("input", () => this.#searchSoon());
     field.addEventListener("keydown", (event) => this.#onKey(event));
     this.#tag.addEventListener("change", onChange);
@@ -95,18 +102,22 @@ export class Search {
 
   /** @returns {View} */
   get view() {
-    return { name: this.#name, tag: this.#tag.value || undefined };
+    return { name: this.#name, ...(this.#kind.value && { [this.#kind.value]: true }), tag: this.#tag.value || undefined };
+  }
+
+  get narrows() {
+    return Boolean(this.#wanted) || Object.values(this.view).some(Boolean);
   }
 
   /** What to say if nothing is found. */
   get nothingText() {
     if (!this.#wanted) return null;
     const { words, similar } = this.#wanted;
-    if (this.#name) return `No photo here has “${words}” in its name.`;
-    if (this.#refusal) return this.#refusal;
-    if (words) return `No photo here matches “${words}”.`;
-    if (similar) return this.#hits?.indexed?.model === false ? "Finding similar photos needs the model." : "No other photo looks like this one.";
-    return "No photo here was taken there.";
+    if (this.#name) return t("No photo here has “{words}” in its name.", { words });
+    if (this.#refusal && isEnglish) return this.#refusal;
+    if (words) return t("No photo here matches “{words}”.", { words });
+    if (similar) return this.#hits?.indexed?.model === false ? t("Finding similar photos needs the model.") : t("No other photo looks like this one.");
+    return t("No photo here was taken there.");
   }
 
   /** Null if the timeline lists this view by itself. @param {View} view @returns {import("../timeline/tiles.js").Source | null} */
@@ -115,7 +126,7 @@ export class Search {
     if (!wanted && order === "newest") return null;
     const isNarrowed = Boolean(wanted) || Object.values(others).some(Boolean);
     // Only this list has no limit.
-    if (!isNarrowed) return { narrows: false, list: () => listInOrder(this.#album.api, order, name) };
+    if (!isNarrowed && !this.#album.api.isAll) return { narrows: false, list: () => listInOrder(this.#album.api, order, name) };
     const more = this.#wantsMore;
     return { narrows: true, list: (view) => this.#find({ wanted, order, more, view }) };
   }
@@ -125,18 +136,20 @@ export class Search {
     const { api, me } = this.#album;
     if (me.guest) return;
     /** @type {{tags: {tag: string, images: number}[]}} */
-    const { tags } = await api.run("tags").catch(() => ({ tags: [] }));
+    const { tags } = api.isAll ? { tags: [] } : await api.run("tags").catch(() => ({ tags: [] }));
     const { value } = this.#tag;
-    fill(this.#tag, h("option", { value: "" }, "Any tag"), tags.map(({ tag, images }) => h("option", { value: tag }, `${tag} (${images})`)));
+    fill(this.#tag, h("option", { value: "" }, t("Any tag")), tags.map(({ tag, images }) => h("option", { value: tag }, `${tag} (${images})`)));
     this.#tag.value = value;
     this.#tag.hidden = !tags.length;
     this.#places = (await api.run("map-places", { limit: 6 }).catch(() => ({ places: [] }))).places;
+    // The node builds its catalog of words at the first search, so that happens while the user types. A number starts no model.
+    if (!this.#wanted) api.run("find", { wanted: { words: "1000" } }).catch(() => {});
     this.#draw();
   }
 
   clear() {
     clearTimeout(this.#timer);
-    [this.#timer, this.#tag.value, this.#chosenOrder] = [0, "", ""];
+    [this.#timer, this.#tag.value, this.#kind.value, this.#chosenOrder] = [0, "", "", ""];
     if (this.#want(null)) go(this.#album.base);
     this.#draw();
   }
@@ -149,7 +162,7 @@ export class Search {
     const words = this.#wanted?.words ?? "";
     if (!this.#timer && field.value.trim() !== words) field.value = words;
     if (this.#wanted && form.hidden) this.open();
-    form.hidden = !this.#wanted && !this.#tag.value && !this.#chosenOrder && document.activeElement !== field;
+    form.hidden = !this.narrows && !this.#chosenOrder && document.activeElement !== field;
     this.#draw();
     return true;
   }
@@ -218,7 +231,7 @@ export class Search {
   }
 
   #draw() {
-    const [{ api, me, base }, { field }, wanted, hits] = [this.#album, this.#parts, this.#wanted, this.#hits];
+    const [{ api, me }, { field }, wanted, hits] = [this.#album, this.#parts, this.#wanted, this.#hits];
     const isDeclined = recall("model") === "declined";
     const state = JSON.stringify([wanted, { ...hits, files: null, months: null }, this.#orderNow, this.#places, isDeclined, isIndexing()]);
     // What is drawn anew loses the focus.
@@ -228,10 +241,10 @@ export class Search {
     fill(this.#order, Object.entries(ORDERS).slice(this.#isRanked ? 0 : 1).map(([value, label]) => h("option", { value }, label)));
     this.#order.value = this.#orderNow;
     this.#subject.hidden = !wanted || Boolean(wanted.words);
-    const title = h("bdi", null, wanted?.similar ? `Similar to ${hits?.title ?? "a photo"}` : (hits?.title ?? wanted?.place));
-    if (!this.#subject.hidden) fill(this.#subject, wanted?.similar ? thumbnail(api, { hash: wanted.similar }) : icon("place"), title);
-    fill(this.#notes, hits && explanation(hits), hits ? this.#notesOn(hits, isDeclined && !wanted?.similar) : !wanted && suggestions(base, this.#places));
-    fill(this.#status, hits && `${count(hits.total, "photo")} found`);
+    const title = h("bdi", null, wanted?.similar ? t("Similar to {name}", { name: hits?.title ?? "…" }) : hits ? placeTitle(hits) : wanted?.place);
+    if (!this.#subject.hidden) fill(this.#subject, wanted?.similar ? thumbnail(api, api.isAll ? null : { hash: wanted.similar }) : icon("place"), title);
+    fill(this.#notes, hits && explanation(hits), hits ? this.#notesOn(hits, isDeclined && !wanted?.similar) : !wanted && suggestions(this.#album, this.#places));
+    fill(this.#status, hits && tn(hits.total, "{n} photo found", "{n} photos found"));
     if (hadFocus && matchMedia("(hover: hover)").matches) field.focus();
   }
 
@@ -253,10 +266,10 @@ export class Search {
     return h(
       "div",
       { class: "search-line" },
-      this.#wantsMore ? action("Only the good matches", toggleMore) : hits.weaker > 0 && action(`Show ${count(hits.weaker, "weaker match", "weaker matches")}`, toggleMore),
-      isOnMap && h("a", { class: "chip", href: listAddress(`${base}/map`, this.#wanted) }, "Show on the map"),
-      hits.total > hits.files.length && h("p", null, `The first ${hits.files.length.toLocaleString("en")} of ${count(hits.total, "photo")}`),
-      lacksModel && (isIndexing() ? h("p", null, "The pictures are searched once the model is here") : [h("p", null, "Only words were searched"), action("Search the pictures too", answer(""))]),
+      this.#wantsMore ? action(t("Only the good matches"), toggleMore) : hits.weaker > 0 && action(tn(hits.weaker, "Show {n} weaker match", "Show {n} weaker matches"), toggleMore),
+      isOnMap && h("a", { class: "chip", href: listAddress(mapAddress(api), this.#wanted) }, t("Show on the map")),
+      hits.total > hits.files.length && h("p", null, t("The first {shown} of {total} photos", { shown: hits.files.length, total: hits.total })),
+      lacksModel && (isIndexing() ? h("p", null, t("The pictures are searched once the model is here")) : [h("p", null, t("Only words were searched")), action(t("Search the pictures too"), answer(""))]),
       coverage(api, hits),
     );
   }

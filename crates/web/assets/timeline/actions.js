@@ -1,9 +1,10 @@
 // What can be done with one photo or many. The bar of the timeline and the viewer offer the same.
 
-import { chooseAlbum } from "../core/dialogs.js";
+import { byAlbum, inEach, standingIn } from "../all/albums.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
-import { count, listed } from "../core/text.js";
+import { listed } from "../core/text.js";
 import { guestActions } from "../guest/save.js";
 import { askDate, askPlace, askTag } from "./questions.js";
 
@@ -16,61 +17,78 @@ import { askDate, askPlace, askTag } from "./questions.js";
  */
 
 const idsOf = (/** @type {Image[]} */ images) => images.map(({ hash, name }) => ({ hash, name }));
-const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0].name : count(images.length, "photo"));
+/** @type {(image: Image) => Image} */
+const asShown = (image) => image.shows ?? image;
+const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0].name : tn(images.length, "{n} photo", "{n} photos"));
 
 /** The actions that the user's role allows. @param {Targets} targets @returns {Action[]} */
 export function actionsFor(targets) {
   const { api, me, images } = targets;
   if (!images.length) return [];
   if (me.guest) return guestActions(targets);
-  const isOne = images.length === 1;
+  const [n, [{ name }]] = [images.length, images];
+  const isOne = n === 1;
   const mayChange = isAtLeast(me, "contributor");
   // A tile does not tell who has restored its photo, so the node has the last word on those of others.
   const mayBeOwn = (/** @type {Image} */ image) => !("restored_by" in image) || (image.restored_by ?? image.author) === me.user;
-  const mayRemove = isAtLeast(me, "curator") || (mayChange && images.some(mayBeOwn));
+  // Among all photos, one that other albums have too would seem to stay.
+  const mayRemove = !me.holders?.[1] && (isAtLeast(me, "curator") || (mayChange && images.some(mayBeOwn)));
   const hasStills = images.some((image) => image.kind !== "film");
-  const turn = (/** @type {number} */ quarters) => change(api, api.run("turn", { quarters }, images), `Turned ${named(images)}`);
-  const cover = () => change(api, api.run("set-cover", {}, images), `${named(images)} is the album's cover`);
+  const turn = (/** @type {number} */ quarters) => change(api, api.run("turn", { quarters }, images), tn(n, "Turned {name}", "Turned {n} photos", { name }));
+  const cover = () => change(api, api.run("set-cover", {}, images), t("{name} is the album's cover", { name }));
   const remove = () =>
     change(api, api.run("remove", { stacks: true }, images), ({ failed }) =>
-      `Moved ${failed.length ? count(images.length - failed.length, "photo") : named(images)} to the trash`);
+      tn(n - failed.length, "Moved {name} to the trash", "Moved {n} photos to the trash", {
+        name: images.find((image) => failed.every((other) => other.name !== image.name))?.name ?? name,
+      }));
   /** @type {[unknown, string, string, string, () => Promise<unknown>][]} */
   const all = [
-    [true, "download", "Download", "download", () => download(targets, !isOne)],
-    [isOne && images[0].beneath, "download-stack", "Download all its files", "stack", () => download(targets, true)],
-    [mayChange, "tag", "Tag", "tag", () => tag(targets)],
-    [mayChange, "date", "Change the date", "calendar", () => setDate(targets)],
-    [mayChange, "place", "Set the place", "place", () => setPlace(targets)],
-    [mayChange, "turn", "Turn right", "turn", () => turn(1)],
-    [mayChange, "turn-left", "Turn left", "turn-left", () => turn(3)],
-    [mayChange && hasStills, "filter", "Apply a filter", "filter", () => filter(targets)],
-    [isAtLeast(me, "viewer"), "copy", "Copy to another album", "copy", () => carry(targets, "Copy")],
-    [mayRemove, "move", "Move to another album", "move", () => carry(targets, "Move")],
-    [isOne && isAtLeast(me, "owner"), "cover", "Use as the album's cover", "cover", cover],
-    [mayRemove, "remove", "Move to the trash", "trash", remove],
+    [true, "download", t("Download"), "download", () => download(targets, !isOne)],
+    [isOne && images[0].beneath, "download-stack", t("Download all its files"), "stack", () => download(targets, true)],
+    [mayChange, "tag", t("Tag"), "tag", () => tag(targets)],
+    [mayChange, "date", t("Change the date"), "calendar", () => setDate(targets)],
+    [mayChange, "place", t("Set the place"), "place", () => setPlace(targets)],
+    [mayChange, "turn", t("Turn right"), "turn", () => turn(1)],
+    [mayChange, "turn-left", t("Turn left"), "turn-left", () => turn(3)],
+    [mayChange && hasStills, "filter", t("Apply a filter"), "filter", () => filter(targets)],
+    [isAtLeast(me, "viewer"), "copy", me.cards ? t("Add to an album") : t("Copy to another album"), me.cards ? "albums" : "copy", () => copy(targets)],
+    [mayRemove, "move", t("Move to another album"), "move", () => move(targets)],
+    [isOne && isAtLeast(me, "owner"), "cover", t("Use as the album's cover"), "cover", cover],
+    [mayRemove, "remove", t("Move to the trash"), "trash", remove],
   ];
   return all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
 }
 
-/** @param {Targets} targets @param {number | null} stars `null` takes the user's stars back. */
-export function rate({ api, images }, stars) {
-  const text = stars === null ? `Took your stars back from ${named(images)}` : `${count(stars, "star")} for ${named(images)}`;
-  return change(api, api.run("rate", { stars }, images), text);
+/**
+ * Among all photos the stars go to each album of a photo, or it would stay a favourite for another one's sake.
+ * @param {Targets} targets @param {number | null} stars `null` takes the user's stars back.
+ */
+export function rate({ api, me, images }, stars) {
+  const what = named(images);
+  const text = stars === null ? t("Took your stars back from {what}", { what }) : tn(stars, "{n} star for {what}", "{n} stars for {what}", { what });
+  const groups = byAlbum(images, ({ albums = me.holders }) => albums?.filter((id, at) => !at || isAtLeast(standingIn(me, id), "viewer")) ?? [api.id]);
+  return change(groups[0].api, inEach(groups, (group) => group.api.run("rate", { stars }, group.images)), text);
 }
+
+/** The photos by the album that each is of. @param {Targets} targets */
+const byOwnAlbum = ({ api, images }) => byAlbum(images, (image) => [api.of(image).id]);
 
 /** @param {string} address */
 function save(address) {
   Object.assign(document.createElement("a"), { href: address, download: "" }).click();
 }
 
-/** @param {Targets} targets @param {boolean} stacks Whether what lies beneath them comes too. */
-async function download({ api, images }, stacks) {
-  const answer = await api.post("api/download", { images: idsOf(images), stacks }).catch(showError);
-  if (!answer) return;
-  save(api.url(answer.path));
-  const { missing } = answer;
-  if (missing.length) toast(`Not here yet, so left out: ${missing.length > 3 ? count(missing.length, "file") : listed(missing)}`);
-  return answer;
+/** Each album gives a download of its own. @param {Targets} targets @param {boolean} stacks Whether what lies beneath them comes too. */
+async function download(targets, stacks) {
+  const missing = [];
+  for (const { api, images } of byOwnAlbum(targets)) {
+    const answer = await api.post("api/download", { images: idsOf(stacks ? images : images.map(asShown)), stacks }).catch(showError);
+    if (!answer) return;
+    save(api.url(answer.path));
+    missing.push(...answer.missing);
+  }
+  if (missing.length) toast(t("Not here yet, so left out: {names}", { names: missing.length > 3 ? tn(missing.length, "{n} file", "{n} files") : listed(missing) }));
+  return { missing };
 }
 
 /** @param {Targets} targets */
@@ -79,8 +97,8 @@ async function tag({ api, images }) {
   if (!wish) return;
   const { word, removes } = wish;
   return change(api, api.run(removes ? "untag" : "tag", { word }, images), ({ changed }) => {
-    if (removes) return changed.length ? `Took “${word}” off ${named(images)}` : `None of these has the tag “${word}”`;
-    return `Tagged ${named(images)} with “${word}”`;
+    if (removes) return changed.length ? t("Took the tag “{word}” off", { word }) : t("None of these has the tag “{word}”", { word });
+    return tn(images.length, "Tagged {name} with “{word}”", "Tagged {n} photos with “{word}”", { name: images[0].name, word });
   });
 }
 
@@ -89,8 +107,8 @@ async function setDate({ api, images }) {
   const fields = await askDate(named(images), images[0].taken ?? null);
   if (!fields) return;
   return change(api, api.run("set-date", fields, images), ({ changed, undated }) => {
-    if (undated?.length) return `Changed the dates, but not of ${count(undated.length, "photo")} without one`;
-    return changed.length ? `Changed the date of ${named(images)}` : "The date was so already";
+    if (undated?.length) return tn(undated.length, "Changed the dates, but not of {n} photo without one", "Changed the dates, but not of {n} photos without one");
+    return changed.length ? tn(images.length, "Changed the date of {name}", "Changed the date of {n} photos", { name: images[0].name }) : t("The date was so already");
   });
 }
 
@@ -100,8 +118,9 @@ async function setPlace({ api, images }) {
   for (let fields = await askPlace(named(images), ""); fields; fields = await askPlace(named(images), fields.to ?? "")) {
     const { to } = fields;
     const answer = await change(api, api.run("set-place", fields, images), ({ changed, places }) => {
-      if (!changed.length) return "The place was so already";
-      return to ? `Set the place of ${named(images)}: ${places?.[0] ?? to}` : `Took back the place of ${named(images)}`;
+      if (!changed.length) return t("The place was so already");
+      if (!to) return t("The place is as in the file again");
+      return tn(images.length, "Set the place of {name}: {place}", "Set the place of {n} photos: {place}", { name: images[0].name, place: places?.[0] ?? to });
     });
     if (answer) return answer;
   }
@@ -109,25 +128,39 @@ async function setPlace({ api, images }) {
 
 /** @param {Targets} targets */
 async function filter({ api, images }) {
-  const stills = images.filter((image) => image.kind !== "film");
+  const stills = images.filter((image) => image.kind !== "film").map(asShown);
   const { chooseRecipe } = await import("../editor/choose.js");
-  const yes = stills.length === 1 ? "Add the version" : `Add ${count(stills.length, "version")}`;
+  const yes = tn(stills.length, "Add the version", "Add {n} versions");
   const image = { width: null, height: null, turn: 0, ...stills[0] };
-  const recipe = await chooseRecipe({ api, image, title: `Filter ${named(stills)}`, yes });
+  const recipe = await chooseRecipe({ api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
   if (!recipe) return;
-  const work = withProgress(`Filtering ${named(stills)}`, (options) => api.run("filter", { recipe }, stills, options));
-  return change(api, work, ({ done, already }) =>
-    [done && `Made ${count(done, "version")}`, already.length && `${count(already.length, "version was", "versions were")} there already`]
+  const work = withProgress(t("Working…"), (options) => api.run("filter", { recipe, show: true }, stills, options));
+  return change(api, work, ({ done, already: { length } }) =>
+    [done && tn(done, "Made {n} version", "Made {n} versions"), length && tn(length, "{n} version was there already", "{n} versions were there already")]
       .filter(Boolean)
       .join(" · "));
 }
 
-/** @param {Targets} targets @param {"Copy" | "Move"} verb */
-async function carry({ api, images }, verb) {
-  const album = await chooseAlbum(api.id, `${verb} ${named(images)} to`);
+/** @param {Targets} targets */
+async function copy(targets) {
+  const { api, images } = targets;
+  const { chooseAlbum } = await import("../albums/choose.js");
+  const album = await chooseAlbum(api.id, `${t("Add to an album")} · ${named(images)}`);
   if (!album) return;
-  const command = verb === "Copy" ? "copy-image" : "move-image";
-  const [doing, done] = verb === "Copy" ? ["Copying", "Copied"] : ["Moving", "Moved"];
-  const work = withProgress(`${doing} ${named(images)}`, (options) => api.run(command, { to: album.id }, images, options));
-  return change(api, work, ({ commands }) => (commands.length ? `${done} ${named(images)} to ${album.name}` : `${album.name} has them already`));
+  const lacking = images.filter((image) => !image.albums?.includes(album.id));
+  const groups = byOwnAlbum({ ...targets, images: lacking });
+  const work = withProgress(t("Working…"), (options) => inEach(groups, (group) => group.api.run("copy-image", { to: album.id }, group.images, options)));
+  return change(groups[0]?.api ?? api, work, ({ commands, done }) => {
+    if (!commands.length) return t("{album} has them already", { album: album.name });
+    return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
+  });
+}
+
+/** @param {Targets} targets */
+async function move({ api, images }) {
+  const { chooseAlbum } = await import("../albums/choose.js");
+  const album = await chooseAlbum(api.id, `${t("Move to another album")} · ${named(images)}`);
+  if (!album) return;
+  const work = withProgress(t("Working…"), (options) => api.run("move-image", { to: album.id }, images, options));
+  return change(api, work, tn(images.length, "Moved {n} photo to {album}", "Moved {n} photos to {album}", { album: album.name }));
 }

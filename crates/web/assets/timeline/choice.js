@@ -1,6 +1,7 @@
 // Which photos are chosen.
 
 import { toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
 import { dayOf } from "./layout.js";
 
 /** @typedef {import("../core/types.js").Tile} Tile */
@@ -111,7 +112,7 @@ export class Choice {
   /** @param {Tile[]} tiles */
   #set(tiles, isActive = tiles.length > 0) {
     const entries = [...new Map(tiles.map((tile) => [keyOf(tile), tile]))];
-    if (entries.length > CHOSEN_MAX) toast(`At most ${CHOSEN_MAX.toLocaleString("en")} photos can be chosen at once`);
+    if (entries.length > CHOSEN_MAX) toast(t("At most {most} photos can be chosen at once", { most: CHOSEN_MAX }));
     this.#chosen = new Map(entries.slice(0, CHOSEN_MAX));
     this.#isActive = isActive;
     this.#changes++;

@@ -3,8 +3,8 @@
 import { menu } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
-import { count } from "../core/text.js";
 import { actionsFor, rate } from "./actions.js";
 
 /** The actions that have a button of their own on a phone, and on a wider screen. The others are in a menu. */
@@ -12,11 +12,14 @@ const ON_PHONE = ["download", "remove"];
 const ON_DESKTOP = ["download", "tag", "date", "turn", "filter", "copy", "remove"];
 /** After these the chosen photos are gone, or lie beneath new versions. */
 const ENDS_CHOICE = ["remove", "move", "filter"];
+/** In a longer menu than this, those that change the photos are one tap further. */
+const UNFOLDED_MAX = 6;
+const CHANGES = ["tag", "date", "place", "turn", "turn-left", "filter"];
 
 export class ChoiceBar {
   #text = h("p", { class: "grows", role: "status" });
   #actions = h("div", { class: "row" });
-  element = h("div", { class: "album-bar choice-bar", role: "toolbar", "aria-label": "Chosen photos", hidden: true });
+  element = h("div", { class: "album-bar choice-bar", role: "toolbar", "aria-label": t("Chosen photos"), hidden: true });
   #album;
   #choice;
 
@@ -24,7 +27,7 @@ export class ChoiceBar {
   constructor({ api, me }, choice) {
     this.#album = { api, me };
     this.#choice = choice;
-    const end = button({ label: "End the choice", icon: "close", iconOnly: true, kind: "plain", onClick: () => choice.end() });
+    const end = button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: () => choice.end() });
     this.element.append(end, this.#text, this.#actions);
   }
 
@@ -43,12 +46,15 @@ export class ChoiceBar {
   update() {
     const { images, isActive } = this.#choice;
     this.element.hidden = !isActive;
-    fill(this.#text, images.length ? `${images.length.toLocaleString("en")} chosen` : "Choose photos");
-    const own = matchMedia("(max-width: 699.98px)").matches ? ON_PHONE : ON_DESKTOP;
+    fill(this.#text, images.length ? tn(images.length, "{n} chosen", "{n} chosen") : t("Choose photos"));
+    const isPhone = matchMedia("(max-width: 699.98px)").matches;
+    const own = isPhone && !this.#album.api.isAll ? ON_PHONE : ON_DESKTOP;
     const actions = actionsFor({ ...this.#album, images }).map((action) => ({ ...action, onClick: () => this.run([action.id], images) }));
     const others = actions.filter(({ id }) => !own.includes(id));
+    const changes = others.length > UNFOLDED_MAX ? others.filter(({ id }) => CHANGES.includes(id)) : [];
+    const folded = changes.length > 0 && { label: t("Change…"), icon: "pencil", onClick: () => menu(this.#actions, changes) };
     const stars = [5, 4, 3, 2, 1, null].map((stars) => ({
-      label: stars ? count(stars, "star") : "No stars",
+      label: stars ? tn(stars, "{n} star", "{n} stars") : t("No stars"),
       icon: stars ? "star" : "close",
       onClick: () => this.rate(stars, images),
     }));
@@ -57,13 +63,15 @@ export class ChoiceBar {
       const element = button({ label, icon, iconOnly: true, kind: "plain", onClick: () => menu(element, items) });
       return element;
     };
+    /** Sharing is what photos of all albums are chosen for. @type {(id: string) => {iconOnly: boolean, kind: "primary" | "plain"}} */
+    const lookOf = (id) => (id === "copy" && this.#album.api.isAll ? { iconOnly: isPhone, kind: "primary" } : { iconOnly: true, kind: "plain" });
     const focused = this.#actions.contains(document.activeElement) ? document.activeElement?.textContent : null;
     fill(
       this.#actions,
-      button({ label: "All", kind: "plain", onClick: () => this.#choice.all().catch(showError) }),
-      images.length > 0 && isAtLeast(this.#album.me, "viewer") && opener("Give stars", "star", stars),
-      actions.filter(({ id }) => own.includes(id)).map((action) => button({ ...action, iconOnly: true, kind: "plain" })),
-      others.length > 0 && opener("More for the chosen photos", "more", others),
+      button({ label: t("All"), kind: "plain", onClick: () => this.#choice.all().catch(showError) }),
+      images.length > 0 && isAtLeast(this.#album.me, "viewer") && opener(t("Give stars"), "star", stars),
+      actions.filter(({ id }) => own.includes(id)).map((action) => button({ ...action, ...lookOf(action.id) })),
+      others.length > 0 && opener(t("More for the chosen photos"), "more", [folded, ...others.filter((action) => !changes.includes(action))]),
     );
     if (focused) this.#actions.querySelector("button")?.focus();
   }

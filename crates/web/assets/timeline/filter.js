@@ -3,8 +3,8 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
-import { count, grouped } from "../core/text.js";
 import { today } from "./tiles.js";
 
 /** A visit lasts as long as the browser's tab, so that loading the page again keeps what is new. @param {string} key @param {string | null} [mark] */
@@ -25,8 +25,8 @@ export class Filter {
   #search = null;
   #newText = h("span");
   #newChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("new") } }, icon("sparkle"), this.#newText);
-  #dayChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("day") } }, icon("clock"), "On this day");
-  #seenChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#markSeen() } }, icon("check"), "Mark as seen");
+  #dayChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#toggle("day") } }, icon("clock"), t("On this day"));
+  #seenChip = h("button", { type: "button", class: "chip", hidden: true, on: { click: () => this.#markSeen() } }, icon("check"), t("Mark as seen"));
   chips = h("div", { class: "album-chips" }, this.#newChip, this.#seenChip, this.#dayChip);
   /** @type {"new" | "day" | null} */
   #only = null;
@@ -49,17 +49,22 @@ export class Filter {
     this.#onChange = onChange;
     this.#key = `seen.${api.id ?? me.album}`;
     this.#seen = markOfVisit(this.#key);
-    this.#field.ariaLabel = this.#field.placeholder = me.guest ? "Search by name" : "Search";
-    this.form.append(button({ label: "Close the search", icon: "close", iconOnly: true, kind: "plain", onClick: () => this.clear() }));
+    this.#field.ariaLabel = this.#field.placeholder = me.guest ? t("Search by name") : t("Search");
+    this.form.append(button({ label: t("Close the search"), icon: "close", iconOnly: true, kind: "plain", onClick: () => this.clear() }));
     this.form.addEventListener("submit", (event) => event.preventDefault());
     this.form.addEventListener("keydown", (event) => event.key === "Escape" && this.clear());
     tiles.onChange(() => this.#showChips(), signal);
     this.#tell();
   }
 
+  /** Whether the user has left photos out. */
+  get narrows() {
+    return Boolean(this.#only ?? this.#search?.narrows);
+  }
+
   /** What to say if no photo passes. */
   get nothingText() {
-    const usual = { new: "Nothing is new since your last visit.", day: "No photo was taken on this day.", tag: "No photo has this tag." };
+    const usual = { new: t("Nothing is new since your last visit."), day: t("No photo was taken on this day."), tag: t("No photo fits this choice.") };
     return this.#search?.nothingText ?? usual[this.#only ?? "tag"];
   }
 
@@ -107,6 +112,7 @@ export class Filter {
   #tell() {
     const view = {
       ...this.#search?.view,
+      ...(this.#album.favourites && { favourites: true }),
       new_since: (this.#only === "new" && this.#seen) || undefined,
       day: this.#only === "day" ? today().slice(5) : undefined,
     };
@@ -119,6 +125,7 @@ export class Filter {
   }
 
   #showChips() {
+    if (this.#album.favourites) return;
     const { mark, newCount, onThisDay } = this.#tiles;
     remember(this.#key, mark);
     // At the first visit nothing is new, but what comes from now on is.
@@ -126,9 +133,9 @@ export class Filter {
       this.#seen = markOfVisit(this.#key, mark);
       this.#tell();
     }
-    fill(this.#newText, `${grouped(newCount)} new`, h("span", { class: "where-room" }, " since your last visit"));
-    this.#newChip.title = "New since your last visit";
-    this.#dayChip.title = `${count(onThisDay, "photo")} from this day in earlier years`;
+    fill(this.#newText, tn(newCount, "{n} new", "{n} new"), h("span", { class: "where-room" }, " ", t("since your last visit")));
+    this.#newChip.title = t("New since your last visit");
+    this.#dayChip.title = tn(onThisDay, "{n} photo from this day in earlier years", "{n} photos from this day in earlier years");
     this.#newChip.hidden = !newCount && this.#only !== "new";
     this.#dayChip.hidden = !onThisDay && this.#only !== "day";
     this.#seenChip.hidden = this.#only !== "new";

@@ -228,7 +228,7 @@ export class Grid {
   async #tilesOf({ first, end }) {
     const tiles = await this.#options.tiles.range(Math.max(0, first - 1), end);
     const before = first ? tiles.shift() : undefined;
-    if (tiles.length !== end - first) throw new Error("the album has changed");
+    if (tiles.length !== end - first) throw new Error("the album has changed"); // untranslated
     return [tiles, before];
   }
 

@@ -72,7 +72,7 @@ function moveFocus({ key, shiftKey, target }, { grid, tiles, choice }) {
   const rows = { ArrowDown: 1, ArrowUp: -1, PageDown: grid.rowsOnScreen, PageUp: -grid.rowsOnScreen }[key];
   const step = { ArrowRight: 1, ArrowLeft: -1 }[key];
   let to = { Home: 0, End: tiles.total - 1 }[key];
-  if (rows) to = grid.neighbour(from ?? grid.place, from === undefined && key.startsWith("Arrow") ? 0 : rows);
+  if (rows) to = grid.neighbour(from ?? grid.place, from === undefined && key.startsWith("Arrow") ? 0 : rows); // untranslated
   if (step) to = from === undefined ? grid.place : Math.max(0, Math.min(tiles.total - 1, from + step));
   if (to === undefined) return false;
   if (shiftKey) choice?.extend(to, from).catch(showError);

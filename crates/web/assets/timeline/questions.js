@@ -2,6 +2,7 @@
 
 import { closed, dialog } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
+import { t } from "../core/language.js";
 
 const TAGS_OFFERED_MAX = 16;
 
@@ -41,10 +42,10 @@ export function askTag(api, what) {
     fill(known, usual.map(({ tag }) => h("button", { type: "button", class: "chip", on: { click: () => (input.value = tag) } }, tag)));
   };
   api.run("tags").then(offer, () => {});
-  const form = h("form", { class: "column" }, h("label", { class: "field" }, "Tag", input), known);
-  return askWith(`Tag ${what}`, form, [
-    { label: "Take the tag off", answer: () => ({ word: input.value.trim(), removes: true }) },
-    { label: "Add the tag", answer: () => ({ word: input.value.trim(), removes: false }) },
+  const form = h("form", { class: "column" }, h("label", { class: "field" }, t("Tag"), input), known);
+  return askWith(`${t("Tag")} · ${what}`, form, [
+    { label: t("Take the tag off"), answer: () => ({ word: input.value.trim(), removes: true }) },
+    { label: t("Add the tag"), answer: () => ({ word: input.value.trim(), removes: false }) },
   ]);
 }
 
@@ -59,31 +60,31 @@ export function askDate(what, taken) {
   const form = h(
     "form",
     { class: "column" },
-    field("Day", date),
-    field("Time", time, "Left empty, each photo keeps its time of day."),
-    field("Or shift by", shift, "For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y."),
+    field(t("Day"), date),
+    field(t("Time"), time, t("Left empty, each photo keeps its time of day.")),
+    field(t("Or shift by"), shift, t("For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y.")),
   );
   /** @type {() => object} */
   const answer = () => (date.disabled ? { shift: shift.value.trim() } : { to: `${date.value} ${time.value}`.trim() });
   /** @type {() => object} */
   const clear = () => ({ clear: true });
-  return askWith(`The date of ${what}`, form, [
-    { label: "As in the file", answer: clear, needsForm: false },
-    { label: "Change", answer },
+  return askWith(`${t("Change the date")} · ${what}`, form, [
+    { label: t("As in the file"), answer: clear, needsForm: false },
+    { label: t("Change"), answer },
   ]);
 }
 
 /** Resolves to the fields of `set-place`. @param {string} what @param {string} value */
 export function askPlace(what, value) {
   const input = h("input", { required: true, pattern: ".*\\S.*", maxlength: 200, autocomplete: "off", dir: "auto", value });
-  const hint = h("small", { class: "muted" }, "A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not.");
-  const form = h("form", { class: "column" }, h("label", { class: "field" }, "Place", input, hint));
+  const hint = h("small", { class: "muted" }, t("A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not."));
+  const form = h("form", { class: "column" }, h("label", { class: "field" }, t("Place"), input, hint));
   /** @type {() => {to?: string, clear?: boolean}} */
   const answer = () => ({ to: input.value.trim() });
   /** @type {typeof answer} */
   const clear = () => ({ clear: true });
-  return askWith(`The place of ${what}`, form, [
-    { label: "As in the file", answer: clear, needsForm: false },
-    { label: "Set", answer },
+  return askWith(`${t("Set the place")} · ${what}`, form, [
+    { label: t("As in the file"), answer: clear, needsForm: false },
+    { label: t("Set"), answer },
   ]);
 }

@@ -1,8 +1,10 @@
 // The elements of the timeline: the tile of one photo with its marks, and the heading of a day.
 
 import { h, icon } from "../core/dom.js";
+import { isEnglish, locale, t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { sources } from "../core/sources.js";
-import { clean, count, day, duration, month } from "../core/text.js";
+import { clean, day, duration, grouped, month } from "../core/text.js";
 
 /** @typedef {import("../core/types.js").Tile} Tile */
 
@@ -13,16 +15,16 @@ const RETRY_MAX = 60_000;
 function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, copies, lost, is_new }) {
   const length = duration_ms ? duration(duration_ms) : "";
   const hidden = (beneath ?? 0) - (live ? 1 : 0);
-  const mean = typeof stars === "number" && `${Number(stars.toFixed(1))}`;
+  const mean = typeof stars === "number" && grouped(Number(stars.toFixed(1)));
   return [
-    is_new && { place: "new", text: "New", says: "new" },
-    (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${kind} ${length}`.trim() },
-    live && { place: "kind", icon: "live", says: "Live Photo" },
-    hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: `stack of ${hidden + 1}` },
-    mean && { place: "talk", icon: "star", text: mean, says: `${mean} stars` },
-    comments && { place: "talk", icon: "comment", text: `${comments}`, says: count(comments, "comment") },
-    lost && { place: "lost", icon: "warning", text: "Lost", says: "lost: no member has the original" },
-    local && copies === 1 && { place: "safety", icon: "laptop", says: "only on this machine" },
+    is_new && { place: "new", text: t("New"), says: t("new") },
+    (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${t("film")} ${length}`.trim() },
+    live && { place: "kind", icon: "live", says: t("Live Photo") },
+    hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} version", "{n} versions") },
+    mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },
+    comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },
+    lost && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },
+    local && copies === 1 && { place: "safety", icon: "laptop", says: t("only on this computer") },
   ].flatMap((mark) => (mark ? [mark] : []));
 }
 
@@ -82,8 +84,9 @@ export class TileElement {
     if (!this.tile) return;
     this.element.classList.remove("loaded");
     const { local, lost, name, author, kind } = this.tile;
-    const why = kind === "film" && !lost ? "\nThe program ffmpeg makes one" : "";
-    this.element.dataset.missing = clean(local || lost ? `No preview\n${name}${why}` : `Not here yet${author ? `\nIt comes when ${author} is online` : ""}`);
+    const none = [t("No preview"), name, kind === "film" && !lost && t("The program ffmpeg makes one")];
+    const later = [t("Not here yet"), author && t("It comes when {who} is online", { who: nameOf(author) })];
+    this.element.dataset.missing = clean((local || lost ? none : later).filter(Boolean).join("\n"));
     clearTimeout(this.#retryTimer);
     this.#retryTimer = setTimeout(() => sources.show(this.#picture, this.#address), this.#retryDelay);
     this.#retryDelay = Math.min(RETRY_MAX, this.#retryDelay * 2);
@@ -98,6 +101,22 @@ export class TileElement {
   }
 }
 
+/** Making a format takes longer than drawing a row. @type {Record<string, Intl.DateTimeFormat>} */
+const dayFormats = {};
+
+/** `Sat, 13 Jul`. @param {string} taken @param {boolean} hasWeekday @param {boolean} hasYear */
+function shortDay(taken, hasWeekday, hasYear) {
+  const time = Date.parse(taken.slice(0, 10));
+  if (Number.isNaN(time)) return day(null);
+  if (isEnglish) {
+    const [weekday, number, name, year] = day(taken).split(" ");
+    return [hasWeekday && weekday, number, name.slice(0, 3), hasYear && year].filter(Boolean).join(" ");
+  }
+  /** @type {Intl.DateTimeFormatOptions} */
+  const options = { weekday: hasWeekday ? "short" : undefined, day: "numeric", month: "short", year: hasYear ? "numeric" : undefined, timeZone: "UTC" };
+  return (dayFormats[`${hasWeekday} ${hasYear}`] ??= new Intl.DateTimeFormat(locale, options)).format(time);
+}
+
 /**
  * The heading above the first photo of a day. The first day of a month names the month too.
  * @param {import("./layout.js").Cell} cell @param {number} room The width up to the next heading. @param {boolean} canChoose
@@ -105,10 +124,8 @@ export class TileElement {
 export function headingElement({ tile, begins, offset }, room, canChoose) {
   const hasRoomForMonth = begins === "month" && tile.taken !== null && room >= 215;
   const isDayWithYear = begins === "month" && !hasRoomForMonth;
-  const [weekday, number, name, year] = day(tile.taken).split(" ");
-  const parts = [room >= 130 && weekday, number, name?.slice(0, 3), isDayWithYear && year];
-  const text = tile.taken ? parts.filter(Boolean).join(" ") : day(null);
-  const label = tile.taken ? `Choose all of ${text}` : "Choose all that have no date";
+  const text = tile.taken ? shortDay(tile.taken, room >= 130, isDayWithYear) : day(null);
+  const label = tile.taken ? t("Choose all of {day}", { day: text }) : t("Choose all that have no date");
   const chooses = { type: "button", tabindex: "-1", "aria-label": label, title: label, "data-offset": offset };
   return h(
     "div",

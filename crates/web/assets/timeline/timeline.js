@@ -2,11 +2,12 @@
 
 import { button, emptyState, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { addressParts } from "../core/router.js";
 import { sources } from "../core/sources.js";
-import { count, month } from "../core/text.js";
+import { month, monthName } from "../core/text.js";
 import { chooseFiles } from "../upload/choose.js";
 import { Choice } from "./choice.js";
 import { ChoiceBar } from "./choice_bar.js";
@@ -24,19 +25,24 @@ const RECOUNT = 20_000; // ms; no news tell that a photo has reached a second ma
 /** Where the user left each timeline, by its address. @type {Map<string, number>} */
 const lastPlaces = new Map();
 
-/** `Jul 2019 – May 2024 · 214 photos`. @param {TileList} tiles */
-function summary({ months, total, isFiltered }) {
+/** `Jul 2019`. @param {string} name As `2019-07`. */
+const shortMonth = (name) => month(name).replace(monthName(Number(name.slice(5))), monthName(Number(name.slice(5)), "short"));
+
+/** `Jul 2019 – May 2024 · 214 photos`. @param {TileList} tiles @param {boolean} isFound */
+function summary({ months, total }, isFound) {
   const dated = months.map((entry) => entry.month).filter((name) => name !== "none");
-  const ends = [...new Set([dated.at(-1), dated[0]])].flatMap((name) => (name ? [month(name).replace(/(?<=^...)\S+/, "")] : []));
-  return [ends.join(" – "), count(total, "photo") + (isFiltered ? " found" : "")].filter(Boolean).join(" · ");
+  const ends = [...new Set([dated.at(-1), dated[0]])].flatMap((name) => (name ? [shortMonth(name)] : []));
+  const photos = isFound ? tn(total, "{n} photo found", "{n} photos found") : tn(total, "{n} photo", "{n} photos");
+  return [ends.join(" – "), photos].filter(Boolean).join(" · ");
 }
 
 /**
  * @param {HTMLElement} root
  * @param {import("../core/types.js").ViewContext} context
  * @param {string} base The timeline's address.
+ * @param {{favourites?: boolean}} [options] Whether it has only these.
  */
-export async function showTimeline(root, { api, me, parts, signal }, base) {
+export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false } = {}) {
   const tiles = new TileList(api);
   const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor");
   const add = () => chooseFiles().then(async (files) => (await import("../upload/upload.js")).sendFiles(files, api)).catch(showError);
@@ -44,7 +50,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
     grid.startAt(0);
     return tiles.reload().catch(showError);
   };
-  const filter = new Filter({ api, me, base, signal }, tiles, listAnew);
+  const filter = new Filter({ api, me, base, favourites, signal }, tiles, listAnew);
   await filter.follow(parts);
   const start = tiles.isFiltered ? 0 : (lastPlaces.get(base) ?? 0);
   await tiles.reload(start);
@@ -95,19 +101,20 @@ export async function showTimeline(root, { api, me, parts, signal }, base) {
   }
 
   function showCounts() {
-    fill(facts, summary(tiles));
+    fill(facts, summary(tiles, filter.narrows));
     scrubber.setMonths(tiles.months, tiles.isByDay);
     if (tiles.total) return fill(empty);
-    const nothingFound = { icon: "search", title: "Nothing found", text: filter.nothingText };
-    if (tiles.isFiltered) return fill(empty, emptyState(nothingFound, button({ label: "Show all", onClick: () => filter.clear() })));
-    const text = mayAdd ? "Drop photos and films here, or choose them." : "What the members add will appear here.";
-    const first = mayAdd && button({ label: "Add photos", icon: "plus", kind: "primary", onClick: add });
-    fill(empty, emptyState({ icon: "photo", title: "No photos yet", text }, first));
+    const nothingFound = { icon: "search", title: t("Nothing found"), text: filter.nothingText };
+    if (filter.narrows) return fill(empty, emptyState(nothingFound, button({ label: t("Show all"), onClick: () => filter.clear() })));
+    if (favourites) return fill(empty, emptyState({ icon: "heart", title: t("No favourites yet"), text: t("Open a photo and tap its heart.") }));
+    const text = mayAdd ? t("Drop photos and films here, or choose them.") : t("What the members add will appear here.");
+    const first = mayAdd && button({ label: t("Add photos"), icon: "plus", kind: "primary", onClick: add });
+    fill(empty, emptyState({ icon: "photo", title: t("No photos yet"), text }, first));
   }
 
   const openFilter = () => filter.open();
-  head.tools.append(button({ label: "Search", icon: "search", iconOnly: true, kind: "plain", onClick: openFilter }));
-  if (mayAdd) head.tools.append(button({ label: "Add", icon: "plus", kind: "primary", onClick: add }));
+  head.tools.append(button({ label: t("Search"), icon: "search", iconOnly: true, kind: "plain", onClick: openFilter }));
+  if (mayAdd) head.tools.append(button({ label: t("Add"), icon: "plus", kind: "primary", onClick: add }));
   root.classList.add("timeline");
   fill(root, titleBar, bar?.element, filter.form, h("div", { class: "timeline-body" }, grid.element, scrubber.element));
   showCounts();

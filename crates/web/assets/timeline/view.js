@@ -4,10 +4,11 @@ import { home } from "../core/api.js";
 import { menu } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
+import { isEnglish, t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { count, sentence } from "../core/text.js";
+import { sentence } from "../core/text.js";
 import { showTimeline } from "./timeline.js";
 
 const PEOPLE_MAX = 4; // members who are shown by their discs
@@ -34,12 +35,13 @@ export async function show(root, context) {
     fill(head.about, album.description);
     head.about.title = album.description ?? "";
     const members = [...album.members].sort((a, b) => Number(b.online) - Number(a.online));
-    const label = `${count(members.length, "member")}, ${members.filter((member) => member.online).length} here now`;
+    const label = tn(members.length, "{n} member, {here} here now", "{n} members, {here} here now", { here: members.filter((member) => member.online).length });
     const discs = members.slice(0, PEOPLE_MAX).map(({ name, online }) => avatar(name, { online }));
     const others = members.length > PEOPLE_MAX && h("span", null, `+${members.length - PEOPLE_MAX}`);
     fill(head.people, h("a", { href: `${base}/members`, "aria-label": label }, discs, others));
-    const limits = isAtLeast(me, "contributor") ? "" : sentence(me.why ?? `you ${me.may} here`);
-    fill(standing, album.deleted ? "This album was deleted." : limits);
+    const asViewer = isAtLeast(me, "viewer") ? t("You may see, rate and chat here.") : t("You can only look at this album.");
+    const limits = isAtLeast(me, "contributor") ? "" : isEnglish && me.why ? sentence(me.why) : asViewer;
+    fill(standing, album.deleted ? t("This album was deleted.") : limits);
   }
   showAlbum(album);
   keepCurrent(() => findAlbum().then(showAlbum), changesHead, signal);
@@ -47,17 +49,16 @@ export async function show(root, context) {
   const invite = () => import("../members/invite.js").then(({ openInvite }) => openInvite({ api, me })).catch(showError);
   const share = () => import("../sharing/guests.js").then(({ openGuestLinks }) => openGuestLinks({ api, me })).catch(showError);
   const sharing = [
-    ...(isAtLeast(me, "curator") ? [{ label: "Invite", icon: "invite", onClick: invite }] : []),
-    ...(isAtLeast(me, "contributor") ? [{ label: "Share", icon: "link", onClick: share }] : []),
+    ...(isAtLeast(me, "curator") ? [{ label: t("Invite"), icon: "invite", onClick: invite }] : []),
+    ...(isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : []),
   ];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
   const openMenu = async () => {
     const { albumActions } = await import("../albums/actions.js");
-    const choose = { label: "Choose photos", icon: "select", onClick: () => choice?.begin() };
-    const duplicates = { label: "Find duplicates", icon: "copy", onClick: () => (location.hash = `${base}/duplicates`) };
-    menu(more, [choose, duplicates, ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
+    const choose = { label: t("Choose photos"), icon: "select", onClick: () => choice?.begin() };
+    menu(more, [choose, ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
   };
-  const more = button({ label: "More", icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
+  const more = button({ label: t("More"), icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
   head.tools.firstElementChild?.after(wide);
   head.tools.append(more);
 

@@ -1,5 +1,6 @@
 // The details of the image in sight: beside it, or below it on a phone.
 
+import { albumSection } from "../all/section.js";
 import { button, fill, h } from "../core/dom.js";
 import { locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -68,7 +69,7 @@ export class Panel {
       const { signal } = this.#visit;
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
-      this.#sections = [caption, tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
+      this.#sections = [caption, albumSection(subject), tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;

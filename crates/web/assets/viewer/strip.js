@@ -95,7 +95,7 @@ export class Strip {
   #slideOf(tile) {
     let slide = this.#slides.find((it) => pictureKey(it.tile) === pictureKey(tile));
     if (!slide) {
-      slide = new Slide(this.#api, this.#me, tile);
+      slide = new Slide(this.#api.of(tile), this.#me, tile);
       this.#slides.push(slide);
       this.element.append(slide.element);
     }

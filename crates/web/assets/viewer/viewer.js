@@ -1,5 +1,6 @@
 // The viewer: one image of the timeline on the whole screen.
 
+import { inAlbumOf } from "../all/albums.js";
 import { ApiError } from "../core/api.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
@@ -202,6 +203,7 @@ class Viewer {
     const tile = await this.#options.tiles.get(offset).catch(showError);
     if (move !== this.#moves) return;
     if (!tile) return this.#strip.settle(0);
+    this.#options = { ...this.#options, ...inAlbumOf(this.#options, tile) };
     [this.#hash, this.#top, this.#offset, this.#peeked] = [tile.hash, tile.hash, offset, ""];
     this.#present(tile);
     onShown?.();
@@ -222,19 +224,21 @@ class Viewer {
 
   /** Finds the image in the timeline, which may have changed, and shows what has become of it. */
   async #locate() {
-    const { api, tiles } = this.#options;
+    const { tiles } = this.#options;
     const [hash, move] = [this.#hash, this.#moves];
     try {
       const offset = await tiles.positionOf(hash, this.#offset);
       const top = offset === null ? undefined : await tiles.get(offset);
       const peeks = hash === this.#peeked;
       const isListed = top?.hash === hash && !peeks;
+      const { api, me } = inAlbumOf(this.#options, top);
       const beneath = isListed ? null : await api.get(`api/image/${hash}`).catch(nullIfNotFound);
       // The user went on meanwhile, by the places of the list as it was.
       if (move !== this.#moves || hash !== this.#hash) return void (this.#life.signal.aborted || this.#locate());
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
+      this.#options = { ...this.#options, api, me };
       this.#top = top?.hash ?? hash;
-      const tile = isListed ? top : beneath && (peeks ? tileOf : shownTileOf)(beneath.image);
+      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), albums: me.holders };
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {

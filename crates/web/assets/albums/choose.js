@@ -1,0 +1,40 @@
+// Asks into which album photos shall go, and says who will see them there.
+
+import { albumApi, home } from "../core/api.js";
+import { closed, dialog } from "../core/dialogs.js";
+import { h } from "../core/dom.js";
+import { t, tn } from "../core/language.js";
+import { nameOf } from "../core/names.js";
+import { isAtLeast } from "../core/rights.js";
+import { listed } from "../core/text.js";
+import { thumbnail } from "../core/thumbnail.js";
+import { askNewAlbum } from "./actions.js";
+
+const NAMES_MAX = 4;
+
+/**
+ * Offers the albums that the user may add to, and a new one. Resolves to null if they cancel.
+ * @param {string | null} exceptId @param {string} title
+ * @returns {Promise<{id: string, name: string} | null>}
+ */
+export async function chooseAlbum(exceptId, title) {
+  const { albums, user } = await home.get("api/home");
+  let [chosen, wantsNew] = [/** @type {import("../core/types.js").Album | null} */ (null), false];
+  const offered = albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
+  const choices = offered.map((album) => {
+    const click = () => {
+      chosen = album;
+      element.close();
+    };
+    const others = album.members.filter(({ name }) => name !== user).map(({ name }) => nameOf(name));
+    const who = others.length > NAMES_MAX ? tn(album.members.length, "{n} member", "{n} members") : listed(others);
+    const facts = [tn(album.count, "{n} photo", "{n} photos"), who].filter(Boolean).join(" · ");
+    const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, facts));
+    return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
+  });
+  const note = h("p", { class: "muted" }, t("Captions, tags and comments go along."));
+  const element = dialog({ title, body: [note, h("div", null, choices)], buttons: [{ label: t("New album"), icon: "plus", onClick: () => (wantsNew = true) }] });
+  await closed(element);
+  const made = wantsNew && (await askNewAlbum());
+  return made ? { id: made.album_id, name: made.album } : chosen;
+}

@@ -1,0 +1,67 @@
+// Among all photos, each photo is looked at and changed in an album of its own. This file finds that album.
+
+import { albumApi } from "../core/api.js";
+
+/** @import { Api, Me } from "../core/types.js" */
+
+/** The address of a timeline. @param {Api} api */
+export const timelineAddress = (api) => (api.isAll ? "#/all" : `#/album/${api.id}`);
+
+/** @param {Api} api */
+export const mapAddress = (api) => (api.isAll ? "#/map" : `#/album/${api.id}/map`);
+
+/** The user's role in an album; a deleted one allows nothing. @param {Me} me @param {string} id */
+export function standingIn({ cards = [], user }, id) {
+  const card = cards.find((album) => album.id === id);
+  return { album: card?.name ?? "", role: user && card && !card.deleted ? card.role : "none" };
+}
+
+/**
+ * The routes and the user's standing in the album that a tile is of. Within an album they stay as they are.
+ * @param {{api: Api, me: Me}} shown @param {{albums?: string[]}} [tile]
+ * @returns {{api: Api, me: Me}}
+ */
+export function inAlbumOf({ api, me }, tile) {
+  if (!tile?.albums) return { api, me };
+  return { api: api.of(tile), me: { ...me, ...standingIn(me, tile.albums[0]), holders: tile.albums } };
+}
+
+/**
+ * Sorts photos by albums.
+ * @template Image
+ * @param {Image[]} images @param {(image: Image) => (string | null)[]} albumsOf
+ */
+export function byAlbum(images, albumsOf) {
+  /** @type {Map<string | null, Image[]>} */
+  const groups = new Map();
+  for (const image of images) {
+    for (const id of albumsOf(image)) {
+      if (!groups.has(id)) groups.set(id, []);
+      groups.get(id)?.push(image);
+    }
+  }
+  return [...groups].map(([id, images]) => ({ api: albumApi(id), images }));
+}
+
+/**
+ * Makes a change in several albums, and answers as if it were one. If a part fails or is stopped, the rest can still be undone.
+ * @template {{api: Api, images: {name: string}[]}} Group
+ * @param {Group[]} groups @param {(group: Group) => Promise<{commands: string[], failed?: unknown[], done?: number}>} run
+ */
+export async function inEach(groups, run) {
+  /** @type {{commands: string[], failed: unknown[], done: number}} */
+  const whole = { commands: [], failed: [], done: 0 };
+  for (const group of groups) {
+    try {
+      const { commands, failed = [], done = group.images.length } = await run(group);
+      whole.commands.unshift(...commands);
+      whole.failed.push(...failed);
+      whole.done += done;
+    } catch (error) {
+      if (groups.length === 1) throw error;
+      const { code, message } = /** @type {import("../core/api.js").ApiError} */ (error);
+      whole.failed.push(...group.images.map(({ name }) => ({ name, code, message })));
+    }
+  }
+  return whole;
+}
