@@ -2,7 +2,7 @@
 # Measures the gallery's page in Chromium, and prints each figure beside its goal. CALOTYPE is the program; it needs namespaces,
 # chromium, and `npm ci --prefix crates/web/tests`.
 #
-#   bench_gallery.sh [PHOTOS]   an album of twenty years, with 100,000 photos unless told
+#   bench_gallery.sh [PHOTOS [ALBUMS]]   photos of twenty years: 100,000 in ten albums unless told. Of several it measures All photos
 #
 #   BENCH_HOME=DIR   keeps the album there, and uses it again: making it takes longer than measuring
 #   ASSETS=DIR       takes the page's files from there, not from the program; the times are then too long
@@ -19,10 +19,10 @@ kept="${BENCH_HOME:-$WORLD/kept}"
 export CHROMIUM
 # shellcheck source=/dev/null
 source scripts/lib/large_album.sh
-make_album "${1:-100000}"
+make_album "${1:-100000}" "${2:-10}"
 
 serve
-in_home gallery --album Family >"$WORLD/gallery.json" 2>>"$WORLD/node.log" &
+in_home gallery >"$WORLD/gallery.json" 2>>"$WORLD/node.log" &
 has_link() { grep -qs '"url"' "$WORLD/gallery.json"; }
 until_true 120 "the gallery gives a link" has_link
 node crates/web/tests/benchmark.js "$(text url <"$WORLD/gallery.json")" || fail "a goal was missed"

@@ -12,6 +12,8 @@ const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch:
 const VISITS = 5;
 /** Their Junes have large photos (scripts/lib/dated_jpegs.py). */
 const JUMP_YEARS = [2015, 2022, 2007, 2019, 2011];
+/** One hit, a season, and every photo. */
+const SEARCHES = ["IMG_000042", "summer 2019", "img"];
 const SCREENS = 12; // that are measured on the way down
 const SCROLL_SPEEDS = [3000, 20_000]; // pixels a second: reading, and a hard swing
 const SCROLL_MS = 4000;
@@ -143,22 +145,40 @@ async function browse(page, hashes) {
   return times;
 }
 
+/** The time of the two requests that the page makes for a search. @param {Page} page @param {string} words */
+function search(page, words) {
+  return page.evaluate(async (words) => {
+    const { word } = await (await fetch("api/home")).json();
+    const [url, headers] = [`albums/${location.hash.split("/")[2] ?? "all"}/api/command`, { "content-type": "application/json", "calotype-word": word }];
+    const run = async (command, fields) => {
+      const answer = await fetch(url, { method: "POST", headers, body: JSON.stringify({ command, fields }) });
+      return JSON.parse((await answer.text()).trim().split("\n").at(-1));
+    };
+    const start = performance.now();
+    const { files } = await run("find", { wanted: { words } });
+    const { tiles } = await run("tiles", { files: files.slice(0, 100) });
+    if (!tiles.length) throw new Error(`nothing was found for ${words}`);
+    return performance.now() - start;
+  }, words);
+}
+
 const first = await newPage(DESKTOP);
 await first.goto(process.argv[2]);
 const cold = await firstLoad(first);
 const [address, storageState] = [first.url(), await first.context().storageState()];
-const get = (path) => first.evaluate((path) => fetch(`albums/${location.hash.split("/")[2]}/${path}`).then((answer) => answer.json()), path);
+const get = (path) => first.evaluate((path) => fetch(`albums/${location.hash.split("/")[2] ?? "all"}/${path}`).then((answer) => answer.json()), path);
 const [{ total, months }, { tiles }] = [await get("api/months"), await get("api/tiles?offset=0&limit=11")];
+const { albums } = await get("api/home");
 await first.context().close();
-console.log(`${total.toLocaleString("en")} photos in ${months.length} months; Chromium ${browser.version()}`);
+console.log(`${total.toLocaleString("en")} photos in ${months.length} months and ${albums.length} albums, at ${new URL(address).hash}; Chromium ${browser.version()}`);
 
 /** Opens the page several times, each in a new window. @param {number} pause Milliseconds for which the window is open before. */
-async function visit(pause) {
+async function visit(pause, url = address) {
   const loads = [];
   for (let number = 0; number < VISITS; number++) {
     const page = await newPage({ ...DESKTOP, storageState });
     if (pause) await page.waitForTimeout(pause);
-    await page.goto(address);
+    await page.goto(url);
     loads.push(await firstLoad(page));
     await page.context().close();
   }
@@ -173,6 +193,21 @@ report("  their whole screen", median(visits.map((it) => it.screen)), "ms");
 report("  first photos, if the window was open before", median(laterVisits.map((it) => it.photo)), "ms");
 console.log(`  the requests of the last, in ms: ${visits.at(-1).steps}`);
 report("bytes before the first picture", Math.max(...visits.map((it) => it.bytes)) / 1000, "kB", { most: 300 });
+if (albums.length > 1) {
+  const loads = await visit(0, address.replace(/#.*/, `#/album/${albums[0].id}`));
+  report(`first photos of one album (median of ${VISITS})`, median(loads.map((it) => it.photo)), "ms", { most: 500 });
+}
+
+const searching = await newPage({ ...DESKTOP, storageState });
+await searching.goto(address);
+await firstLoad(searching);
+report("the first search, which makes the catalog", await search(searching, "2020"), "ms");
+for (const words of SEARCHES) {
+  const times = [];
+  for (let number = 0; number < VISITS; number++) times.push(await search(searching, words));
+  report(`search for "${words}", with its first tiles (median of ${VISITS})`, median(times), "ms", { most: 200 });
+}
+await searching.context().close();
 
 for (const [size, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
   const page = await newPage({ ...options, storageState });
@@ -182,7 +217,8 @@ for (const [size, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })
   report(`${size}: share of the window that photos cover, first screen`, shares[0], "%", { least: 75 });
   report(`${size}: the same, the least of the next ${SCREENS - 1} screens`, Math.min(...shares.slice(1)), "%", { least: 75 });
   if (size === "phone") {
-    report("phone: fewest photos in a row", Math.min(...screens.flatMap(({ rows }) => rows.map((row) => row.length))), "", { least: 3 });
+    // Each day begins a row, so a short day has a short one.
+    report("phone: photos in a row (median)", median(screens.flatMap(({ rows }) => rows.map((row) => row.length))), "", { least: 3 });
   }
   const { longest, working, elements } = await scroll(page, size === "phone" ? "touch" : "mouse");
   report(`${size}: longest task while scrolling`, longest, "ms", { most: 50 });
