@@ -93,10 +93,10 @@ test("the model is fetched only when the user says so, and then finds by content
   await expect(page.getByRole("heading", { name: "Nothing found" })).toBeVisible();
   expect(hub.requests).toEqual([]);
   await download.click();
-  await expect(page.getByRole("progressbar", { name: "Indexing" })).toBeVisible();
+  await expect(page.getByRole("progressbar", { name: "Preparing the search" })).toBeVisible();
   await shot(page, "search-download");
   hub.release();
-  await expect(page.getByText("All 4 photos are indexed")).toBeVisible();
+  await expect(page.getByText("All 4 photos are prepared")).toBeVisible();
   hub.close();
   await expectTiles(page, "b", "d", "a");
   await checkAccessible(page);

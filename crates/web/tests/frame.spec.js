@@ -1,11 +1,11 @@
 // The page as a whole: where it opens, its navigation, and a node that goes away.
 import { checkAccessible, expect, shot, test } from "./harness/index.js";
 
-test("the page opens at the album last seen, and its places are reached by keys", async ({ page, open, alice, sample, consoleErrors }) => {
+test("an album's places are reached by keys", async ({ page, open, alice, sample, consoleErrors }) => {
   const address = await open(alice, `#/album/${sample.id}/members`);
   await expect(page).toHaveTitle("Summers · calotype");
-  await page.goto(address);
-  await expect(page).toHaveURL(`${address}#/album/${sample.id}`);
+  await page.goto(`${address}#/album/${sample.id}`);
+  await page.reload();
   await expect(page.getByRole("link", { name: "Photos", exact: true })).toHaveAttribute("aria-current", "page");
 
   for (let tabs = 0; tabs < 4; tabs++) await page.keyboard.press("Tab");

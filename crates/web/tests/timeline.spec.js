@@ -25,7 +25,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
   await expect(page.getByRole("link", { name: "3 members, 3 here now" })).toBeVisible();
   await expect(page.getByRole("heading", { name: "July 2024" })).toBeVisible();
   expect((await names(page)).slice(0, 4)).toEqual([expect.stringMatching(/^lake/), "live.jpg", "tower.jpg", "waves.mp4"]);
-  await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, stack of 2/);
+  await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, 2 versions/);
   await expect(tile(page, "live.jpg")).toHaveAccessibleName(/Live Photo/);
   await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/5 stars/);
   await expect(tile(page, "waves.mp4").locator(".tile-kind span")).toHaveAttribute("data-text", "0:04");
@@ -35,8 +35,9 @@ test("an album has its head, and full rows under the days and months", async ({ 
   const { rows, width, share } = await measureScreen(page);
   for (const row of rows.slice(0, -1)) {
     expect(Math.abs(row.at(-1).right - row[0].left - width), "a row is full").toBeLessThanOrEqual(1);
-    expect(row.length).toBeGreaterThanOrEqual(isMobile ? 3 : 2);
+    expect(row.length).toBeGreaterThanOrEqual(2);
   }
+  if (isMobile) expect(Math.max(...rows.map((row) => row.length))).toBeGreaterThanOrEqual(3);
   expect(share).toBeGreaterThan(0.7);
   await checkAccessible(page);
   await shot(page, "timeline");
@@ -75,6 +76,9 @@ test("the list is narrowed to this day, a name or a tag, and put in another orde
   await checkAccessible(page);
   await shot(page, "timeline-nothing");
   await page.getByRole("searchbox").fill("");
+  await page.getByLabel("Kind").selectOption("Films only");
+  await expect.poll(() => names(page)).toEqual(["waves.mp4"]);
+  await page.getByLabel("Kind").selectOption("");
   await page.getByLabel("Tag", { exact: true }).selectOption("holiday");
   await expect.poll(() => names(page)).toEqual([expect.stringMatching(/^lake/), "tower.jpg"]);
   await page.getByLabel("Order").selectOption("Best rated first");
@@ -99,7 +103,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
     await expect(page.getByText(/^Undone/)).toBeVisible();
   };
   await open(alice, `#/album/${album.id}`);
-  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/only on this machine/);
+  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/only on this computer/);
   await tile(page, "b.jpg").click({ position: { x: 18, y: 18 } });
   await tile(page, "e.jpg").click({ modifiers: ["Shift"] });
   await expect(chosen(page)).toContainText("4 chosen");
@@ -174,11 +178,11 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await press(page, "Apply a filter");
   await page.getByRole("dialog").getByRole("button", { name: /^sepia/i }).click();
   await press(page, "Add 2 versions");
-  await expect(page.getByRole("link", { name: /stack of 2/ })).toHaveCount(2);
+  await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(2);
   // The news may come before the answer, and until that Undo is the cover's.
   await expect(page.getByText("Made 2 versions")).toBeVisible();
   await undo();
-  await expect(page.getByRole("link", { name: /stack of 2/ })).toHaveCount(0);
+  await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(0);
 });
 
 test("all works by keys @desktop", async ({ page, open, alice, newAlbum }) => {
@@ -228,6 +232,22 @@ test("a held key acts once @desktop", async ({ page, open, alice, newAlbum }) =>
   await page.keyboard.press("3");
   await expect(tile(page, "b.jpg")).toHaveAccessibleName(/3 stars/);
   expect(Object.keys(await album.hashes()).sort()).toEqual(ALL.slice(1));
+});
+
+test("each day begins a full row, and the menu for chosen photos is short @phone", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: DAYS });
+  await open(alice, `#/album/${album.id}`);
+  await page.waitForFunction(isScreenFull);
+  const { rows, width } = await measureScreen(page);
+  expect(rows.map((row) => row.map(({ name }) => name[0]).join(""))).toEqual(["abc", "de", "f"]);
+  expect(rows.map((row) => row.at(-1).right - row[0].left)).toEqual([width, width, width]);
+  await shot(page, "timeline-days");
+  await press(page, "Choose all of Fri, 12 Jul");
+  await press(page, "More for the chosen photos");
+  await expect(page.getByRole("menuitem")).toHaveCount(4);
+  await page.getByRole("menuitem", { name: "Change…" }).tap();
+  await page.getByRole("menuitem", { name: "Turn left" }).tap();
+  await expect(page.getByText("Turned f.jpg")).toBeVisible();
 });
 
 test("a finger that rests on a photo chooses it @phone", async ({ page, open, alice, newAlbum }) => {
