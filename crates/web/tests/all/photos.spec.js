@@ -108,3 +108,19 @@ test("search and map reach into all albums @desktop", async ({ family: { user, l
   await expect(page.locator(".tile.loaded")).toHaveCount(3);
   await shot(page, "all-map");
 });
+
+test("somebody else's photo can be passed on, but is changed only as its album allows @desktop", async ({ family: { user, lake }, bob, page, open }) => {
+  const album = await Album.make(bob, { photos: [{ name: "e.jpg", taken: "2025-01-01T12:00:00" }], members: { [user.name]: "viewer" } });
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  const edit = page.getByRole("button", { name: "Edit", exact: true });
+  await expect(edit).toBeVisible();
+  await page.keyboard.press("ArrowLeft");
+  await expect(edit).toBeHidden();
+  await press(page, "More");
+  await page.getByRole("menuitem", { name: "Add to an album" }).click();
+  await page.getByRole("button", { name: /^Lake/ }).click();
+  await expect.poll(async () => Object.keys(await lake.hashes())).toContain("e.jpg");
+  await page.close();
+  await album.discard();
+});
