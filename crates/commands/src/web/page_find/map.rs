@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use node::find::index::Kind;
 use node::find::places::{self, Atlas, Place};
+use node::stacks::ShownVersion;
 
 use super::clusters::{MapBox, Point, cell_of, clusters};
 use crate::find::all_albums::{Meant, Shelf};
@@ -86,6 +87,8 @@ pub struct MapTown {
 pub struct MapCover {
     pub hash: String,
     pub turn: u16,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shows: Option<ShownVersion>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub albums: Vec<String>,
 }
@@ -143,7 +146,9 @@ async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Ve
     let cover = |shelf: &Shelf<'_>, file: &BlobHash| {
         let entry = shelf.entry_of(file);
         let albums = entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
-        MapCover { hash: file.hex(), turn: entry.map_or(0, |(at, _)| shelf.albums[at].turn(file)), albums }
+        let at = entry.map(|(at, _)| at);
+        let shows = at.and_then(|at| shelf.timelines()[at].stacks().shown_version(shelf.albums[at], file));
+        MapCover { hash: file.hex(), turn: at.map_or(0, |at| shelf.albums[at].turn(file)), shows, albums }
     };
     meant.read(node, move |shelf| Ok(files.iter().map(|file| cover(shelf, file)).collect())).await
 }
