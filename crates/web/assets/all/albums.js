@@ -18,12 +18,12 @@ export function standingIn({ cards = [], user }, id) {
 
 /**
  * The routes and the user's standing in the album that a tile is of. Within an album they stay as they are.
- * @param {{api: Api, me: Me}} shown @param {{albums?: string[]}} [tile]
+ * @param {{api: Api, me: Me}} shown @param {{album_ids?: string[]}} [tile]
  * @returns {{api: Api, me: Me}}
  */
 export function inAlbumOf({ api, me }, tile) {
-  if (!tile?.albums) return { api, me };
-  return { api: api.of(tile), me: { ...me, ...standingIn(me, tile.albums[0]), holders: tile.albums } };
+  if (!tile?.album_ids) return { api, me };
+  return { api: api.of(tile), me: { ...me, ...standingIn(me, tile.album_ids[0]), holders: tile.album_ids } };
 }
 
 /**

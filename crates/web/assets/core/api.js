@@ -110,10 +110,10 @@ export class Api {
 
   /**
    * The routes of the album that a tile among all photos is of.
-   * @param {{albums?: string[]}} tile
+   * @param {{album_ids?: string[]}} tile
    * @returns {Api}
    */
-  of({ albums }) {
+  of({ album_ids: albums }) {
     return albums ? new Api(albums[0]) : this;
   }
 
@@ -130,7 +130,7 @@ export class Api {
   /**
    * The address of an image's picture, or of the version that it shows. It changes with the turn, so that the browser asks again.
    * @param {"small" | "large"} size
-   * @param {{hash: string, albums?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} image
+   * @param {{hash: string, album_ids?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} image
    */
   picture(size, image) {
     const { hash, turn } = image.shows ?? image;

@@ -66,7 +66,7 @@ export function actionsFor(targets) {
 export function rate({ api, me, images }, stars) {
   const what = named(images);
   const text = stars === null ? t("Took your stars back from {what}", { what }) : tn(stars, "{n} star for {what}", "{n} stars for {what}", { what });
-  const groups = byAlbum(images, ({ albums = me.holders }) => albums?.filter((id, at) => !at || isAtLeast(standingIn(me, id), "viewer")) ?? [api.id]);
+  const groups = byAlbum(images, ({ album_ids: albums = me.holders }) => albums?.filter((id, at) => !at || isAtLeast(standingIn(me, id), "viewer")) ?? [api.id]);
   return change(groups[0].api, inEach(groups, (group) => group.api.run("rate", { stars }, group.images)), text);
 }
 
@@ -147,7 +147,7 @@ async function copy(targets) {
   const { chooseAlbum } = await import("../albums/choose.js");
   const album = await chooseAlbum(api.id, `${t("Add to an album")} · ${named(images)}`);
   if (!album) return;
-  const lacking = images.filter((image) => !image.albums?.includes(album.id));
+  const lacking = images.filter((image) => !image.album_ids?.includes(album.id));
   const groups = byOwnAlbum({ ...targets, images: lacking });
   const work = withProgress(t("Working…"), (options) => inEach(groups, (group) => group.api.run("copy-image", { to: album.id }, group.images, options)));
   return change(groups[0]?.api ?? api, work, ({ commands, done }) => {

@@ -238,7 +238,7 @@ class Viewer {
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#options = { ...this.#options, api, me };
       this.#top = top?.hash ?? hash;
-      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), albums: me.holders };
+      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), album_ids: me.holders };
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {

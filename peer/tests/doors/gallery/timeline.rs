@@ -151,7 +151,9 @@ fn all_photos_are_one_timeline_in_which_nothing_can_be_changed() {
     let get = |route: &str| browser.get(&format!("albums/all/api/{route}")).json();
     let tiles = |query: &str| {
         let page = get(&format!("tiles?{query}"));
-        Value::from_iter(page["tiles"].as_array().unwrap().iter().map(|it| json!([it["name"], it["albums"]])))
+        Value::from_iter(
+            page["tiles"].as_array().unwrap().iter().map(|it| json!([it["name"], it["album_ids"]])),
+        )
     };
     let mark = get("months")["mark"].as_str().unwrap().to_owned();
     alice.ok(&["copy-image", "3.bmp", "--album", "trip", "--to", "best"]);

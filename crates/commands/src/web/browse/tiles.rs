@@ -47,7 +47,7 @@ pub struct Tile {
     pub author: String,
     /// Among all photos: the ids of the albums that have it. The tile is that of the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub albums: Vec<String>,
+    pub album_ids: Vec<String>,
     /// In pixels, as it is shown: after the turn.
     pub width: Option<u32>,
     pub height: Option<u32>,
@@ -175,7 +175,7 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         hash: entry.hash,
         name: entry.name,
         author: entry.author,
-        albums: entry.albums.into_iter().map(|album| album.id).collect(),
+        album_ids: entry.albums.into_iter().map(|album| album.id).collect(),
         width,
         height,
         turn: entry.turn,

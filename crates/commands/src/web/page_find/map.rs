@@ -90,7 +90,7 @@ pub struct MapCover {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shows: Option<ShownVersion>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub albums: Vec<String>,
+    pub album_ids: Vec<String>,
 }
 
 /// What a page needs to word the title of a mark in its own language.
@@ -145,10 +145,11 @@ pub(super) fn title_of(places: &[Place]) -> String {
 async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Vec<MapCover>> {
     let cover = |shelf: &Shelf<'_>, file: &BlobHash| {
         let entry = shelf.entry_of(file);
-        let albums = entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
+        let album_ids =
+            entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
         let at = entry.map(|(at, _)| at);
         let shows = at.and_then(|at| shelf.timelines()[at].stacks().shown_version(shelf.albums[at], file));
-        MapCover { hash: file.hex(), turn: at.map_or(0, |at| shelf.albums[at].turn(file)), shows, albums }
+        MapCover { hash: file.hex(), turn: at.map_or(0, |at| shelf.albums[at].turn(file)), shows, album_ids }
     };
     meant.read(node, move |shelf| Ok(files.iter().map(|file| cover(shelf, file)).collect())).await
 }
