@@ -34,16 +34,33 @@ async function askPages(address, start) {
   });
 }
 
+/** The film from a byte to its end. @param {string} address @param {number} start */
+function restOf(address, start) {
+  return new ReadableStream({
+    async pull(stream) {
+      const { bytes } = await askPages(address, start);
+      if (!bytes) return stream.error();
+      start += bytes.length;
+      return bytes.length ? stream.enqueue(bytes) : stream.close();
+    },
+  });
+}
+
 /** Answers with one piece at most. The player asks for the rest when it needs it. @param {Request} request */
 async function filmRange({ url, headers }) {
-  const [, first = "0", last] = headers.get("range")?.match(/(\d+)-(\d*)/) ?? [];
+  const [range, first = "0", last] = headers.get("range")?.match(/(\d+)-(\d*)/) ?? [];
   const start = Number(first);
   const { size, bytes } = await askPages(url, start);
   if (!bytes) return new Response(null, { status: 502 });
   if (!bytes.length) return new Response(null, { status: 416, headers: { "content-range": `bytes */${size}` } });
-  const body = last ? bytes.subarray(0, Number(last) + 1 - start) : bytes;
-  const range = { "content-range": `bytes ${start}-${start + body.length - 1}/${size}`, "content-length": String(body.length) }; // untranslated
-  return new Response(body, { status: 206, headers: { ...range, "accept-ranges": "bytes", "content-type": "video/mp4" } });
+  // WebKit's player on Linux takes the end of an answer for the end of the film. It alone sends this header.
+  const needsAll = !range || (!last && headers.has("icy-metadata"));
+  const end = needsAll ? size : Math.min(start + bytes.length, last ? Number(last) + 1 : size);
+  const about = { "accept-ranges": "bytes", "content-type": "video/mp4", "content-length": String(end - start) };
+  return new Response(needsAll ? restOf(url, start) : bytes.subarray(0, end - start), {
+    status: range ? 206 : 200,
+    headers: range ? { ...about, "content-range": `bytes ${start}-${end - 1}/${size}` } : about,
+  });
 }
 
 worker.addEventListener("install", () => worker.skipWaiting());

@@ -21,7 +21,10 @@ export class NotHere extends Error {}
 export async function loadFilm(video, api, hash, { onCopying, signal }) {
   signal.addEventListener("abort", () => unload(video));
   // It throws when it has no further address.
-  for await (const address of sources.film?.(hash, { onCopying, signal }) ?? []) if (await canShow(video, address, signal)) return;
+  for await (const address of sources.film?.(hash, { onCopying, signal }) ?? []) {
+    if (await canShow(video, address, signal)) return;
+    unload(video);
+  }
   const url = api.url(`film/${hash}`);
   if (await canShow(video, url, signal)) return;
   unload(video);
