@@ -26,7 +26,7 @@ export function expiryText(seconds) {
 /** @param {{name: string}[]} images */
 function namesOf(images, shown = NAMES_SHOWN) {
   const names = images.slice(0, shown).map(({ name }) => name);
-  return listed(images.length > shown ? [...names, t("{n} more", { n: images.length - shown })] : names);
+  return listed(images.length > shown ? [...names, tn(images.length - shown, "{n} more", "{n} more")] : names);
 }
 
 /**
