@@ -1,6 +1,7 @@
 // The gallery's page: shows the view that the address names, beside the navigation. Each view is a folder with a `view.js`.
 
 import { remindOfWords } from "./account/reminder.js";
+import { show as showAll } from "./all/view.js";
 import { albumApi, ApiError, home } from "./core/api.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
@@ -48,8 +49,11 @@ async function goToStart(signal) {
   go(id ? `#/album/${id}` : user && ids.length > 1 ? "#/all" : hasAlbums ? "#/albums" : "#/welcome", { replace: true });
 }
 
-/** The timeline comes with this module, so the first photos wait for no other. @param {string} folder */
-const loadView = async (folder) => (folder === "timeline" ? { show: showTimeline } : import(`./${folder}/view.js`));
+/** The views that come with this module, so that the first photos wait for no other. */
+const FIRST_VIEWS = new Map(Object.entries({ timeline: { show: showTimeline }, all: { show: showAll } }));
+
+/** @param {string} folder */
+const loadView = async (folder) => FIRST_VIEWS.get(folder) ?? import(`./${folder}/view.js`);
 
 /**
  * Keeps `me` current, and shows the view anew when the user's role changes.

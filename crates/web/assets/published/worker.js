@@ -59,7 +59,7 @@ async function filmRange({ url, headers }) {
   const about = { "accept-ranges": "bytes", "content-type": "video/mp4", "content-length": String(end - start) };
   return new Response(needsAll ? restOf(url, start) : bytes.subarray(0, end - start), {
     status: range ? 206 : 200,
-    headers: range ? { ...about, "content-range": `bytes ${start}-${end - 1}/${size}` } : about,
+    headers: range ? { ...about, "content-range": `bytes ${start}-${end - 1}/${size}` } : about, // untranslated
   });
 }
 
