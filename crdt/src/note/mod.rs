@@ -10,6 +10,7 @@
 //! | comment | all |
 //! | any other | the last of its slot in the total order |
 
+mod outside;
 mod place;
 mod source;
 pub(crate) mod table;
@@ -22,6 +23,7 @@ use crate::fact::{Fact, is_camera_time};
 use crate::id::BlobHash;
 use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crate::name::{self, NameError};
+pub use outside::Guest;
 pub use place::place;
 pub use source::Source;
 pub use view::{NoteStanding, NoteView};
@@ -54,11 +56,13 @@ pub enum Field {
     Source = 10,
     /// The hash of the version that is shown in the place of a file.
     Top = 11,
+    /// The host at which the album is published, under the id in the note's key. Any contributor's counts.
+    Published = 12,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 12] = [
+    pub const ALL: [Field; 13] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
@@ -71,11 +75,12 @@ impl Field {
         Field::Place,
         Field::Source,
         Field::Top,
+        Field::Published,
     ];
 
     /// Whether it is about the album. Only the owner's such notes count.
     pub fn is_of_album(self) -> bool {
-        matches!(self, Field::Description | Field::Cover | Field::Deleted)
+        matches!(self, Field::Description | Field::Cover | Field::Deleted | Field::Published)
     }
 }
 
@@ -118,11 +123,11 @@ impl Note {
     pub(crate) fn is_well_formed(&self) -> bool {
         let fits_key = match self.field {
             Field::Tag => (1..=TAG_BYTES_MAX).contains(&self.key.len()),
-            Field::Name | Field::Source => !self.key.is_empty(),
+            Field::Name | Field::Source | Field::Published => !self.key.is_empty(),
             _ => self.key.is_empty(),
         };
         let fits_value = |value: &str| match self.field {
-            Field::Caption | Field::Comment | Field::Description | Field::Source => {
+            Field::Caption | Field::Comment | Field::Description | Field::Source | Field::Published => {
                 (1..=WORDS_BYTES_MAX).contains(&value.len())
             }
             Field::Tag | Field::Deleted => value == YES,

@@ -66,7 +66,8 @@ impl NoteTable {
 /// matter of rights, but decided here.
 pub(crate) fn is_honoured(graph: &Graph, note: FactPosition) -> bool {
     let genesis = 0;
-    !note_keys(graph, note).field.is_of_album() || graph.user_of(note.op) == graph.user_of(genesis)
+    let field = note_keys(graph, note).field;
+    !field.is_of_album() || field == Field::Published || graph.user_of(note.op) == graph.user_of(genesis)
 }
 
 /// Seven bytes of the file's hash, and the field. So a search for tags reads no captions: reading a fact is a cache miss.

@@ -97,14 +97,18 @@ impl Album {
 
     /// A file's comments, the oldest first, in the same order on all devices.
     pub fn comments(&self, file: &BlobHash) -> Vec<NoteView> {
-        let notes = self.live.notes.starting_at(&self.graph, *file, Field::Comment, "");
+        self.live_notes(file, Field::Comment)
+    }
+
+    pub(super) fn live_notes(&self, file: &BlobHash, field: Field) -> Vec<NoteView> {
+        let notes = self.live.notes.starting_at(&self.graph, *file, field, "");
         let view = |(fact, _)| match self.graph.read_fact(fact) {
             Fact::Note(note) => Some(NoteView { id: self.fact_id(fact), user: self.user_of(fact), note }),
             _ => None,
         };
-        let mut comments: Vec<NoteView> = notes.filter_map(view).collect();
-        comments.reverse();
-        comments
+        let mut views: Vec<NoteView> = notes.filter_map(view).collect();
+        views.reverse();
+        views
     }
 
     /// A received note, live or not. `None` for other facts, and for a note about the album that is not the owner's.

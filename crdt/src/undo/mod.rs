@@ -98,6 +98,7 @@ impl Album {
         command.undoes.is_none()
             && command.undone_by.is_none()
             && !command.is_held()
+            && !self.is_from_outside(command)
             && self.genesis != command.ops.first().copied()
             && !self.lets_in_by_code(command)
             && !self.empties_expired_trash(command)

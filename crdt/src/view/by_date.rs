@@ -20,7 +20,7 @@ pub struct DatedFile {
     pub time_of_day: u32,
     /// What [`Album::received`] was just before its entry came.
     pub arrival: u32,
-    /// Whether the user who was asked about wrote its entry.
+    /// Whether the user who was asked about wrote its entry, and not for a guest.
     pub is_own: bool,
 }
 
@@ -49,7 +49,7 @@ impl Album {
             day: (time / TIME_OF_DAY) as u32,
             time_of_day: (time % TIME_OF_DAY) as u32,
             arrival: entry.op,
-            is_own: Some(self.user_of(entry)) == user,
+            is_own: Some(self.user_of(entry)) == user && !self.is_of_guest(file, entry),
         };
         keyed.into_iter().map(dated).collect()
     }

@@ -76,7 +76,9 @@ fn any_note() -> impl Strategy<Value = Note> {
     (0..Field::ALL.len() + 4, 0..2usize, 0..3usize).prop_map(|(field, file, choice)| {
         let field = Field::ALL.get(field).copied().unwrap_or(Field::Tag);
         let value = match field {
-            Field::Caption | Field::Comment | Field::Description => format!("words {choice}"),
+            Field::Caption | Field::Comment | Field::Description | Field::Published => {
+                format!("words {choice}")
+            }
             Field::Tag | Field::Deleted => YES.to_owned(),
             Field::Name => FILES[choice % 2].to_owned(),
             Field::Taken => format!("197{choice}-08-17T00:00:00"),
@@ -88,7 +90,7 @@ fn any_note() -> impl Strategy<Value = Note> {
         let key = match field {
             Field::Tag => ["beach", "rome"][file],
             Field::Name => FILES[file],
-            Field::Source => "place",
+            Field::Source | Field::Published => "place",
             _ => "",
         };
         let image = (!field.is_of_album()).then(|| blob(FILES[if field == Field::Tag { 0 } else { file }]));
