@@ -43,16 +43,16 @@ impl Bucket {
         self.bucket.object_url(&format!("{}{name}", self.folder))
     }
 
-    pub(crate) async fn put(&self, name: &str, bytes: Bytes) -> Result<()> {
-        self.request(Method::Put, &self.url_of(name), &[], bytes, SHORT_ANSWER).await.map(drop)
+    pub(crate) async fn put(&self, name: &str, bytes: Bytes, headers: &[(&str, &str)]) -> Result<()> {
+        self.request(Method::Put, &self.url_of(name), &[], headers, bytes, SHORT_ANSWER).await.map(drop)
     }
 
     pub(crate) async fn read(&self, name: &str, part: Part) -> Result<Option<Bytes>> {
-        self.request(Method::Get, &self.url_of(name), &[], Bytes::new(), part).await
+        self.request(Method::Get, &self.url_of(name), &[], &[], Bytes::new(), part).await
     }
 
     pub(crate) async fn delete(&self, name: &str) -> Result<()> {
-        self.request(Method::Delete, &self.url_of(name), &[], Bytes::new(), SHORT_ANSWER).await.map(drop)
+        self.request(Method::Delete, &self.url_of(name), &[], &[], Bytes::new(), SHORT_ANSWER).await.map(drop)
     }
 
     pub(crate) async fn list(&self, cursor: Cursor) -> Result<Page> {
@@ -62,7 +62,7 @@ impl Bucket {
             query.insert(0, ("continuation-token", token));
         }
         let listing =
-            self.request(Method::Get, self.bucket.base_url(), &query, Bytes::new(), LISTING).await?;
+            self.request(Method::Get, self.bucket.base_url(), &query, &[], Bytes::new(), LISTING).await?;
         listing.and_then(|xml| self.parse_listing(&xml, cursor)).ok_or_else(|| self.server.no_listing())
     }
 
@@ -90,18 +90,22 @@ impl Bucket {
         Some(page)
     }
 
-    /// Returns the answer's body, or `None` if the object or the range is not there. `query` is sorted.
+    /// Returns the answer's body, or `None` if the object or the range is not there. `query` and `headers` are sorted.
     async fn request(
         &self,
         method: Method,
         url: &Url,
         query: &[(&str, &str)],
+        headers: &[(&str, &str)],
         body: Bytes,
         part: Part,
     ) -> Result<Option<Bytes>> {
         let send = |seconds_ahead| {
-            let url = self.sign(method, url, query, seconds_ahead);
-            self.server.send(Request::builder().method(method.to_str()).uri(url.as_str()), body.clone(), part)
+            let url = self.sign(method, url, query, headers, seconds_ahead);
+            let request = Request::builder().method(method.to_str()).uri(url.as_str());
+            let request =
+                headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
+            self.server.send(request, body.clone(), part)
         };
         let attempt = || async {
             let assumed = self.seconds_ahead.load(Ordering::Relaxed);
@@ -126,11 +130,18 @@ impl Bucket {
         self.server.retry(attempt).await
     }
 
-    fn sign(&self, method: Method, url: &Url, query: &[(&str, &str)], seconds_ahead: i64) -> Url {
+    fn sign(
+        &self,
+        method: Method,
+        url: &Url,
+        query: &[(&str, &str)],
+        headers: &[(&str, &str)],
+        seconds_ahead: i64,
+    ) -> Url {
         let time = Timestamp::from_second(Timestamp::now().as_second() + seconds_ahead).unwrap_or_default();
         let Credentials { user, secret, token } = &self.credentials;
         let (url, token, region) = (url.clone(), token.as_deref(), self.bucket.region());
-        let (query, headers) = (query.iter().copied(), std::iter::empty());
+        let (query, headers) = (query.iter().copied(), headers.iter().copied());
         rusty_s3::signing::sign(
             &time, method, url, user, secret, token, region, SIGNATURE_SECONDS, query, headers,
         )

@@ -9,6 +9,7 @@ pub mod http;
 pub mod ntfy;
 mod server;
 mod silence;
+pub mod web;
 mod webdav;
 mod xml;
 
@@ -69,6 +70,15 @@ pub struct Entry {
     pub bytes: Option<u64>,
     /// When it was written, by the store's clock.
     pub modified: Option<SystemTime>,
+}
+
+/// The headers with which a bucket is to hand a file to browsers. Other servers go by its name.
+#[derive(Clone, Copy, Debug)]
+pub struct Served {
+    /// Such as `text/html`.
+    pub content_type: &'static str,
+    /// Such as `no-cache`.
+    pub cache_control: &'static str,
 }
 
 /// Files under names like `packs/ab/abc`. Clones are cheap, and share their connections.
@@ -166,8 +176,19 @@ impl Store {
         check_name(name)?;
         match &self.backend {
             Backend::Folder(folder) => folder.put(name, bytes).await,
-            Backend::Bucket(bucket) => bucket.put(name, bytes).await,
+            Backend::Bucket(bucket) => bucket.put(name, bytes, &[]).await,
             Backend::WebDav(share) => share.put(name, bytes).await,
+        }
+    }
+
+    /// As [`Store::put`], for a file of a web site, and with one request where the folder is there.
+    pub async fn put_served(&self, name: &str, bytes: Bytes, served: Served) -> Result<()> {
+        check_name(name)?;
+        let headers = [("cache-control", served.cache_control), ("content-type", served.content_type)];
+        match &self.backend {
+            Backend::Folder(folder) => folder.put(name, bytes).await,
+            Backend::Bucket(bucket) => bucket.put(name, bytes, &headers).await,
+            Backend::WebDav(share) => share.put_at_once(name, bytes).await,
         }
     }
 

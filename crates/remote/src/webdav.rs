@@ -104,6 +104,14 @@ impl Share {
         }
     }
 
+    /// Takes the server's word. Only after a failure are folders made, and the file checked.
+    pub(crate) async fn put_at_once(&self, name: &str, bytes: Bytes) -> Result<()> {
+        match self.send(self.request("PUT", name), bytes.clone(), SHORT_ANSWER, &[]).await {
+            Ok(_) => Ok(()),
+            Err(_) => self.put(name, bytes).await,
+        }
+    }
+
     async fn put_once(&self, name: &str, bytes: Bytes) -> Result<()> {
         for (slash, _) in name.match_indices('/') {
             let (folder, mut known) = (&name[..=slash], self.folders.lock().await);
