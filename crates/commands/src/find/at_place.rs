@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::all_albums::Meant;
 use super::places::read_atlas;
 use crate::prelude::*;
-use crate::select::PlaceChoice;
+use crate::select::{PlaceChoice, SelectFlags};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AtPlace {
@@ -29,14 +29,24 @@ impl Command for AtPlace {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        if let Some((album, select)) = self.request.selection()
-            && let Some(PlaceChoice { name, files }) = &mut select.place
-        {
-            let (label, name) = (album.map(str::to_owned), name.clone());
-            let meant = Meant::by(node, label).await?;
-            let (atlas, _) = read_atlas(node, &meant, progress_sender).await?;
-            *files = Some(Arc::new(blocking(move || atlas.files_at(&name)).await?));
+        if let Some((album, select)) = self.request.selection() {
+            select.look_up_place(node, album.map(str::to_owned), progress_sender).await?;
         }
         self.request.carry_out_boxed(node.clone(), progress_sender.clone()).await
+    }
+}
+
+impl SelectFlags {
+    pub(crate) async fn look_up_place(
+        &mut self,
+        node: &Handle,
+        album: Option<String>,
+        progress_sender: &ProgressSender,
+    ) -> Result<()> {
+        let Some(PlaceChoice { name, files }) = &mut self.place else { return Ok(()) };
+        let meant = Meant::by(node, album).await?;
+        let (name, (atlas, _)) = (name.clone(), read_atlas(node, &meant, progress_sender).await?);
+        *files = Some(Arc::new(blocking(move || atlas.files_at(&name)).await?));
+        Ok(())
     }
 }

@@ -9,7 +9,7 @@ use crate::prelude::*;
 /// Hex digits of an id.
 const ID_DIGITS: usize = 16;
 
-pub(super) struct Entry {
+pub(crate) struct Entry {
     pub view: ImageView,
     /// Names it in the page's addresses and files.
     pub id: String,
@@ -33,7 +33,7 @@ pub(super) fn is_file_of_an_entry(name: &str) -> bool {
 }
 
 /// Its type, if calotype does not decode it.
-pub(super) fn undecoded_kind(view: &ImageView) -> Option<UndecodedMedia> {
+pub(crate) fn undecoded_kind(view: &ImageView) -> Option<UndecodedMedia> {
     UndecodedMedia::from_mime(&view.image.shape.as_ref()?.media)
 }
 

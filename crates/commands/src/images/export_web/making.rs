@@ -18,8 +18,8 @@ use crate::show::turned;
 use crate::transfers;
 
 /// Longest side of the picture in the timeline, and of that in the viewer, in pixels.
-const SMALL_SIDE: u32 = 512;
-const LARGE_SIDE: u32 = 2048;
+pub(crate) const SMALL_SIDE: u32 = 512;
+pub(crate) const LARGE_SIDE: u32 = 2048;
 /// What FAT32, which most sticks have, takes as one file.
 const FILM_BYTES_MAX: u64 = u32::MAX as u64;
 /// After so many downloads in a row for which the home's limit had no room, no further ones begin.
@@ -32,18 +32,48 @@ pub(super) enum Outcome {
     LeftOut(LeftOut),
 }
 
+/// Gets the files of an album for one use.
+pub(crate) struct Fetcher {
+    node: Handle,
+    progress_sender: ProgressSender,
+    downloads_without_room: AtomicU32,
+}
+
+impl Fetcher {
+    pub fn new(node: Handle, progress_sender: ProgressSender) -> Self {
+        Fetcher { node, progress_sender, downloads_without_room: AtomicU32::new(0) }
+    }
+
+    /// The path of a file, which is downloaded if need be. `None` if it cannot be had now.
+    pub async fn fetch(&self, blob: BlobHash, name: &str) -> Result<Option<PathBuf>> {
+        let node = &self.node;
+        if node.blobs.has(&blob.0) && !discard_if_damaged(node, blob).await {
+            return Ok(node.blobs.path(&blob.0));
+        }
+        let has_room = self.downloads_without_room.load(Ordering::Relaxed) < DOWNLOADS_WITHOUT_ROOM_MAX;
+        if has_room && node.with(move |node| transfers::is_within_reach(node, &blob)).await? {
+            match transfers::download(node, vec![blob], name, &self.progress_sender).await? {
+                true => self.downloads_without_room.store(0, Ordering::Relaxed),
+                false => _ = self.downloads_without_room.fetch_add(1, Ordering::Relaxed),
+            }
+        }
+        Ok(node.blobs.path(&blob.0).filter(|_| node.blobs.has(&blob.0)))
+    }
+}
+
 pub(super) struct Maker {
     node: Handle,
     decoders: Series,
     folder: Arc<WebFolder>,
     progress_sender: ProgressSender,
-    downloads_without_room: AtomicU32,
+    fetcher: Fetcher,
 }
 
 impl Maker {
     pub fn new(node: Handle, folder: Arc<WebFolder>, progress_sender: ProgressSender) -> Self {
-        let decoders = node.decoder.series();
-        Maker { node, decoders, folder, progress_sender, downloads_without_room: AtomicU32::new(0) }
+        let (decoders, fetcher) =
+            (node.decoder.series(), Fetcher::new(node.clone(), progress_sender.clone()));
+        Maker { node, decoders, folder, progress_sender, fetcher }
     }
 
     /// Of a film or an AVIF there is only the preview, which gives no large picture.
@@ -101,7 +131,7 @@ impl Maker {
         let bytes = film.image.size.min(FILM_BYTES_MAX);
         blocking(move || folder.require_room(&name, bytes)).await?;
         let hash = film.image.hash;
-        let Some(path) = self.fetch(hash, &film.name).await? else {
+        let Some(path) = self.fetcher.fetch(hash, &film.name).await? else {
             return Ok(Outcome::Missing(film.name.clone(), hash));
         };
         let (folder, progress_sender) = (self.folder.clone(), self.progress_sender.clone());
@@ -132,25 +162,9 @@ impl Maker {
         })
     }
 
-    /// The path of a file, which is downloaded if need be. `None` if it cannot be had now.
-    async fn fetch(&self, blob: BlobHash, name: &str) -> Result<Option<PathBuf>> {
-        let node = &self.node;
-        if node.blobs.has(&blob.0) && !discard_if_damaged(node, blob).await {
-            return Ok(node.blobs.path(&blob.0));
-        }
-        let has_room = self.downloads_without_room.load(Ordering::Relaxed) < DOWNLOADS_WITHOUT_ROOM_MAX;
-        if has_room && node.with(move |node| transfers::is_within_reach(node, &blob)).await? {
-            match transfers::download(node, vec![blob], name, &self.progress_sender).await? {
-                true => self.downloads_without_room.store(0, Ordering::Relaxed),
-                false => _ = self.downloads_without_room.fetch_add(1, Ordering::Relaxed),
-            }
-        }
-        Ok(node.blobs.path(&blob.0).filter(|_| node.blobs.has(&blob.0)))
-    }
-
     /// `None` if the file cannot be had now. The inner failure is the file's own.
     async fn decode(&self, blob: BlobHash, name: &str) -> Result<Option<Result<Picture>>> {
-        let Some(path) = self.fetch(blob, name).await? else { return Ok(None) };
+        let Some(path) = self.fetcher.fetch(blob, name).await? else { return Ok(None) };
         let bytes_max = self.node.decoder.limits().codec.file_bytes_max;
         let bytes = blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await;
         transfers::end_use(&self.node, vec![blob]);

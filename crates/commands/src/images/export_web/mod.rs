@@ -4,9 +4,9 @@
 //! of their metadata gets out, and with that no place. `entry.rs` says which files an image needs, `making.rs` makes them,
 //! `folder.rs` keeps them, and `page.rs` writes the page that shows them.
 
-mod entry;
+pub(crate) mod entry;
 mod folder;
-mod making;
+pub(crate) mod making;
 mod page;
 
 use std::sync::Arc;
