@@ -1,0 +1,242 @@
+//! The keys, names and bytes of a published album. All of it is what a browser's WebCrypto has.
+
+use std::num::NonZeroU32;
+
+use rand::{Rng as _, rngs::OsRng};
+use ring::{aead, digest, hkdf, pbkdf2};
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::prelude::*;
+
+const VERSION: u8 = 1;
+/// As OWASP advises for PBKDF2 with SHA-256.
+const PASSWORD_ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("it is not 0");
+/// A film begins after one or two pieces, whether or not its host knows `Range`.
+pub(super) const FILM_PIECE_BYTES: u64 = 512 << 10;
+pub(super) const PIECE_BYTES: u64 = 8 << 20;
+/// What sealing adds: nonce and tag.
+const SEAL_BYTES: u64 = 12 + 16;
+const PADDED_BYTES_MIN: u64 = 1024;
+
+pub(super) const ROOT: &str = "root/main";
+/// Stands in while the root is half written.
+pub(super) const SPARE_ROOT: &str = "root/spare";
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Keys {
+    link: [u8; 16],
+    /// What PBKDF2 made of the password, which is kept nowhere.
+    password: Option<[u8; 32]>,
+}
+
+impl Keys {
+    /// With a password it takes a while.
+    pub fn new(password: Option<&str>) -> Self {
+        let link: [u8; 16] = OsRng.r#gen();
+        let stretch = |password: &str| {
+            let (password, mut key) = (password.trim().nfc().collect::<String>(), [0; 32]);
+            pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, PASSWORD_ROUNDS, &link, password.as_bytes(), &mut key);
+            key
+        };
+        Keys { link, password: password.map(stretch) }
+    }
+
+    /// What follows the `#` of the link.
+    pub fn fragment(&self) -> String {
+        hex(&self.link)
+    }
+
+    pub fn has_password(&self) -> bool {
+        self.password.is_some()
+    }
+
+    /// Stands for a photo under this link, and does not tell its hash.
+    pub fn item_id(&self, file: &BlobHash) -> String {
+        hex(&blake3::keyed_hash(&derive(&self.link, "ids"), &file.0).as_bytes()[..8])
+    }
+
+    /// How the root begins. By it the page tells a wrong key from a wrong password, and both from a changed file.
+    fn head(&self) -> Vec<u8> {
+        let rounds = self.password.map_or(0, |_| PASSWORD_ROUNDS.get());
+        let (link, password) = (derive(&self.link, "link"), derive(&self.both(), "password"));
+        [&[VERSION][..], &rounds.to_be_bytes(), &link[..8], &password[..8]].concat()
+    }
+
+    pub fn seal_root(&self, json: &[u8]) -> Vec<u8> {
+        [self.head(), self.seal(&self.head(), json)].concat()
+    }
+
+    /// `place` is the name of the piece's file. Nonces are random, so that no crash or restored home repeats one.
+    pub fn seal(&self, place: &[u8], plain: &[u8]) -> Vec<u8> {
+        let nonce: [u8; aead::NONCE_LEN] = OsRng.r#gen();
+        let padded = padded_bytes(plain.len() as u64);
+        let mut sealed = Vec::with_capacity((padded + SEAL_BYTES) as usize);
+        sealed.extend_from_slice(&nonce);
+        sealed.extend_from_slice(plain);
+        sealed.resize(nonce.len() + padded as usize, b' ');
+        let (body, nonce) = (&mut sealed[nonce.len()..], aead::Nonce::assume_unique_for_key(nonce));
+        let tag = self.cipher().seal_in_place_separate_tag(nonce, aead::Aad::from(place), body);
+        sealed.extend_from_slice(tag.expect("a piece is far below the limit of GCM").as_ref());
+        sealed
+    }
+
+    pub fn open_root(&self, root: &[u8]) -> Option<Vec<u8>> {
+        self.open(&self.head(), root.strip_prefix(self.head().as_slice())?)
+    }
+
+    /// The plain text with its padding.
+    pub fn open(&self, place: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+        let (nonce, body) = sealed.split_first_chunk()?;
+        let (nonce, mut body) = (aead::Nonce::assume_unique_for_key(*nonce), body.to_vec());
+        Some(self.cipher().open_in_place(nonce, aead::Aad::from(place), &mut body).ok()?.to_vec())
+    }
+
+    fn cipher(&self) -> aead::LessSafeKey {
+        let key = aead::UnboundKey::new(&aead::AES_256_GCM, &derive(&self.both(), "files"));
+        aead::LessSafeKey::new(key.expect("it has 32 bytes"))
+    }
+
+    fn both(&self) -> Vec<u8> {
+        self.link.iter().chain(self.password.iter().flatten()).copied().collect()
+    }
+}
+
+fn derive(secret: &[u8], purpose: &str) -> [u8; 32] {
+    let (info, mut key) = ([&b"calotype published 1 "[..], purpose.as_bytes()], [0; 32]);
+    let extracted = hkdf::Salt::new(hkdf::HKDF_SHA256, &[]).extract(secret);
+    extracted
+        .expand(&info, hkdf::HKDF_SHA256)
+        .and_then(|it| it.fill(&mut key))
+        .expect("SHA-256 has 32 bytes");
+    key
+}
+
+/// Padmé, as in vaults: an exact size would confirm a guessed file.
+fn padded_bytes(bytes: u64) -> u64 {
+    let bytes = bytes.max(PADDED_BYTES_MIN);
+    bytes.next_multiple_of(1 << (bytes.ilog2() - bytes.ilog2().ilog2() - 1))
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes
+        .iter()
+        .flat_map(|byte| [byte >> 4, byte & 15])
+        .filter_map(|it| char::from_digit(it.into(), 16))
+        .collect()
+}
+
+/// Content on the web space, in pieces that are a file each.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Sealed {
+    pub id: String,
+    pub size: u64,
+    pub piece: u64,
+}
+
+pub(super) struct Piece {
+    pub name: String,
+    pub plain_bytes: u64,
+}
+
+impl Sealed {
+    /// The id is random, so a name never gets other content.
+    pub fn new(size: u64, piece: u64) -> Self {
+        Sealed { id: hex(&OsRng.r#gen::<[u8; 12]>()), size, piece }
+    }
+
+    pub fn pieces(&self) -> Vec<Piece> {
+        let piece = |number: u64| {
+            let hash =
+                hex(&digest::digest(&digest::SHA256, format!("{}/{number}", self.id).as_bytes()).as_ref()
+                    [..16]);
+            let plain_bytes = self.piece.min(self.size - number * self.piece);
+            Piece { name: format!("{}/{}", &hash[..1], &hash[1..]), plain_bytes }
+        };
+        (0..self.size.div_ceil(self.piece)).map(piece).collect()
+    }
+
+    pub fn stored_bytes(&self) -> u64 {
+        let (whole, rest) = (self.size / self.piece, self.size % self.piece);
+        whole * stored_bytes(self.piece) + if rest > 0 { stored_bytes(rest) } else { 0 }
+    }
+}
+
+pub(super) fn stored_bytes(plain_bytes: u64) -> u64 {
+    padded_bytes(plain_bytes) + SEAL_BYTES
+}
+
+pub(super) fn is_piece(name: &str) -> bool {
+    let fits = |(at, byte): (usize, u8)| if at == 1 { byte == b'/' } else { byte.is_ascii_hexdigit() };
+    name.len() == 33 && name.bytes().enumerate().all(fits)
+}
+
+/// What the root says of the album.
+#[derive(Clone, Default, Serialize)]
+pub(super) struct Heading {
+    pub album: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    pub originals: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+}
+
+#[derive(Serialize)]
+pub(super) struct Root<'a> {
+    #[serde(flatten)]
+    pub heading: &'a Heading,
+    pub serial: u64,
+    pub parts: Vec<RootPart>,
+}
+
+#[derive(Serialize)]
+pub(super) struct RootPart {
+    pub file: Sealed,
+    #[serde(flatten)]
+    pub counts: Counts,
+}
+
+/// How many items a part has of each month, and from each serial.
+#[derive(Serialize)]
+pub(super) struct Counts {
+    pub months: Vec<(String, usize)>,
+    pub added: Vec<(u64, usize)>,
+}
+
+/// All that visitors learn of a photo or film. It has no place, tag, comment, member or person.
+#[derive(Clone, Default, Serialize)]
+pub(super) struct About {
+    pub id: String,
+    pub name: String,
+    pub kind: &'static str,
+    pub media: String,
+    pub width: u32,
+    pub height: u32,
+    pub turn: u16,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub taken: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caption: Option<String>,
+}
+
+/// An element of a part.
+#[derive(Serialize)]
+pub(super) struct Item<'a> {
+    #[serde(flatten)]
+    pub about: &'a About,
+    pub added: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duration_ms: Option<u64>,
+    #[serde(flatten)]
+    pub files: BTreeMap<Purpose, &'a Sealed>,
+}
+
+/// What a file is to its item.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Purpose {
+    Small,
+    Large,
+    Film,
+    Original,
+}

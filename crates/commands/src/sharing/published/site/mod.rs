@@ -1,0 +1,289 @@
+//! The files of one link on its web space, and the order in which they may change.
+//!
+//! Pieces come first, then the parts that name them, the ledger, the root, and last the deletions. So the root names only what is
+//! there, wherever this is cut off. From [`Site::open`] to [`Site::close`] the ledger says that the web space may differ from it;
+//! whoever finds it so lists the files, and mends both.
+
+mod layout;
+#[cfg(test)]
+mod tests;
+
+use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+
+use self::layout::Layout;
+use super::format::{
+    self, About, Heading, Keys, PIECE_BYTES, Purpose, ROOT, Root, RootPart, SPARE_ROOT, Sealed,
+};
+use super::space::Space;
+use super::{PageFiles, to_json};
+use crate::prelude::*;
+
+/// How many replaced parts stay, for hosts that serve an old root from their cache.
+const RETIRED_PARTS_MAX: usize = 16;
+const DELETIONS_AT_ONCE: usize = 8;
+
+/// Says what a file is made of, and how. Files with the same source are alike.
+pub(super) type Source = String;
+type Digest = u64;
+
+/// What a site is to show.
+#[derive(Default)]
+pub(super) struct Contents {
+    pub heading: Heading,
+    /// The newest first.
+    pub wishes: Vec<Wish>,
+}
+
+pub(super) struct Wish {
+    pub about: About,
+    /// Of several for one purpose, the first that was sent counts.
+    pub sources: Vec<(Purpose, Source)>,
+}
+
+/// What became of a source.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Made {
+    Sent {
+        file: Sealed,
+        duration_ms: Option<u64>,
+    },
+    /// It cannot be made, for this reason.
+    Unfit(String),
+}
+
+impl Made {
+    fn file(&self) -> Option<&Sealed> {
+        if let Made::Sent { file, .. } = self { Some(file) } else { None }
+    }
+}
+
+/// What this machine knows of the web space. Without it, everything is sent anew.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Ledger {
+    is_closed: bool,
+    serial: u64,
+    /// Of the root's bytes.
+    root: Digest,
+    /// Of heading and parts; `None` if the root has to be written anyway.
+    shown: Option<Digest>,
+    page: BTreeMap<String, Digest>,
+    made: BTreeMap<Source, Made>,
+    /// By id: the serial with which an item came, and its digest.
+    items: BTreeMap<String, (u64, Digest)>,
+    parts: Vec<Part>,
+    retired: Vec<Sealed>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Part {
+    first_id: String,
+    digest: Digest,
+    file: Sealed,
+}
+
+impl Ledger {
+    fn files(&self) -> impl Iterator<Item = &Sealed> {
+        self.made
+            .values()
+            .filter_map(Made::file)
+            .chain(self.parts.iter().map(|it| &it.file))
+            .chain(&self.retired)
+    }
+}
+
+fn digest(bytes: &[u8]) -> Digest {
+    blake3::hash(bytes).as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes)
+}
+
+fn names_of<'a>(files: impl IntoIterator<Item = &'a Sealed>) -> Vec<String> {
+    files.into_iter().flat_map(Sealed::pieces).map(|piece| piece.name).collect()
+}
+
+/// Seals and sends content, with one piece in memory.
+pub(super) async fn send(
+    space: &impl Space,
+    keys: &Keys,
+    file: &Sealed,
+    mut content: impl AsyncRead + Unpin,
+    may_go_on: impl Fn() -> Result<()>,
+) -> Result<()> {
+    for piece in file.pieces() {
+        may_go_on()?;
+        let mut plain = vec![0; piece.plain_bytes as usize];
+        let unread = |error| {
+            Failure::new(Code::Damaged, format!("cannot read a file of the album: {error}"), "calotype fsck")
+        };
+        content.read_exact(&mut plain).await.map_err(unread)?;
+        let sealed = keys.seal(piece.name.as_bytes(), &plain);
+        drop(plain);
+        space.put(&piece.name, sealed).await?;
+    }
+    Ok(())
+}
+
+/// After a failure it is of no further use.
+pub(super) struct Site<S> {
+    space: S,
+    keys: Keys,
+    ledger: Ledger,
+    /// Files to delete once a new root is up. The old one may name them.
+    strays: Vec<String>,
+}
+
+impl<S: Space> Site<S> {
+    pub fn new(space: S, keys: Keys, ledger: Ledger) -> Self {
+        Site { space, keys, ledger, strays: Vec::new() }
+    }
+
+    pub fn made(&self, source: &Source) -> Option<&Made> {
+        self.ledger.made.get(source)
+    }
+
+    pub fn note(&mut self, source: Source, made: Made) {
+        let replaced = self.ledger.made.insert(source, made);
+        self.strays.extend(names_of(replaced.as_ref().and_then(Made::file)));
+    }
+
+    pub fn has_item(&self, id: &str) -> bool {
+        self.ledger.items.contains_key(id)
+    }
+
+    pub fn items_and_bytes(&self) -> (u64, u64) {
+        (self.ledger.items.len() as u64, self.ledger.files().map(Sealed::stored_bytes).sum())
+    }
+
+    /// Has the next opening look at all files, and forgets what could not be made.
+    pub fn doubt(&mut self) {
+        self.ledger.is_closed = false;
+        self.ledger.made.retain(|_, made| made.file().is_some());
+    }
+
+    /// Whether [`Site::show`] would change nothing. The web space is not asked.
+    pub fn shows(&self, contents: &Contents) -> bool {
+        self.ledger.is_closed && self.ledger.shown == Some(Layout::of(contents, &self.ledger).digest)
+    }
+
+    /// Comes before anything is sent. The link's age keeps serials growing if the ledger was lost or is an old copy.
+    pub async fn open(&mut self, page: PageFiles, age_seconds: u64) -> Result<()> {
+        let root = self.space.get(ROOT).await?.map(|root| digest(&root));
+        if !std::mem::take(&mut self.ledger.is_closed) || root != Some(self.ledger.root) {
+            self.ledger.serial = self.ledger.serial.max(age_seconds);
+            let listed = self.space.list().await?;
+            self.compare_with(listed, &page);
+        }
+        self.keep_ledger().await?;
+        let mut before = std::mem::take(&mut self.ledger.page);
+        for (name, bytes) in page {
+            let digest = digest(&bytes);
+            if before.remove(&name) != Some(digest) {
+                self.space.put(&name, bytes).await?;
+            }
+            self.ledger.page.insert(name, digest);
+        }
+        self.delete(before.into_keys().collect()).await
+    }
+
+    fn compare_with(&mut self, mut listed: BTreeMap<String, Option<u64>>, page: &PageFiles) {
+        let has = |name: &str, bytes| listed.get(name).is_some_and(|it| it.is_none_or(|it| it == bytes));
+        let is_whole = |file: &Sealed| {
+            file.pieces().iter().all(|it| has(&it.name, format::stored_bytes(it.plain_bytes)))
+        };
+        let ledger = &mut self.ledger;
+        ledger.made.retain(|_, made| made.file().is_none_or(is_whole));
+        ledger.parts.retain(|part| is_whole(&part.file));
+        (ledger.retired, ledger.shown) = (Vec::new(), None);
+        for (name, _) in page.iter().filter(|(name, bytes)| !has(name, bytes.len() as u64)) {
+            ledger.page.insert(name.clone(), 0);
+        }
+        for name in names_of(ledger.files()) {
+            listed.remove(&name);
+        }
+        self.strays = listed.into_keys().filter(|name| format::is_piece(name)).collect();
+    }
+
+    /// Shows visitors, in one step, as much of `contents` as was sent. Deletes all else.
+    pub async fn show(&mut self, contents: &Contents) -> Result<()> {
+        let layout = Layout::of(contents, &self.ledger);
+        let unused = self.ledger.made.extract_if(.., |source, _| !layout.sources.contains(source));
+        let unused: Vec<Made> = unused.map(|(_, made)| made).collect();
+        self.strays.extend(names_of(unused.iter().filter_map(Made::file)));
+        let written = match self.ledger.shown == Some(layout.digest) {
+            true => Ok(()),
+            false => self.write(&contents.heading, layout).await,
+        };
+        // A full web space must not keep a removed photo, though its tile is then broken until the next try.
+        if written.as_ref().err().is_none_or(|failure| failure.code == Code::DiskFull) {
+            let strays = std::mem::take(&mut self.strays);
+            self.delete(strays).await?;
+        }
+        written
+    }
+
+    async fn write(&mut self, heading: &Heading, layout: Layout<'_>) -> Result<()> {
+        let mut before: BTreeMap<_, _> = self.ledger.parts.drain(..).map(|it| (it.digest, it.file)).collect();
+        self.ledger.serial += 1;
+        let mut root = Root { heading, serial: self.ledger.serial, parts: Vec::new() };
+        for part in layout.parts {
+            let file = match before.remove(&part.digest) {
+                Some(file) => file,
+                None => {
+                    let file = Sealed::new(part.json.len() as u64, PIECE_BYTES);
+                    send(&self.space, &self.keys, &file, part.json.as_slice(), || Ok(())).await?;
+                    file
+                }
+            };
+            self.ledger.parts.push(Part { first_id: part.first_id, digest: part.digest, file: file.clone() });
+            root.parts.push(RootPart { file, counts: part.counts });
+        }
+        let (root, ledger) = (self.keys.seal_root(&to_json(&root)), &mut self.ledger);
+        // An old part must not outlive a name or a caption in it.
+        let only_adds = ledger.items.iter().all(|(id, item)| layout.items.get(id) == Some(item));
+        ledger.retired.extend(before.into_values());
+        let spent = ledger.retired.len().saturating_sub(if only_adds { RETIRED_PARTS_MAX } else { 0 });
+        self.strays.extend(names_of(ledger.retired.drain(..spent).as_slice()));
+        (ledger.items, ledger.root) = (layout.items, digest(&root));
+        // After a cut, the root that is whole must not be the one that is written first.
+        let mut names = [SPARE_ROOT, ROOT];
+        if ledger.shown.replace(layout.digest).is_none() && !self.has_whole_root().await? {
+            names.reverse();
+        }
+        self.keep_ledger().await?;
+        for name in names {
+            self.space.put(name, root.clone()).await?;
+        }
+        Ok(())
+    }
+
+    async fn has_whole_root(&self) -> Result<bool> {
+        Ok(self.space.get(ROOT).await?.is_some_and(|root| self.keys.open_root(&root).is_some()))
+    }
+
+    /// Says that all that was sent since the opening was noted and shown.
+    pub async fn close(&mut self) -> Result<()> {
+        self.ledger.is_closed = true;
+        self.keep_ledger().await
+    }
+
+    /// Deletes all files of the link, and no others. The roots go first, which ends it for visitors.
+    pub async fn erase(self, page: PageFiles) -> Result<()> {
+        self.delete(vec![SPARE_ROOT.to_owned(), ROOT.to_owned()]).await?;
+        let mut names: Vec<String> = self.space.list().await?.into_keys().collect();
+        names.retain(|name| {
+            format::is_piece(name)
+                || self.ledger.page.contains_key(name)
+                || page.iter().any(|it| it.0 == *name)
+        });
+        self.delete(names).await
+    }
+
+    async fn delete(&self, names: Vec<String>) -> Result<()> {
+        let deletions = stream::iter(names).map(|name| self.space.delete(name));
+        deletions.buffer_unordered(DELETIONS_AT_ONCE).try_collect().await
+    }
+
+    async fn keep_ledger(&self) -> Result<()> {
+        self.space.keep_ledger(to_json(&self.ledger)).await
+    }
+}

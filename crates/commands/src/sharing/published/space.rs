@@ -1,0 +1,94 @@
+//! All that a site does to the world: to its folder on the web space, and to its ledger in the home.
+
+use remote::{Address, Options, Served, Store};
+
+use super::format::is_piece;
+use super::link::{Link, LinkFiles};
+use crate::prelude::*;
+
+const ROOT_BYTES_MAX: u64 = 16 << 20;
+/// Short, as a command waits this long when the machine is offline. The keeper tries again.
+const RETRY_FOR: Duration = Duration::from_secs(5);
+
+pub(super) trait Space: Sync {
+    fn put(&self, name: &str, bytes: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
+    fn get(&self, name: &str) -> impl Future<Output = Result<Option<Vec<u8>>>> + Send;
+    /// All names, with their sizes where those are known.
+    fn list(&self) -> impl Future<Output = Result<BTreeMap<String, Option<u64>>>> + Send;
+    fn delete(&self, name: String) -> impl Future<Output = Result<()>> + Send;
+    /// Replaces the ledger, durably.
+    fn keep_ledger(&self, json: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
+}
+
+#[derive(Clone)]
+pub(super) struct WebSpace {
+    store: Store,
+    /// With a slash at its end.
+    folder: String,
+    files: LinkFiles,
+}
+
+impl WebSpace {
+    pub fn open(link: &Link, files: &LinkFiles) -> Result<Self> {
+        let options = Options { retry_for: RETRY_FOR, ..Options::default() };
+        let store = Store::open(&link.place.address, &link.place.credentials, options)?;
+        Ok(WebSpace { store, folder: format!("{}/", link.folder), files: files.clone() })
+    }
+
+    pub async fn create(&self) -> Result<()> {
+        self.store.create().await
+    }
+
+    /// Not in a share, where deleting a folder deletes what others have put into it.
+    pub async fn remove_empty_folders(&self) {
+        fn remove(path: PathBuf) {
+            let entries = std::fs::read_dir(&path).into_iter().flatten().flatten();
+            entries.filter(|it| it.file_type().is_ok_and(|it| it.is_dir())).for_each(|it| remove(it.path()));
+            let _ = std::fs::remove_dir(path);
+        }
+        if let Address::Folder(top) = self.store.address() {
+            let path = top.join(&self.folder);
+            blocking(move || remove(path)).await;
+        }
+    }
+
+    fn path(&self, name: &str) -> String {
+        format!("{}{name}", self.folder)
+    }
+}
+
+impl Space for WebSpace {
+    async fn put(&self, name: &str, bytes: Vec<u8>) -> Result<()> {
+        let content_type = match name.rsplit('.').next() {
+            Some("html") => "text/html; charset=utf-8",
+            Some("js") => "text/javascript; charset=utf-8",
+            Some("css") => "text/css; charset=utf-8",
+            Some("json") => "application/json",
+            Some("svg") => "image/svg+xml",
+            Some("png") => "image/png",
+            _ => "application/octet-stream",
+        };
+        // Private, or a CDN would go on serving what was deleted.
+        let cache_control = if is_piece(name) { "private, max-age=31536000, immutable" } else { "no-cache" };
+        self.store.put_served(&self.path(name), bytes.into(), Served { content_type, cache_control }).await
+    }
+
+    async fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
+        Ok(self.store.get(&self.path(name), ROOT_BYTES_MAX).await?.map(Vec::from))
+    }
+
+    async fn list(&self) -> Result<BTreeMap<String, Option<u64>>> {
+        let entries = self.store.list(&self.folder).await?.into_iter();
+        Ok(entries
+            .filter_map(|it| Some((it.name.strip_prefix(&self.folder)?.to_owned(), it.bytes)))
+            .collect())
+    }
+
+    async fn delete(&self, name: String) -> Result<()> {
+        self.store.delete(&self.path(&name)).await
+    }
+
+    async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
+        self.files.keep_ledger(json).await
+    }
+}
