@@ -85,6 +85,11 @@ impl Handle {
         blobs::blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
     }
 
+    /// Completes when the node's loop has ended.
+    pub async fn ended(&self) {
+        self.inputs.closed().await;
+    }
+
     /// All notices from now on.
     pub fn notices(&self) -> broadcast::Receiver<Notice> {
         self.notices.subscribe()

@@ -1,0 +1,167 @@
+//! A published link, and its files in the home's private folder `gallery/`: `published-ID.link`, `.status`, `.ledger` and `.lock`.
+
+use std::fs::{self, File, TryLockError};
+
+use node::vaults::Place;
+use serde::de::DeserializeOwned;
+
+use super::format::Keys;
+use super::list_published::LinkStatus;
+use super::site::Ledger;
+use super::to_json;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+use crate::sharing::GalleryFolder;
+
+const LOCK_RETRY: Duration = Duration::from_millis(100);
+
+/// What the user asked for. Times are milliseconds since 1970.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Link {
+    pub id: String,
+    /// Ids of the album and of the user.
+    pub album: String,
+    pub maker: String,
+    pub label: Option<String>,
+    pub place: Place,
+    /// The place's address for browsers, with a slash at its end.
+    pub address: String,
+    /// Its own folder in the place.
+    pub folder: String,
+    pub keys: Keys,
+    pub select: SelectFlags,
+    pub originals: bool,
+    pub made: u64,
+    pub until: Option<u64>,
+    /// Whether only its deletion is left to do.
+    pub is_ended: bool,
+}
+
+impl Link {
+    /// It names the page's file, as a bucket has no page for a folder.
+    pub fn url(&self) -> String {
+        format!("{}#{}", self.url_of("index.html"), self.keys.fragment())
+    }
+
+    pub fn url_of(&self, name: &str) -> String {
+        format!("{}{}/{name}", self.address, self.folder)
+    }
+
+    pub fn is_over(&self) -> bool {
+        self.is_ended || self.until.is_some_and(|until| until <= clock_ms())
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct LinkFiles {
+    pub folder: GalleryFolder,
+    pub id: String,
+}
+
+/// Whoever has it may change the link's status, ledger and web space.
+pub(super) struct Turn {
+    _lock: File,
+}
+
+impl LinkFiles {
+    pub async fn all(folder: &GalleryFolder) -> Vec<LinkFiles> {
+        let folder = folder.clone();
+        blocking(move || {
+            let of_entry = |entry: fs::DirEntry| {
+                let id =
+                    entry.file_name().to_str()?.strip_prefix("published-")?.strip_suffix(".link")?.to_owned();
+                Some(LinkFiles { folder: folder.clone(), id })
+            };
+            fs::read_dir(folder.path("")).into_iter().flatten().flatten().filter_map(of_entry).collect()
+        })
+        .await
+    }
+
+    /// `None` if it is gone.
+    pub async fn link(&self) -> Result<Option<Link>> {
+        self.with(|files| files.read("link")).await
+    }
+
+    pub async fn create(&self, link: Link) -> Result<()> {
+        self.with(move |files| files.write("link", &to_json(&link))).await
+    }
+
+    /// Needs no turn, so that it reaches an update that is running.
+    pub async fn change(&self, change: impl FnOnce(&mut Link) + Send + 'static) -> Result<()> {
+        self.with(move |files| {
+            let _lock = files.folder.lock()?;
+            let Some(mut link) = files.read("link")? else { return Ok(()) };
+            change(&mut link);
+            files.write("link", &to_json(&link))
+        })
+        .await
+    }
+
+    pub async fn status(&self) -> LinkStatus {
+        self.with(|files| files.read("status").ok().flatten().unwrap_or_default()).await
+    }
+
+    pub async fn keep_status(&self, status: &LinkStatus) -> Result<()> {
+        let json = to_json(status);
+        self.with(move |files| files.write("status", &json)).await
+    }
+
+    pub async fn ledger(&self) -> Result<Ledger> {
+        match self.with(|files| files.read::<Ledger>("ledger")).await {
+            Err(failure) if failure.code == Code::Damaged => Ok(Ledger::default()),
+            read => read.map(Option::unwrap_or_default),
+        }
+    }
+
+    pub async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
+        self.with(move |files| files.write("ledger", &json)).await
+    }
+
+    pub async fn wait_for_turn(&self) -> Result<Turn> {
+        let lock = self.with(|files| files.folder.open_lock(&files.name("lock"))).await;
+        let lock = lock.map_err(|error| self.folder.failure(&error))?;
+        loop {
+            match lock.try_lock() {
+                Ok(()) => return Ok(Turn { _lock: lock }),
+                Err(TryLockError::WouldBlock) => tokio::time::sleep(LOCK_RETRY).await,
+                Err(TryLockError::Error(error)) => return Err(self.folder.failure(&error)),
+            }
+        }
+    }
+
+    pub async fn remove(&self, _turn: &Turn) -> Result<()> {
+        self.with(|files| {
+            let _lock = files.folder.lock()?;
+            for kind in ["ledger", "status", "link", "lock"] {
+                let _ = platform::disk::remove_file(files.folder.path(&files.name(kind)));
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn with<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> T + Send + 'static) -> T {
+        let files = self.clone();
+        blocking(move || work(&files)).await
+    }
+
+    fn name(&self, kind: &str) -> String {
+        format!("published-{}.{kind}", self.id)
+    }
+
+    fn write(&self, kind: &str, bytes: &[u8]) -> Result<()> {
+        self.folder.write(&self.name(kind), bytes)
+    }
+
+    fn read<T: DeserializeOwned>(&self, kind: &str) -> Result<Option<T>> {
+        let path = self.folder.path(&self.name(kind));
+        match fs::read(&path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(self.folder.failure(&error)),
+            Ok(json) => serde_json::from_slice(&json).map_err(|_| {
+                let hint = "delete it, and the link's folder on the web space; then publish anew";
+                Failure::new(Code::Damaged, format!("{} is damaged", path.display()), hint)
+            }),
+        }
+    }
+}

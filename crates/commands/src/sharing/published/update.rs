@@ -1,0 +1,252 @@
+//! Brings one link up to date, or deletes it if it has to go.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Instant;
+
+use tokio::task::JoinSet;
+
+use super::format::Purpose;
+use super::link::{Link, LinkFiles, Turn};
+use super::list_published::{LinkState, LinkStatus};
+use super::making::Maker;
+use super::page_files;
+use super::site::{Made, Site, Source};
+use super::space::WebSpace;
+use super::wanted::{Step, Wanted, standing};
+use crate::export_web::LeftOut;
+use crate::prelude::*;
+use crate::progress::report_progress;
+use crate::transfers::is_within_reach;
+
+/// How many items are made at once: photos, and beside them films, which would hold the photos up.
+const AT_ONCE: [usize; 2] = [3, 1];
+/// How often a long update shows what it has, and so how long a removal waits for it.
+const SHOW_INTERVAL: Duration = Duration::from_secs(20);
+const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+const LEFT_OUT_NAMED_MAX: usize = 100;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Care {
+    /// Believes the ledger, and asks the web space nothing if nothing has changed.
+    Changes,
+    /// Also sends what the web space has lost, and tries again what could not be made.
+    Everything,
+}
+
+/// Ends early when `progress_sender` is closed. A failure is also noted in the link's status.
+pub(super) async fn update(
+    node: &Handle,
+    files: &LinkFiles,
+    turn: &Turn,
+    care: Care,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let Some(link) = files.link().await?.map(Arc::new) else { return files.remove(turn).await };
+    let attempt = async {
+        let space = WebSpace::open(&link, files)?;
+        let mut site = Site::new(space.clone(), link.keys.clone(), files.ledger().await?);
+        if care == Care::Everything {
+            site.doubt();
+        }
+        if let Some(wanted) = Wanted::read(node, &link, progress_sender).await? {
+            let begun = BTreeSet::new();
+            let mut update =
+                Update { node, files, link: &link, site: &mut site, wanted, begun, progress_sender };
+            if update.run(space.clone()).await? != Ending::LinkIsOver {
+                return Ok(());
+            }
+        }
+        files.change(|link| link.is_ended = true).await?;
+        let _ = report_progress(progress_sender, "deleting the published files", 0, 0, "nothing");
+        site.erase(page_files()?).await?;
+        space.remove_empty_folders().await;
+        forget(node, &link, files, turn).await
+    };
+    let result = Box::pin(attempt).await;
+    if let Err(failure) = &result {
+        let error = Some(failure.clone());
+        files.keep_status(&LinkStatus { state: LinkState::Failed, error, ..files.status().await }).await?;
+    }
+    result
+}
+
+pub(super) async fn forget(node: &Handle, link: &Link, files: &LinkFiles, turn: &Turn) -> Result<()> {
+    // Who has lost the album cannot tell its members any more.
+    let _ = retract(node, link.album.clone(), link.id.clone()).await;
+    files.remove(turn).await
+}
+
+/// Takes out of an album that it is published under this id.
+pub(super) async fn retract(node: &Handle, album: String, id: String) -> Result<()> {
+    let write = move |node: &mut Node| {
+        let album = node.album(Some(&album))?;
+        let notes = album.publications().into_iter().filter(|it| it.note.key == id).map(|it| it.id).collect();
+        edit(node, album.id(), Vec::new(), notes)
+    };
+    wait_until_stored(node.with(write).await??).await
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Ending {
+    Done,
+    Stopped,
+    LinkIsOver,
+}
+
+struct Job {
+    name: String,
+    steps: Vec<Step>,
+}
+
+type Queues = [VecDeque<Job>; 2];
+/// Each job's queue, and what it has made.
+type Running = JoinSet<(usize, Result<Vec<(Source, Made)>>)>;
+
+struct Update<'a> {
+    node: &'a Handle,
+    files: &'a LinkFiles,
+    link: &'a Arc<Link>,
+    site: &'a mut Site<WebSpace>,
+    wanted: Wanted,
+    /// An update tries no step twice.
+    begun: BTreeSet<Step>,
+    progress_sender: &'a ProgressSender,
+}
+
+impl Update<'_> {
+    async fn run(&mut self, space: WebSpace) -> Result<Ending> {
+        if self.jobs().await?.iter().all(VecDeque::is_empty) && self.site.shows(&self.wanted.contents) {
+            return self.keep_status(LinkState::Current).await.map(|()| Ending::Done);
+        }
+        self.site.open(page_files()?, clock_ms().saturating_sub(self.link.made) / 1000).await?;
+        self.keep_status(LinkState::Sending).await?;
+        let ((sender, go_on), mut running) = (tokio::sync::mpsc::channel(1), Running::new());
+        let maker = Arc::new(Maker::new(self.node, space, self.link.keys.clone(), sender));
+        let sent = self.send(&maker, &mut running).await;
+        // No piece may arrive after the turn has passed on.
+        drop(go_on);
+        while running.join_next().await.is_some() {}
+        let ending = sent?;
+        if ending == Ending::Done {
+            self.site.close().await?;
+            self.keep_status(LinkState::Current).await?;
+        }
+        Ok(ending)
+    }
+
+    async fn send(&mut self, maker: &Arc<Maker>, running: &mut Running) -> Result<Ending> {
+        let (mut queues, mut busy, mut done) = (self.jobs().await?, [0; 2], 0);
+        let (mut shown_at, mut looked_at, mut failure) = (Instant::now(), Instant::now(), None);
+        loop {
+            for (lane, queue) in queues.iter_mut().enumerate() {
+                for Job { name, steps } in queue.drain(..queue.len().min(AT_ONCE[lane] - busy[lane])) {
+                    busy[lane] += 1;
+                    self.begun.extend(&steps);
+                    let maker = maker.clone();
+                    running.spawn(async move { (lane, maker.make(&name, &steps).await) });
+                }
+            }
+            if let Ok(Some(joined)) = tokio::time::timeout(LOOK_INTERVAL, running.join_next()).await {
+                let (lane, made) = joined
+                    .map_err(|it| Failure::new(Code::Internal, it.to_string(), "please report this"))?;
+                (busy[lane], done) = (busy[lane] - 1, done + 1);
+                match made {
+                    Ok(made) => made.into_iter().for_each(|(source, made)| self.site.note(source, made)),
+                    Err(error) => failure = Some(error),
+                }
+            }
+            let left = (running.len() + queues[0].len() + queues[1].len()) as u64;
+            let is_stopped =
+                report_progress(self.progress_sender, "publishing", done, done + left, "images").is_break();
+            // A file that the server refuses, as for its size, must not keep the others back.
+            let has_failed = failure.as_ref().is_some_and(|it: &Failure| it.code != Code::Usage);
+            let is_due = left == 0 || is_stopped || has_failed || shown_at.elapsed() > SHOW_INTERVAL;
+            if !is_due && looked_at.elapsed() < LOOK_INTERVAL {
+                continue;
+            }
+            looked_at = Instant::now();
+            let Some(link) = self.files.link().await? else { return Ok(Ending::LinkIsOver) };
+            let Some((_, ops)) = standing(self.node, &link).await? else { return Ok(Ending::LinkIsOver) };
+            if !is_due {
+                continue;
+            }
+            if ops != self.wanted.ops && !is_stopped {
+                let Some(wanted) = Wanted::read(self.node, self.link, self.progress_sender).await? else {
+                    return Ok(Ending::LinkIsOver);
+                };
+                self.wanted = wanted;
+                queues = self.jobs().await?;
+            }
+            let is_done = running.is_empty() && queues.iter().all(VecDeque::is_empty);
+            let is_last = is_done || is_stopped || has_failed;
+            if is_last || shown_at.elapsed() > SHOW_INTERVAL {
+                self.site.show(&self.wanted.contents).await?;
+                self.keep_status(LinkState::Sending).await?;
+                shown_at = Instant::now();
+            }
+            if is_last {
+                return failure.map_or(Ok(if is_done { Ending::Done } else { Ending::Stopped }), Err);
+            }
+        }
+    }
+
+    fn lacking(&self, steps: &[Step]) -> Vec<Step> {
+        let mut has_small = false;
+        let is_lacking = |step: &Step| {
+            let mut is_lacking = false;
+            for (purpose, source) in step.sources() {
+                let (made, is_small) = (self.site.made(&source), purpose == Purpose::Small);
+                is_lacking |= made.is_none() && !(is_small && has_small);
+                has_small |= is_small && matches!(made, Some(Made::Sent { .. }));
+            }
+            is_lacking
+        };
+        steps.iter().copied().filter(is_lacking).collect()
+    }
+
+    /// What is lacking and can be had now. Items that visitors see already come first, then the newest.
+    async fn jobs(&self) -> Result<Queues> {
+        let mut queues = Queues::default();
+        for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
+            let mut steps = self.lacking(steps);
+            steps.retain(|step| !self.begun.contains(step));
+            let queue = &mut queues[usize::from(wish.about.kind == "film")];
+            match (Job { name: wish.about.name.clone(), steps }) {
+                job if job.steps.is_empty() => {}
+                job if self.site.has_item(&wish.about.id) => queue.push_front(job),
+                job => queue.push_back(job),
+            }
+        }
+        let within_reach = move |node: &mut Node| {
+            for queue in &mut queues {
+                queue.retain(|job| job.steps.iter().any(|step| is_within_reach(node, &step.file())));
+            }
+            queues
+        };
+        self.node.with(within_reach).await
+    }
+
+    async fn keep_status(&self, state: LinkState) -> Result<()> {
+        let (before, (images, bytes)) = (self.files.status().await, self.site.items_and_bytes());
+        let mut status = LinkStatus { state, images, bytes, ..LinkStatus::default() };
+        for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
+            let is_lacking = !self.lacking(steps).is_empty();
+            let unfit = wish.sources.iter().find_map(|(_, source)| match self.site.made(source)? {
+                Made::Unfit(why) => Some(why.as_str()),
+                Made::Sent { .. } => None,
+            });
+            let is_blank = state == LinkState::Current && !is_lacking && !self.site.has_item(&wish.about.id);
+            let why = unfit.or(is_blank.then_some("calotype does not decode this type of file"));
+            status
+                .left_out
+                .extend(why.map(|why| LeftOut { name: wish.about.name.clone(), why: why.to_owned() }));
+            status.lacking += u64::from(is_lacking);
+        }
+        status.left_out.truncate(LEFT_OUT_NAMED_MAX);
+        if state == LinkState::Current && status.lacking > 0 {
+            status.state = LinkState::Waiting;
+        }
+        if status == before { Ok(()) } else { self.files.keep_status(&status).await }
+    }
+}
