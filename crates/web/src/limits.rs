@@ -6,7 +6,13 @@ use std::time::Duration;
 pub const SCAN_WAIT: Duration = Duration::from_secs(10 * 60);
 /// Number of connections open at once on a port. Each has one request at a time. Further ones are closed without an answer.
 pub const CONNECTIONS_MAX: usize = 64;
-/// How many of them one machine of the local network may have. A browser opens six.
+/// The same on a port of guests.
+pub const GUEST_CONNECTIONS_MAX: usize = 1024;
+/// From so many on, each new one ends the one that was not used for the longest time. A hundred browsers stay below.
+pub const GUEST_CONNECTIONS_KEPT: usize = 768;
+/// Longest request with a guest's comment, in bytes.
+pub const GUEST_TALK_BYTES_MAX: usize = 8 * 1024;
+/// How many connections one machine of the local network may have. A browser opens six.
 pub const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
 /// How long a guest may take nothing of an answer before the connection is closed.
 pub const GUEST_STALL_MAX: Duration = Duration::from_secs(60);

@@ -3,6 +3,7 @@
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Instant;
 
 use axum::Router;
 use axum::http::Request;
@@ -16,11 +17,12 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
+use tokio_util::sync::CancellationToken;
 
 use super::{FOLLOW_INTERVAL, Records};
 use crate::limits::{
-    CONNECTION_HEAD_BYTES_MAX, CONNECTIONS_MAX, CONNECTIONS_OF_MACHINE_MAX, GUEST_STALL_MAX, HEAD_BYTES_MAX,
-    HEAD_WAIT, HEADERS_MAX,
+    CONNECTION_HEAD_BYTES_MAX, CONNECTIONS_MAX, CONNECTIONS_OF_MACHINE_MAX, GUEST_CONNECTIONS_KEPT,
+    GUEST_CONNECTIONS_MAX, GUEST_STALL_MAX, HEAD_BYTES_MAX, HEAD_WAIT, HEADERS_MAX,
 };
 use commands::sharing::{Audience, Entrance};
 use node::run::clock_ms;
@@ -33,6 +35,9 @@ pub struct Connection {
     pub peer: IpAddr,
     /// Id of the browser or guest link whose request it carries or has carried last.
     visitor: Mutex<Option<String>>,
+    used_at: Mutex<Instant>,
+    /// Closes it as soon as it carries no request.
+    retiring: CancellationToken,
 }
 
 impl Connection {
@@ -75,17 +80,34 @@ pub async fn serve(
         connections.retain(|(_, connection)| connection.strong_count() > 0);
         let of_peer = connections.iter().filter(|(other, _)| *other == peer).count();
         // A connection beyond a limit is closed without an answer.
-        if connections.len() >= CONNECTIONS_MAX
+        let connections_max =
+            if entrance.audience == Audience::Guests { GUEST_CONNECTIONS_MAX } else { CONNECTIONS_MAX };
+        if connections.len() >= connections_max
             || (entrance.is_in_lan() && of_peer >= CONNECTIONS_OF_MACHINE_MAX)
         {
             continue;
+        }
+        if connections.len() >= GUEST_CONNECTIONS_KEPT {
+            let open =
+                connections.iter().filter_map(|it| it.1.upgrade()).filter(|it| !it.retiring.is_cancelled());
+            if let Some(oldest) =
+                open.min_by_key(|it| *it.used_at.lock().unwrap_or_else(PoisonError::into_inner))
+            {
+                oldest.retiring.cancel();
+            }
         }
         // Without this, the end of a small answer waits until the browser has acknowledged its beginning.
         let _ = stream.set_nodelay(true);
         if entrance.audience != Audience::User {
             let _ = platform::tcp::give_up_after(&stream, GUEST_STALL_MAX);
         }
-        let connection = Arc::new(Connection { entrance, peer, visitor: Mutex::default() });
+        let connection = Arc::new(Connection {
+            entrance,
+            peer,
+            visitor: Mutex::default(),
+            used_at: Instant::now().into(),
+            retiring: CancellationToken::new(),
+        });
         connections.push((peer, Arc::downgrade(&connection)));
         let (tls, router, records) = (tls.clone(), router.clone(), records.clone());
         tasks.spawn(async move {
@@ -122,9 +144,10 @@ async fn answer_requests(
         Audience::Connections => CONNECTION_HEAD_BYTES_MAX,
         Audience::User | Audience::Guests => HEAD_BYTES_MAX,
     };
-    let routes = TowerToHyperService::new(router);
+    let (routes, retiring) = (TowerToHyperService::new(router), connection.retiring.clone());
     let service = service_fn(move |mut request: Request<Incoming>| {
         connection.set_visitor(None);
+        *connection.used_at.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
         request.extensions_mut().insert(connection.clone());
         routes.call(request)
     });
@@ -134,5 +157,10 @@ async fn answer_requests(
         .max_buf_size(head_bytes_max)
         .max_headers(HEADERS_MAX)
         .serve_connection(TokioIo::new(stream), service);
+    let mut requests = std::pin::pin!(requests);
+    tokio::select! {
+        result = requests.as_mut() => return Ok(result?),
+        () = retiring.cancelled() => requests.as_mut().graceful_shutdown(),
+    }
     Ok(requests.await?)
 }
