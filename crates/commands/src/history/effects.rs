@@ -19,6 +19,9 @@ pub struct LogEntry {
     /// Hash of the header of its first op, hex; `/undo` takes the first digits.
     pub id: String,
     pub user: String,
+    /// The guest for whom that user's machine wrote it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest: Option<String>,
     pub device: String,
     /// Its Lamport time, which orders causes before effects.
     pub lamport: u64,

@@ -39,6 +39,7 @@ impl<'a> HistoryReader<'a> {
         LogEntry {
             id: command.id.hex(),
             user: self.name(&command.user),
+            guest: self.album.guest_in(command).map(crdt::note::Guest::signature),
             device: command.device.hex(),
             lamport: command.lamport,
             at: command.at.map(rfc3339),

@@ -133,5 +133,11 @@ fn entry_text(entry: &LogEntry) -> String {
     };
     let hold_note = entry.held.as_ref().map(|why| format!(" (on hold: {})", shorten(why, 120)));
     let undone = if entry.undone_by.is_some() { " (undone)" } else { "" };
-    format!("{} {effects}{}{undone}", shorten(&entry.user, USER_NAME_COLUMNS), hold_note.unwrap_or_default())
+    let guest = entry.guest.as_ref().map(|guest| format!(", for {},", shorten(guest, IMAGE_NAME_COLUMNS)));
+    format!(
+        "{}{} {effects}{}{undone}",
+        shorten(&entry.user, USER_NAME_COLUMNS),
+        guest.unwrap_or_default(),
+        hold_note.unwrap_or_default()
+    )
 }

@@ -58,12 +58,17 @@ fn changes_since(node: &Node, album: &crdt::Album, seen_op_count: u64) -> Missed
         return changes;
     }
     let me = node.user();
-    let (mut adders, mut removers) = (BTreeSet::new(), BTreeSet::new());
-    for (user, element) in album.live_after(seen_op_count).filter(|(user, _)| Some(*user) != me) {
+    let (mut adders, mut guests, mut removers) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    for (user, element) in album.live_after(seen_op_count) {
+        let guest = album.guest_of(&element.fact, user);
         match element.fact {
+            _ if Some(user) == me && guest.is_none() => {}
             Fact::Image(_) => {
                 changes.images += 1;
-                adders.insert(user);
+                match guest {
+                    Some(guest) => guests.insert(guest.signature()),
+                    None => adders.insert(user),
+                };
             }
             Fact::Rating { .. } => changes.ratings += 1,
             Fact::Chat { .. } => changes.chat += 1,
@@ -82,7 +87,7 @@ fn changes_since(node: &Node, album: &crdt::Album, seen_op_count: u64) -> Missed
         names.sort();
         names
     };
-    changes.images_by = sorted_names(adders);
+    changes.images_by = sorted_names(adders).into_iter().chain(guests).collect();
     changes.removed_by = sorted_names(removers);
     changes.members.sort();
     changes.members.dedup();

@@ -165,6 +165,7 @@ fn last_typed_command(album: &Album, user: &UserId, device: &PublicKey) -> Optio
     let is_typed = |command: &history::Command| {
         let first_fact = album.op(&command.id).and_then(|op| op.facts.first()).map(|text| &text.fact);
         !confirms_quit(album, command)
+            && !album.is_from_outside(command)
             && !matches!(
                 first_fact,
                 Some(

@@ -15,6 +15,9 @@ pub struct AddUploads {
     pub from_folder: bool,
     #[serde(default)]
     pub folders: SentFolders,
+    /// Id and label of the link by which a guest has sent them.
+    #[serde(default)]
+    pub guest_link: Option<(String, String)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -37,8 +40,12 @@ impl Command for AddUploads {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let AddUploads { album, paths, strip_gps, from_folder, folders } = self;
-        let found_by = if from_folder { FoundBy::FolderSearch } else { FoundBy::User };
+        let AddUploads { album, paths, strip_gps, from_folder, folders, guest_link } = self;
+        let found_by = match guest_link {
+            Some((link, label)) => FoundBy::Guest { link, label },
+            None if from_folder => FoundBy::FolderSearch,
+            None => FoundBy::User,
+        };
         let (add, mut hashes) =
             (AddImage { album, paths, strip_gps, ..AddImage::default() }, BTreeMap::new());
         let (report, command) =

@@ -164,6 +164,9 @@ pub struct ImageDetails {
     /// Whether a member has set when it was taken.
     #[serde(default)]
     pub is_date_mended: bool,
+    /// The guest who has added it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -246,6 +249,9 @@ pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageD
         ratings,
         others: placed_entries(node, album, others),
         names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),
+        guest: album
+            .guest_behind(&view.image.hash, view.image.at, view.added_by)
+            .map(crdt::note::Guest::signature),
         is_date_mended: album.noted(&view.image.hash, Field::Taken).is_some(),
     }
 }

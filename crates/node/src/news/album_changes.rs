@@ -102,10 +102,11 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
     match album.fact(id)?.fact {
         Fact::Image(image) => {
             let view = album.image(id)?;
+            let guest = album.guest_behind(&image.hash, image.at, view.user);
             Some(News::ImageAdded {
                 name: view.name,
                 hash: image.hash.hex(),
-                author: by,
+                author: guest.map_or(by, crdt::note::Guest::signature),
                 version_of: image.version.as_ref().map(|version| version.source.hex()),
                 recipe: image.version.as_ref().map(|version| version.recipe.clone()),
             })

@@ -17,20 +17,29 @@ pub(super) fn news_of_notes(node: &Node, album: &Album, changes: &[Change], remo
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
         let Some(note) = album.note(id).filter(|note| note.field != Field::Source) else { continue };
         let author = album.user_of_actor(&id.actor).filter(|_| matches!(change, Change::Live { .. }));
-        groups.entry((author, note.field)).or_insert((note, 0)).1 += 1;
+        let guest =
+            note.image.zip(author).and_then(|(file, author)| album.guest_behind(&file, note.at, author));
+        let (by, note) = match guest {
+            Some(guest) => {
+                (Some(guest.signature()), Note { value: note.value.map(|it| guest.text_of(&it)), ..note })
+            }
+            None => (None, note),
+        };
+        groups.entry((author, by, note.field)).or_insert((note, 0)).1 += 1;
     }
-    let news = |((author, field), (note, count)): ((Option<_>, Field), (Note, u64))| {
-        let view = album.images_of_blob(&note.image?).into_iter().next()?;
-        Some(News::Noted {
-            by: author.map_or(removers.to_owned(), |user| node.name_of(&user)),
-            field: serde_json::to_value(field).ok()?.as_str()?.to_owned(),
-            count,
-            name: view.name,
-            hash: view.image.hash.hex(),
-            key: note.key,
-            value: note.value,
-            taken_back: author.is_none(),
-        })
-    };
+    let news =
+        |((author, guest, field), (note, count)): ((Option<_>, Option<String>, Field), (Note, u64))| {
+            let view = album.images_of_blob(&note.image?).into_iter().next()?;
+            Some(News::Noted {
+                by: guest.unwrap_or_else(|| author.map_or(removers.to_owned(), |user| node.name_of(&user))),
+                field: serde_json::to_value(field).ok()?.as_str()?.to_owned(),
+                count,
+                name: view.name,
+                hash: view.image.hash.hex(),
+                key: note.key,
+                value: note.value,
+                taken_back: author.is_none(),
+            })
+        };
     groups.into_iter().filter_map(news).collect()
 }

@@ -12,11 +12,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use axum::Router;
 use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::Uri;
 use axum::routing::post;
+use axum::{Extension, Router};
 use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -36,7 +36,7 @@ use commands::api::{
     AddUploads, AddedUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles,
 };
 use commands::host::run_blocking;
-use commands::sharing::Audience;
+use commands::sharing::{Audience, Guest};
 use commands::ui::json;
 use node::library::{SentFolders, Surroundings, WordsReader};
 use terminal::human;
@@ -258,7 +258,12 @@ async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, m
     or_failure(answer.await)
 }
 
-async fn add(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
+async fn add(
+    State(gallery): GalleryState,
+    guest: Option<Extension<Guest>>,
+    InAlbum(album): InAlbum,
+    body: Body,
+) -> Answer {
     let answer = async {
         let offers = read_offers(body).await?;
         let permit = gallery.change_permits.clone().try_acquire_owned();
@@ -266,7 +271,7 @@ async fn add(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) 
         // A task, so that the files are added and noted even if the connection breaks meanwhile.
         let work = tokio::spawn(Box::pin(async move {
             let (_permit, _turn) = (permit, gallery.uploads.inbox.adding.lock().await);
-            add_files(&gallery, album, offers).await
+            add_files(&gallery, album, guest.map(|it| it.0), offers).await
         }));
         let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
         Ok(json_answer(&work.await.map_err(broke_off)??))
@@ -275,7 +280,12 @@ async fn add(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) 
 }
 
 /// Fails with `not_found` if a file is not here whole. Then none is added, so that a pair stays in one command.
-async fn add_files(gallery: &Gallery, album: String, mut offers: Offers) -> Result<AddAnswer> {
+async fn add_files(
+    gallery: &Gallery,
+    album: String,
+    guest: Option<Guest>,
+    mut offers: Offers,
+) -> Result<AddAnswer> {
     let inbox = gallery.uploads.inbox.clone();
     let mut folders = offers.take_folders(&inbox, &album);
     let Offers { files, from_folder, .. } = offers;
@@ -290,8 +300,15 @@ async fn add_files(gallery: &Gallery, album: String, mut offers: Offers) -> Resu
         // They are not charged to the link.
         folders.sidecars.clear();
     }
-    let request =
-        AddUploads { album: Some(album), paths, strip_gps: gallery.strip_gps, from_folder, folders };
+    let guest_link = guest.map(|it| (it.id.clone(), it.label.unwrap_or(it.id)));
+    let request = AddUploads {
+        album: Some(album),
+        paths,
+        strip_gps: gallery.strip_gps,
+        from_folder,
+        folders,
+        guest_link,
+    };
     let reply = gallery.node.ask_with_progress(request.into(), &CancellationToken::new(), |_| {}).await?;
     let mut report = AddedUploads::try_from(reply)?;
     for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {

@@ -87,7 +87,7 @@ impl Command for AddClassic {
         let image = self.checked_image()?;
         let id = require_right_to_add(node, self.album).await?;
         AddedImages::default()
-            .add(node, id, vec![image], Vec::new(), IfKnown::LeaveOut)
+            .add(node, id, vec![image], Vec::new(), IfKnown::LeaveOut, super::FoundBy::User)
             .await?
             .0
             .into_result()

@@ -187,7 +187,7 @@ impl AddImage {
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
         report.words_left_out = found.unreadable.into_iter().map(lost).collect();
-        let (mut report, command) = report.add(node, id, images, told_files, if_known).await?;
+        let (mut report, command) = report.add(node, id, images, told_files, if_known, found_by).await?;
         Box::pin(report.make_lacking_previews(node, id, progress_sender)).await;
         report.paths_mut().for_each(|path| sources.show_origin(path));
         Ok((report, command))
@@ -305,13 +305,19 @@ impl AddedImages {
         images: Vec<(String, Image)>,
         told_files: Vec<ToldFile>,
         if_known: IfKnown,
+        found_by: FoundBy,
     ) -> Result<(AddedImages, Option<CommandId>)> {
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
         let start_adding = move |node: &mut Node| {
-            let (facts, lost) = Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
+            let (mut facts, lost) =
+                Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
             let counts = WordCounts::of(&facts);
+            if let FoundBy::Guest { link, label } = &found_by {
+                let guest = crdt::note::Guest { link, browser: "", name: label };
+                facts.extend(images.iter().map(|(_, image)| Fact::Note(guest.note(image.hash, image.at))));
+            }
             Ok::<_, Failure>((start_adding_with_words(node, id, images, if_known, facts)?, counts, lost))
         };
         let ((outcome, durable), counts, lost) = node.with(start_adding).await??;

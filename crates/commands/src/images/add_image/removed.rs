@@ -15,6 +15,8 @@ pub(crate) enum FoundBy {
     User,
     /// The paths are the files of a folder that the user chose.
     FolderSearch,
+    /// As `FolderSearch`. The album notes by which link they came.
+    Guest { link: String, label: String },
     /// Nobody has asked for these very files, so nothing in the trash comes back.
     Watcher,
     /// As `Watcher`. It has the dates that the sender has stated, which count for files that tell none.
@@ -42,7 +44,7 @@ pub(super) async fn unwanted_files(
 ) -> Result<UnwantedFiles> {
     let (undos, except) = match found_by {
         FoundBy::User => (Undos::Ignore, paths.iter().cloned().collect()),
-        FoundBy::FolderSearch => (Undos::Ignore, BTreeSet::new()),
+        FoundBy::FolderSearch | FoundBy::Guest { .. } => (Undos::Ignore, BTreeSet::new()),
         FoundBy::Watcher | FoundBy::Phone(_) => (Undos::Count, BTreeSet::new()),
     };
     node.with(move |node| Ok(UnwantedFiles { hashes: album_here(node, album)?.removed_files(undos), except }))

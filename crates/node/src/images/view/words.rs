@@ -17,10 +17,12 @@ pub struct CommentEntry {
 
 /// The comments on a file, the oldest first.
 pub fn comment_entries(node: &Node, album: &Album, file: &BlobHash) -> Vec<CommentEntry> {
-    let entry = |comment: crdt::note::NoteView| CommentEntry {
-        user: node.name_of(&comment.user),
-        at: rfc3339(comment.note.at),
-        text: comment.note.value.unwrap_or_default(),
+    let entry = |crdt::note::NoteView { user, note, .. }| {
+        let (at, text) = (rfc3339(note.at), note.value.unwrap_or_default());
+        match album.guest_behind(file, note.at, user) {
+            Some(guest) => CommentEntry { user: guest.signature(), at, text: guest.text_of(&text) },
+            None => CommentEntry { user: node.name_of(&user), at, text },
+        }
     };
     album.comments(file).into_iter().map(entry).collect()
 }
