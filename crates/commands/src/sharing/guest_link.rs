@@ -16,11 +16,13 @@ const GUEST_LINKS_MAX: usize = 100;
 const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 /// How many bytes the guests of a link may send, unless its maker says otherwise.
 pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
+/// How many comments and hearts they may give. Each stays in the album's history for ever.
+const GUEST_COMMENTS_MAX: u32 = 10_000;
 
 /// Make a link by which guests see this album in a browser
 ///
 /// Guests install nothing and need no account. They see the photos with their names, dates, captions, tags and mean
-/// stars, but no places, comments or members. The link works while a calotype runs on this machine: in the local network,
+/// stars, but no places, no members and none of their comments. The link works while a calotype runs on this machine: in the local network,
 /// or from anywhere after /guestProxy. It needs the role contributor, and ends if you lose that.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -30,7 +32,7 @@ pub struct Arguments {
     /// How long the link works, a year at most
     #[arg(long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration)]
     pub lasts: Duration,
-    /// Guests may add photos and films, in your name
+    /// Guests may add photos and films; members see them under the label
     #[arg(long)]
     pub add: bool,
     /// How much they may send altogether (default: 10GB)
@@ -39,7 +41,10 @@ pub struct Arguments {
     /// Guests may download originals, which may tell where they were taken
     #[arg(long)]
     pub originals: bool,
-    /// A note for yourself, such as whom the link is for
+    /// Guests may comment and give hearts, under a name that they type
+    #[arg(long, alias = "comments")]
+    pub comment: bool,
+    /// Whom the link is for
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
 }
@@ -56,6 +61,7 @@ impl Arguments {
             seconds: self.lasts.as_secs(),
             bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
             originals: self.originals,
+            comment: self.comment,
             label: self.label,
             no_lan: !context.settings.lan.value,
         };
@@ -70,6 +76,8 @@ pub struct MakeGuestLink {
     /// How much guests may send; `None`: they may not add.
     pub bytes: Option<u64>,
     pub originals: bool,
+    #[serde(default)]
+    pub comment: bool,
     pub label: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
@@ -86,6 +94,8 @@ pub struct GuestLinkEntry {
     /// How many more bytes its guests may send.
     pub bytes_left: Option<u64>,
     pub may_download: bool,
+    #[serde(default)]
+    pub may_comment: bool,
     /// From where it works: `lan`, `proxy`, or only on this `machine`.
     pub reach: String,
     /// Whether the gallery listens for it now.
@@ -113,6 +123,7 @@ impl GuestLinkEntry {
             may_add: guest.bytes_left.is_some(),
             bytes_left: guest.bytes_left,
             may_download: guest.may_download,
+            may_comment: guest.comments_left.is_some(),
             reach: reach.to_owned(),
             served,
             lacks_ffmpeg: !video::is_installed(),
@@ -124,12 +135,15 @@ impl GuestLinkEntry {
     /// What its guests may do, such as `look and download originals`.
     pub(super) fn rights_text(&self) -> String {
         let add = self.bytes_left.map(|bytes| format!("add {}", human::bytes(bytes)));
-        match (add, self.may_download) {
-            (None, false) => "look".to_owned(),
-            (None, true) => "look and download originals".to_owned(),
-            (Some(add), false) => format!("look and {add}"),
-            (Some(add), true) => format!("look, download originals and {add}"),
-        }
+        let rights = [
+            Some("look"),
+            self.may_comment.then_some("comment"),
+            self.may_download.then_some("download originals"),
+            add.as_deref(),
+        ];
+        let mut rights: Vec<&str> = rights.into_iter().flatten().collect();
+        let last = rights.pop().unwrap_or_default();
+        if rights.is_empty() { last.to_owned() } else { format!("{} and {last}", rights.join(", ")) }
     }
 }
 
@@ -137,7 +151,7 @@ impl Command for MakeGuestLink {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let MakeGuestLink { album, seconds, bytes, originals, label, no_lan } = self;
+        let MakeGuestLink { album, seconds, bytes, originals, comment, label, no_lan } = self;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a guest link lasts a second at least, and a year at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
@@ -172,6 +186,7 @@ impl Command for MakeGuestLink {
                 label,
                 may_download: originals,
                 bytes_left: bytes,
+                comments_left: comment.then_some(GUEST_COMMENTS_MAX),
                 made: now,
                 until: now + seconds * 1000,
             };

@@ -118,6 +118,9 @@ pub struct Guest {
     pub may_download: bool,
     /// How many more bytes its guests may send; `None` if they may not add.
     pub bytes_left: Option<u64>,
+    /// How many more comments and hearts they may give; `None` if they may not.
+    #[serde(default)]
+    pub comments_left: Option<u32>,
     pub made: u64,
     pub until: u64,
 }

@@ -4,6 +4,7 @@
 //! The album is the link's: no address can name another. `routes.rs` is the closed list of what can be asked then.
 
 mod routes;
+mod talk;
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ use commands::sharing::{Audience, Guest, Record, secret_hash};
 use node::run::clock_ms;
 
 /// The routes that end with the hash of an image.
-const OF_IMAGE: [&str; 5] = ["api/image/", "small/", "large/", "film/", "original/"];
+const OF_IMAGE: [&str; 6] = ["api/image/", "api/talk/", "small/", "large/", "film/", "original/"];
 
 struct Gate {
     gallery: Arc<Gallery>,

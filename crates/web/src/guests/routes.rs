@@ -7,7 +7,7 @@ use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Query, Request, State};
 use axum::http::header;
 use axum::middleware::{Next, from_fn, from_fn_with_state};
-use axum::routing::get;
+use axum::routing::{get, post};
 use axum::{Extension, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -31,6 +31,7 @@ pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/api/tiles", get(timeline::list_tiles).layer(from_fn(without_members)))
         .route("/api/position/{hash}", get(timeline::find_position))
         .route("/api/image/{hash}", get(show_image))
+        .route("/api/talk/{hash}", post(super::talk::talk))
         .route("/small/{hash}", get(picture_routes::send_small_picture))
         .route("/large/{hash}", get(picture_routes::send_large_picture))
         .route("/film/{hash}", get(films::send_film).layer(from_fn(with_copy_unless_given)))
@@ -67,6 +68,7 @@ async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Gue
             "role": if may_add { "contributor" } else { "viewer" },
             "may_add": may_add,
             "may_download": guest.may_download,
+            "may_comment": guest.comments_left.is_some(),
             "until": rfc3339(guest.until),
             "word": word_of(&guest),
             "largest": guest.bytes_left.unwrap_or(0),

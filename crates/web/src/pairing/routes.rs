@@ -115,14 +115,19 @@ async fn make_guest_link(
         seconds: u64,
         add: bool,
         originals: bool,
+        #[serde(default)]
+        comment: bool,
         label: Option<String>,
     }
     let answer = async {
         let node = gallery.node.for_sender(browser.access());
-        let Wish { seconds, add, originals, label } = read_json(body).await?;
+        let Wish { seconds, add, originals, comment, label } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
-        node.ask(MakeGuestLink { album: Some(album), seconds, bytes, originals, label, no_lan }.into()).await
+        node.ask(
+            MakeGuestLink { album: Some(album), seconds, bytes, originals, comment, label, no_lan }.into(),
+        )
+        .await
     };
     json_response(answer.await)
 }
