@@ -85,11 +85,12 @@ impl Host {
         if let Some(sync) = sync.filter(|_| self.is_own()) {
             let (began, mut has_told) = (Instant::now(), false);
             let tell_of_wait = |progress: &messages::Progress| {
-                if progress.doing.ends_with("vault")
+                let awaited = if progress.doing == "publishing" { "web space" } else { "vault" };
+                if (progress.doing.ends_with("vault") || progress.doing == "publishing")
                     && began.elapsed() > SILENT_WAIT
                     && !std::mem::replace(&mut has_told, true)
                 {
-                    ui.print_message("waiting for the vault; after Ctrl-C the rest goes the next time that calotype runs\n");
+                    ui.print_message(&format!("waiting for the {awaited}; after Ctrl-C the rest goes the next time that calotype runs\n"));
                 }
             };
             tokio::select! {
@@ -128,6 +129,7 @@ impl Host {
 
 fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
     if let Ok(crate::api::Reply::Synced(report)) = synced {
+        ui.print_message(&report.stale_links_note());
         for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
             ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
         }

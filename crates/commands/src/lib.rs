@@ -78,9 +78,10 @@ use people::{
     verify_user,
 };
 use purge::{empty_trash, expiry, purge_images, purges};
+use sharing::published::{list_published, publish};
 use sharing::{
     add_received, admit_guest, album_folder, browsers, connect, connections, guest_link, guest_links,
-    guest_proxy,
+    guest_proxy, guest_talk,
 };
 pub use system::notices::start_notifier;
 use system::{

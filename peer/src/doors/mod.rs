@@ -105,12 +105,14 @@ impl Invocation {
                 program_flags.password_file.clone()
             },
             password_stdin: line.password_stdin || (!line_has_password && program_flags.password_stdin),
+            password_is_inherited: !line_has_password,
         }
     }
 }
 
 pub fn main() -> ExitCode {
     terminal::time::use_local();
+    commands::sharing::provide_page(web::published_page);
     let words: Vec<OsString> = std::env::args_os().collect();
     ExitCode::from(run(words))
 }

@@ -104,6 +104,8 @@ pub enum PasswordCommand {
     /// From now on the central server keeps the account's main key, encrypted with the password.
     EscrowOn,
     ApproveDevice,
+    /// The password is that of the link.
+    Publish(Box<crate::api::Publish>),
     RevokeDevice {
         /// Its label, or the first digits of its key.
         device: String,
@@ -140,13 +142,21 @@ impl PasswordCommand {
             | Self::RecoveryWords
             | Self::EscrowOn
             | Self::ApproveDevice
+            | Self::Publish(_)
             | Self::RevokeDevice { .. } => None,
         }
     }
 
     /// Whether a new password is set, which is asked for twice.
     pub fn sets_new_password(&self) -> bool {
-        matches!(self, Self::Register(_) | Self::Recover { .. } | Self::Join { .. } | Self::ChangePassword(_))
+        matches!(
+            self,
+            Self::Register(_)
+                | Self::Recover { .. }
+                | Self::Join { .. }
+                | Self::ChangePassword(_)
+                | Self::Publish(_)
+        )
     }
 }
 
@@ -228,6 +238,20 @@ impl Context<'_> {
                 format!("put it into a file that only you can read: {line} --password-file FILE"),
             )
         })
+    }
+
+    /// Where the password of a published link comes from, if it gets one. It is never the account's.
+    pub(crate) fn link_password_source(&self, is_wanted: bool) -> Result<Option<PasswordSource>> {
+        match self.find_password_source() {
+            Some(named) if named != PasswordSource::Terminal && !self.flags.password_is_inherited => {
+                Ok(Some(named))
+            }
+            _ if !is_wanted || self.can_ask() => Ok(is_wanted.then_some(PasswordSource::Terminal)),
+            _ => {
+                let why = "the link needs its password, and nobody can be asked for it here";
+                Err(Failure::new(Code::Auth, why, "put it into a file, and add --password-file FILE"))
+            }
+        }
     }
 
     fn find_password_source(&self) -> Option<PasswordSource> {

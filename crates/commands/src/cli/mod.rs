@@ -79,6 +79,9 @@ pub struct GlobalFlags {
     /// Read the password from standard input
     #[arg(long, global = true, conflicts_with = "password_file")]
     pub password_stdin: bool,
+    /// Whether those two were given to the prompt or the script as a whole, and so mean the account's password.
+    #[arg(skip)]
+    pub password_is_inherited: bool,
 }
 
 /// Flags that hold for the whole process. So the prompt does not take them with a single command.

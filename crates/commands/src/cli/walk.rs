@@ -30,6 +30,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "export" | "watch-folder" => &["out"],
         "say" => &["hello", "there"],
         "join" | "link" => &["7-carpet-monkey-lamp"],
+        "publish" => &["space", "--url", "https://example.org"],
         "connect" => &["phone"],
         "add-vault" | "remove-vault" => &["stick"],
         "config" => &["show"],

@@ -1,5 +1,6 @@
 //! `members`: lists who is in the album.
 
+use crate::list_published::Publication;
 use crate::prelude::*;
 
 /// Width of a date such as `2026-11-21`. A time that cannot be read is shown as it is, and may be longer.
@@ -25,6 +26,9 @@ pub struct MemberList {
     pub owner: String,
     /// The owner first, then in the order in which they were let in.
     pub members: Vec<Member>,
+    /// Where people who are no members see the album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub published: Vec<Publication>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -86,6 +90,7 @@ fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
         album: album.name().to_owned(),
         owner: owner.map(|owner| node.name_of(&owner)).unwrap_or_default(),
         members: members.into_iter().map(|(_, entry)| entry).collect(),
+        published: Publication::all_of(album, |user| node.name_of(user)),
     }))
 }
 
@@ -113,7 +118,7 @@ impl Show for MemberList {
         };
         Page {
             out: lay_out_rows("", &self.members.iter().map(row).collect::<Vec<_>>()),
-            notes: String::new(),
+            notes: self.published.iter().map(|it| it.text() + "\n").collect(),
             next: (self.members.len() == 1).then(|| "/addUser NAME".to_owned()),
         }
     }

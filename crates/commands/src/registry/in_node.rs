@@ -20,7 +20,11 @@ pub fn start(
     config: node::Config,
     start_choices: node::StartChoices,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
-    Box::pin(node::start_with::<Request>(config, start_choices))
+    Box::pin(async move {
+        let running = node::start_with::<Request>(config, start_choices).await?;
+        crate::sharing::published::keeper::start(running.handle().clone()).await;
+        Ok(running)
+    })
 }
 
 impl Request {

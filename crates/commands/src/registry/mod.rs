@@ -172,6 +172,8 @@ commands! {
     guest_link: typed GuestLink(Arguments) asks MakeGuestLink answers GuestLink(GuestLinkEntry);
     guest_links: in_album GuestLinks asks GuestLinks answers GuestLinks(GuestLinkList);
     guest_proxy: plain GuestProxy asks GuestProxy answers GuestProxy(ProxyState);
+    publish: typed Publish(Arguments) changes Publish answers PublishedLink(Box<PublishedLink>);
+    list_published: typed Published(Publications) asks Publications answers PublishedList(PublishedList);
     members: in_album Members asks Members answers Members(MemberList);
     say: typed Say(Arguments) changes Say;
     chat: in_pages Chat asks Chat answers Said(ChatLine) answers Chat(ChatLines);
@@ -200,6 +202,7 @@ commands! {
     at_place: asks AtPlace;
     last_copies: asks LastCopies answers LastCopies(LastCopyList);
     admit_guest: asks AdmitGuest;
+    guest_talk: asks GuestTalk answers GuestLines(GuestLines);
     add_received: changes AddReceived answers Fates(ReceivedFates);
     album_folder: asks AlbumFolder answers AlbumFolder(FolderEntries);
     borrow: asks Borrow;

@@ -16,7 +16,9 @@ mod folder;
 pub(crate) mod guest_link;
 pub(crate) mod guest_links;
 pub(crate) mod guest_proxy;
+pub(crate) mod guest_talk;
 mod ports;
+pub(crate) mod published;
 mod record;
 
 use std::net::{IpAddr, Ipv4Addr};
@@ -27,6 +29,7 @@ pub use self::certificate::Certificate;
 pub use self::connection::{ConnectionKind, DavConnection, Ending};
 pub use self::folder::GalleryFolder;
 pub use self::ports::{Claim, Holder, Listening, OpenedPort};
+pub use self::published::{PageFiles, provide_page};
 pub use self::record::{Audience, Browser, Entrance, Guest, PAIRING_LIFE, PairingLink, Proxy, Record};
 use crate::prelude::*;
 

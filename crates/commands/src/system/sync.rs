@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use crate::api::Progress;
 use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
+use crate::sharing::published::keeper;
 use crate::status::to_send_text;
 use crate::transfers::{Amount, Transfers, is_pending};
 use crate::vaults::waiting::{self, Until};
@@ -26,6 +27,8 @@ const COMPARE_AGAIN: Duration = Duration::from_secs(2);
 const LINGER: Duration = Duration::from_millis(500);
 /// How long members have to answer before a vault alone decides.
 const LINK_WAIT: Duration = Duration::from_secs(1);
+/// How long a command whose node ends with it works on the album's published links.
+const PUBLISH_WAIT: Duration = Duration::from_secs(60);
 
 /// Wait until all members who are online have the same album and all its images
 ///
@@ -83,6 +86,9 @@ pub struct SyncReport {
     pub outdated: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vaults: Vec<crate::api::VaultStatus>,
+    /// Ids of the album's published links that could not be brought up to date.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stale_links: Vec<String>,
 }
 
 /// A member's device that has `images` out of the `of` images here.
@@ -172,6 +178,10 @@ impl Command for Sync {
                 if one_copy {
                     node.with(move |node| refuse_lost(node, id)).await??;
                 }
+                let wait =
+                    if quiet { PUBLISH_WAIT } else { deadline.saturating_duration_since(Instant::now()) };
+                state.report.stale_links =
+                    Box::pin(keeper::catch_up(node, id, wait, progress_sender)).await?;
                 return Ok(Reply::Synced(state.report));
             }
             if is_late && state.report.synced && !is_nobody_online {
@@ -210,6 +220,13 @@ fn progress_of(doing: &str, left: Amount, most: &mut Amount) -> Option<Progress>
 }
 
 impl SyncReport {
+    pub(crate) fn stale_links_note(&self) -> String {
+        let line = |id: &String| {
+            format!("the published link {} is out of date: see /published\n", shorten(id, USER_NAME_COLUMNS))
+        };
+        self.stale_links.iter().map(line).collect()
+    }
+
     /// Has the report wait also for the members who lack files.
     fn add_delivery(&mut self, delivery: &Delivery) {
         let mut awaited = delivery.awaited();
@@ -318,6 +335,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
     };
     let pending_images = album.images().filter(|view| is_pending(node, &view.image.hash)).count() as u64;
     let report = SyncReport {
+        stale_links: Vec::new(),
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,
         digest: album.digest().hex(),
@@ -372,7 +390,7 @@ impl Show for SyncReport {
         };
         let vaults: String =
             self.vaults.iter().map(|it| format!("vault {}\n", crate::vaults::state_line(it))).collect();
-        format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}").into()
+        format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}{}", self.stale_links_note()).into()
     }
 
     fn shortfall(&self) -> Option<Failure> {

@@ -34,6 +34,7 @@ fn entry(user: &str, did: Vec<Effect>) -> LogEntry {
     LogEntry {
         id: HASH.into(),
         user: user.into(),
+        guest: None,
         device: OTHER_HASH.into(),
         lamport: 7,
         at: Some(AT.into()),

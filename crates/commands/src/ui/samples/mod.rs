@@ -238,6 +238,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let behind =
             |user: &&str| MemberBehind { user: (*user).into(), images: 3, of: 40, missing_bytes: 12_500_000 };
         Reply::Synced(SyncReport {
+            stale_links: Vec::new(),
             vaults: Vec::new(),
             album: album(),
             synced: ok,
@@ -522,6 +523,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "details",
             Reply::Details(Box::new(ImageDetails {
+                guest: None,
                 album: album(),
                 image: images().remove(1),
                 source: images().into_iter().next(),

@@ -35,6 +35,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ..image("sunset.jpg", HASH)
     };
     let details = ImageDetails {
+        guest: None,
         album: "trip".into(),
         image: described,
         others: vec![],

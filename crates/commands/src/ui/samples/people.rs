@@ -118,6 +118,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "members",
             Reply::Members(MemberList {
+                published: Vec::new(),
                 album: "trip".into(),
                 owner: "alice".into(),
                 members: vec![

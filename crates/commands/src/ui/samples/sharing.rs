@@ -30,6 +30,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         may_add: true,
         bytes_left: Some(2_000_000_000),
         may_download: false,
+        may_comment: false,
         reach: "lan".into(),
         lacks_ffmpeg: false,
         served: false,
@@ -75,7 +76,48 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         connection: connection.clone(),
     };
     let entry = FolderEntry { name: HOSTILE_TEXT.into(), size: 7, seconds: 0, hash: Some(HASH.into()) };
+    let problem = Failure::new(Code::Unreachable, "it answers with 403", "the bucket is not public");
+    let left_out = vec![LeftOut { name: HOSTILE_TEXT.into(), why: "it is cut short".into() }];
+    let published = PublishedLink {
+        id: link.id.clone(),
+        url: "https://example.org/5d41402abc4b2a76/index.html#9f86d081884c7d659a2feaa0c55ad015".into(),
+        album: "trip".into(),
+        album_id: HASH.into(),
+        label: link.label.clone(),
+        place: "s3://family/web".into(),
+        has_password: true,
+        made: AT.into(),
+        until: Some(LATER.into()),
+        status: LinkStatus {
+            state: LinkState::Current,
+            images: 12,
+            bytes: 7_100_000,
+            left_out,
+            ..LinkStatus::default()
+        },
+        problem: Some(problem),
+        ..PublishedLink::default()
+    };
+    let elsewhere = vec![Publication {
+        id: "2c26b46b".into(),
+        album: "trip".into(),
+        album_id: HASH.into(),
+        by: "bob".into(),
+        host: HOSTILE_TEXT.into(),
+        made: AT.into(),
+    }];
+    let lines = vec![GuestLine { name: "Anna".into(), text: None, at: 1, mine: true }];
     vec![
+        ("published link", Reply::PublishedLink(Box::new(published.clone()))),
+        (
+            "published list",
+            Reply::PublishedList(PublishedList {
+                links: vec![published],
+                elsewhere,
+                ..PublishedList::default()
+            }),
+        ),
+        ("guest lines", Reply::GuestLines(GuestLines { lines })),
         ("browsers", Reply::Browsers(browsers)),
         ("guest link", Reply::GuestLink(link.clone())),
         (

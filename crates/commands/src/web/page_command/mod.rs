@@ -254,6 +254,31 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         .into(),
         "connections" => Connections { end: page.get("end")? }.into(),
 
+        // Published links.
+        "publish" => Publish {
+            album: page.album()?,
+            place: Box::new(page.vault_place()?),
+            url: page.get("url")?,
+            password: page.get("password")?,
+            originals: page.get("originals")?,
+            seconds: page.get("seconds")?,
+            label: page.get("label")?,
+            select: SelectFlags {
+                tags: page.get("tags")?,
+                min_rating: page.get("min_rating")?,
+                ..SelectFlags::default()
+            },
+            waits: false,
+        }
+        .into(),
+        "published" => Publications {
+            album: page.album()?,
+            update: page.get("update")?,
+            end: page.get("end")?,
+            forget: false,
+        }
+        .into(),
+
         // Vaults.
         "vaults" => Vaults {
             album: page.album()?,

@@ -1,0 +1,324 @@
+//! `published`: lists where albums are published, checks those links, and ends them.
+
+use super::link::{Link, LinkFiles};
+use super::probe::probe;
+use super::update::{Care, forget, retract, update};
+use crate::export_web::LeftOut;
+use crate::prelude::*;
+use crate::sharing::{URL_COLUMNS, folder_of, time_text};
+
+/// List the published links with their state and size, or end one
+///
+/// The links of all albums, or of the one that --album names. Of those that other machines keep, only the publisher and the host
+/// are known. A curator can end these too: their files are deleted when that machine hears of it.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype published --update
+  /published --end 3f2a9c1b")]
+pub struct Publications {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Send what the web space lacks or has lost, and try each link
+    #[arg(long, conflicts_with = "end")]
+    pub update: bool,
+    /// Delete the files of the link with this id, or of `all` of this machine that would be listed
+    #[arg(long, value_name = "ID")]
+    pub end: Option<String>,
+    /// Give the link up even if its files cannot be deleted
+    #[arg(long, requires = "end")]
+    pub forget: bool,
+}
+
+impl Publications {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(Self { album: context.album(), ..self }.into()))
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct PublishedList {
+    /// Those of this machine, the oldest first.
+    pub links: Vec<PublishedLink>,
+    pub elsewhere: Vec<Publication>,
+    /// Ids of the links whose files this command has deleted.
+    pub ended: Vec<String>,
+    /// Ids of those that it has ended while their files are still there.
+    pub given_up: Vec<String>,
+}
+
+/// What an album tells its members of a link.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Publication {
+    pub id: String,
+    pub album: String,
+    pub album_id: String,
+    pub by: String,
+    pub host: String,
+    pub made: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct PublishedLink {
+    pub id: String,
+    pub url: String,
+    pub album: String,
+    pub album_id: String,
+    pub label: Option<String>,
+    pub place: String,
+    pub has_password: bool,
+    pub originals: bool,
+    /// Whether flags choose a part of the album.
+    pub is_selection: bool,
+    pub made: String,
+    pub until: Option<String>,
+    #[serde(flatten)]
+    pub status: LinkStatus,
+    /// Why a browser cannot open it, if this command has tried that.
+    pub problem: Option<Failure>,
+}
+
+/// How the last update has left a link.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct LinkStatus {
+    pub state: LinkState,
+    /// How many photos and films visitors see.
+    pub images: u64,
+    pub bytes: u64,
+    /// How many are not there yet, or only small.
+    pub lacking: u64,
+    /// The first hundred that cannot be shown in full.
+    pub left_out: Vec<LeftOut>,
+    pub error: Option<Failure>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LinkState {
+    #[default]
+    Sending,
+    Current,
+    /// For files that this machine cannot get now.
+    Waiting,
+    Failed,
+    /// Its files are still to be deleted.
+    Ending,
+}
+
+impl Publication {
+    pub(crate) fn all_of(album: &Album, name_of: impl Fn(&UserId) -> String) -> Vec<Self> {
+        let of_note = |view: crdt::note::NoteView| Publication {
+            id: view.note.key,
+            album: album.name().to_owned(),
+            album_id: album.id().hex(),
+            by: name_of(&view.user),
+            host: view.note.value.unwrap_or_default(),
+            made: rfc3339(view.note.at),
+        };
+        album.publications().into_iter().map(of_note).collect()
+    }
+
+    pub(crate) fn text(&self) -> String {
+        let (by, host) = (shorten(&self.by, USER_NAME_COLUMNS), shorten(&self.host, IMAGE_NAME_COLUMNS));
+        format!("published by {by} at {host} since {}", time_text(&self.made))
+    }
+}
+
+impl Command for Publications {
+    const ACCESS: Access = Access::Paired;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
+    fn only_looks(&self) -> bool {
+        self.end.is_none() && !self.update
+    }
+
+    fn changes(&self) -> bool {
+        self.end.is_some()
+    }
+
+    fn album(&self) -> Option<&str> {
+        self.album.as_deref()
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (label, which) = (self.album, self.end.map(|id| id.trim().to_lowercase()));
+        let look = move |node: &mut Node| {
+            let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
+            let albums = node.entered_albums.iter().filter(|id| chosen.is_none_or(|chosen| chosen == **id));
+            let albums = albums.filter_map(|id| node.engine.album(id));
+            let told = albums.flat_map(|album| Publication::all_of(album, |user| node.name_of(user)));
+            Ok::<_, Failure>((chosen.map(|id| id.hex()), told.collect()))
+        };
+        let (chosen, elsewhere) = node.with(look).await??;
+        let (mut list, mut failure) = (PublishedList { elsewhere, ..PublishedList::default() }, None);
+        for files in LinkFiles::all(&folder_of(node).await?).await {
+            let link = files.link().await?.filter(|it| chosen.as_ref().is_none_or(|id| *id == it.album));
+            let Some(link) = link else { continue };
+            let told = list.elsewhere.extract_if(.., |it| it.id == link.id).last();
+            let ends = which.as_ref().is_some_and(|it| it == "all" || *it == link.id);
+            if ends {
+                files.change(|link| link.is_ended = true).await?;
+            }
+            if ends || self.update {
+                let turn = files.wait_for_turn().await?;
+                match update(node, &files, &turn, Care::Everything, progress_sender).await {
+                    Err(_) if self.forget => {
+                        forget(node, &link, &files, &turn).await?;
+                        list.given_up.push(link.id);
+                        continue;
+                    }
+                    result => failure = failure.or(result.err()),
+                }
+            }
+            let Some(link) = files.link().await? else {
+                list.ended.push(link.id);
+                continue;
+            };
+            let problem = if self.update && !link.is_over() { probe(&link).await.err() } else { None };
+            let album = told.map_or_else(|| human::short_id(&link.album), |it| it.album);
+            list.links.push(PublishedLink::new(&link, album, files.status().await, problem));
+        }
+        list.links.sort_by(|a, b| a.made.cmp(&b.made));
+        if let Some(failure) = failure {
+            return Err(Failure { reply: Reply::PublishedList(list).for_failure(), ..failure });
+        }
+        if let Some(id) =
+            which.filter(|id| id != "all" && !list.ended.contains(id) && !list.given_up.contains(id))
+        {
+            let told = list.elsewhere.extract_if(.., |it| it.id == id).last().ok_or_else(|| {
+                let why = format!("no published link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
+                Failure::new(Code::NotFound, why, "/published lists them")
+            })?;
+            retract(node, told.album_id, told.id).await?;
+            list.given_up.push(id);
+        }
+        Ok(Reply::PublishedList(list))
+    }
+}
+
+impl PublishedLink {
+    pub(super) fn new(link: &Link, album: String, status: LinkStatus, problem: Option<Failure>) -> Self {
+        PublishedLink {
+            id: link.id.clone(),
+            url: link.url(),
+            album,
+            album_id: link.album.clone(),
+            label: link.label.clone(),
+            place: link.place.address.to_string(),
+            has_password: link.keys.has_password(),
+            originals: link.originals,
+            is_selection: link.select.narrows(),
+            made: rfc3339(link.made),
+            until: link.until.map(rfc3339),
+            status: LinkStatus {
+                state: if link.is_over() { LinkState::Ending } else { status.state },
+                ..status
+            },
+            problem,
+        }
+    }
+
+    /// `trip (grandma): current, 12 images, 3.1 MB, with a password`
+    fn summary(&self) -> String {
+        let LinkStatus { state, images, bytes, lacking, .. } = self.status;
+        let state = match state {
+            LinkState::Current => "current".to_owned(),
+            LinkState::Sending => format!("{lacking} more to send while calotype runs"),
+            LinkState::Waiting => format!("waits for the files of {lacking}"),
+            LinkState::Failed => "out of date".to_owned(),
+            LinkState::Ending => "ended, but not deleted yet".to_owned(),
+        };
+        let mut terms = vec![state, human::count(images, "image", "images"), human::bytes(bytes)];
+        let marks = [
+            (self.is_selection, "a selection"),
+            (self.originals, "with originals"),
+            (self.has_password, "with a password"),
+        ];
+        terms.extend(marks.iter().filter(|it| it.0).map(|it| it.1.to_owned()));
+        terms.extend(self.until.as_ref().map(|until| format!("until {}", time_text(until))));
+        let label = self.label.as_ref().map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
+        format!(
+            "{}{}: {}",
+            shorten(&self.album, IMAGE_NAME_COLUMNS),
+            label.unwrap_or_default(),
+            terms.join(", ")
+        )
+    }
+
+    fn remarks(&self) -> String {
+        let mut by_reason: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for LeftOut { name, why } in &self.status.left_out {
+            by_reason.entry(why).or_default().push(name.clone());
+        }
+        let lines = by_reason.iter().map(|(why, names)| {
+            format!("{}: {}\n", shorten(why, REASON_COLUMNS), human::list_names(names, 10))
+        });
+        lines.chain(self.warning()).collect()
+    }
+
+    fn explain(&self, what: &str, failure: &Failure) -> String {
+        let (message, hint) = (shorten(&failure.message, URL_COLUMNS), shorten(&failure.hint, URL_COLUMNS));
+        format!("the link {} {what}: {message}\n{hint}\n", shorten(&self.id, USER_NAME_COLUMNS))
+    }
+}
+
+impl Show for PublishedLink {
+    /// In a pipe the address is alone on stdout, so that it can be passed on to another program.
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let code = terminal::qr::qr(&self.url, paint, columns).unwrap_or_default();
+        let next = match self.problem {
+            Some(_) => "/published --update tries it again".to_owned(),
+            None => format!("/published --end {} deletes it", shorten(&self.id, USER_NAME_COLUMNS)),
+        };
+        let (url, notes) = (
+            format!("{}\n", shorten(&self.url, URL_COLUMNS)),
+            format!("{}\n{}", self.summary(), self.remarks()),
+        );
+        match columns {
+            Some(_) => Page { out: code + &url, notes, next: Some(next) },
+            None => Page { out: url, notes: code + &notes, next: Some(next) },
+        }
+    }
+
+    fn warning(&self) -> Option<String> {
+        self.problem.as_ref().map(|problem| self.explain("does not work yet", problem))
+    }
+}
+
+impl Show for PublishedList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let (id, mut notes) = (|id: &str| shorten(id, USER_NAME_COLUMNS), String::new());
+        let mut out: String = self
+            .ended
+            .iter()
+            .map(|it| format!("ended the link {}, and deleted its files\n", id(it)))
+            .collect();
+        for it in &self.given_up {
+            out += &format!("ended the link {}; it works until its publisher deletes its files\n", id(it));
+        }
+        for link in &self.links {
+            out += &format!(
+                "{}  {}\n  {}\n",
+                paint.bold(&id(&link.id)),
+                link.summary(),
+                shorten(&link.url, URL_COLUMNS)
+            );
+            notes.extend(
+                link.status
+                    .error
+                    .iter()
+                    .map(|error| link.explain("is tried again while calotype runs", error)),
+            );
+            notes += &link.remarks();
+        }
+        for told in &self.elsewhere {
+            out += &format!(
+                "{}  {}: {}\n",
+                paint.bold(&id(&told.id)),
+                shorten(&told.album, IMAGE_NAME_COLUMNS),
+                told.text()
+            );
+        }
+        let next = out.is_empty().then(|| "/publish PLACE --url ADDRESS".to_owned());
+        Page { notes: if out.is_empty() { "nothing is published\n".to_owned() } else { notes }, out, next }
+    }
+}

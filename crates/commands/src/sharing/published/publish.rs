@@ -1,0 +1,202 @@
+//! `publish`: puts an album onto a static web space, encrypted, and answers with its link.
+
+use crdt::note::{Field, Note};
+use node::vaults::Place;
+
+use super::format::{Heading, Keys};
+use super::link::{Link, LinkFiles, Turn};
+use super::list_published::PublishedLink;
+use super::page_files;
+use super::probe::probe;
+use super::site::{Contents, Ledger, Site};
+use super::space::WebSpace;
+use super::update::{Care, update};
+use crate::prelude::*;
+use crate::progress::report_progress;
+use crate::select::SelectFlags;
+use crate::sharing::admit_guest::require_right;
+use crate::sharing::{Record, checked_label, folder_of, new_secret};
+use crate::vaults::PlaceFlags;
+use crate::when;
+
+/// Number of links that one machine keeps current.
+const LINKS_MAX: usize = 32;
+const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
+
+/// Put this album on a web space, encrypted, and get a link to it
+///
+/// The link opens anywhere, also while all computers are off. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a
+/// folder that is served or uploaded by something else. The web space sees only ciphertext: the key is in the link.
+///
+/// Visitors see photos and films with names, dates and captions, but no places, tags, comments, people or members. While
+/// calotype runs on this machine, the link follows the album. It needs the role contributor, and all members see that it exists.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype publish s3://family/web --url https://family.s3.amazonaws.com/web
+  /publish /var/www/photos --url https://example.org/photos --tag best --password")]
+pub struct Arguments {
+    /// A folder, s3://BUCKET/FOLDER, or the address of a share
+    pub place: String,
+    /// The https:// address at which browsers find PLACE
+    #[arg(long, value_name = "ADDRESS")]
+    pub url: String,
+    #[command(flatten)]
+    pub flags: PlaceFlags,
+    /// Visitors need a password too: it is asked for, or read by --password-file
+    #[arg(long)]
+    pub password: bool,
+    /// Visitors may download originals, which may tell where they were taken
+    #[arg(long)]
+    pub originals: bool,
+    /// Delete it after this time, as soon as calotype runs
+    #[arg(long = "for", value_name = "TIME", value_parser = when::parse_duration)]
+    pub lasts: Option<Duration>,
+    /// A note for yourself, such as whom the link is for
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let request = Publish {
+            album: context.album(),
+            url: remote::web::secure_address(&self.url)?,
+            place: Box::new(self.flags.place(&self.place, false, context)?),
+            password: None,
+            originals: self.originals,
+            seconds: self.lasts.map(|it| it.as_secs()),
+            label: self.label,
+            select: self.select,
+            waits: true,
+        };
+        Ok(match context.link_password_source(self.password)? {
+            Some(from) => {
+                DoorTask::NeedsPassword { command: PasswordCommand::Publish(Box::new(request)), from }
+            }
+            None => DoorTask::Ask(request.into()),
+        })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Publish {
+    pub album: Option<String>,
+    pub place: Box<Place>,
+    pub url: String,
+    pub password: Option<Secret>,
+    pub originals: bool,
+    pub seconds: Option<u64>,
+    pub label: Option<String>,
+    pub select: SelectFlags,
+    /// Whether the reply waits for the photos. Otherwise the keeper sends them.
+    pub waits: bool,
+}
+
+impl Command for Publish {
+    const ACCESS: Access = Access::Paired;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(select);
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let waits = self.waits;
+        let (link, album) = self.into_link(node).await?;
+        let files = LinkFiles { folder: folder_of(node).await?, id: link.id.clone() };
+        let others = LinkFiles::all(&files.folder).await;
+        if others.len() >= LINKS_MAX {
+            let why = format!("this machine has {LINKS_MAX} published links, which is the most");
+            return Err(Failure::new(Code::TooLarge, why, "end one with /published --end ID"));
+        }
+        let _ = report_progress(progress_sender, "trying the web space", 0, 0, "nothing");
+        let turn = files.wait_for_turn().await?;
+        if let Err(failure) = Box::pin(begin(node, &link, &album, &files, &turn)).await {
+            // What was written goes again, as far as the web space lets it.
+            let _ = update(node, &files, &turn, Care::Changes, progress_sender).await;
+            return files.remove(&turn).await.and(Err(failure));
+        }
+        for other in others {
+            let place = link.place.clone();
+            let renew = move |other: &mut Link| {
+                if other.place.address == place.address {
+                    other.place = place;
+                }
+            };
+            let _ = other.change(renew).await;
+        }
+        let sent =
+            if waits { update(node, &files, &turn, Care::Changes, progress_sender).await } else { Ok(()) };
+        drop(turn);
+        if files.link().await?.is_none() {
+            return Err(Failure::new(
+                Code::NotFound,
+                "the link has ended before all was sent",
+                "publish it anew",
+            ));
+        }
+        let problem = if progress_sender.is_closed() { None } else { probe(&link).await.err() };
+        let reply =
+            Reply::PublishedLink(Box::new(PublishedLink::new(&link, album, files.status().await, problem)));
+        match sent {
+            Ok(()) => Ok(reply),
+            Err(failure) => Err(Failure { code: Code::Partial, reply: reply.for_failure(), ..failure }),
+        }
+    }
+}
+
+impl Publish {
+    /// Checks the request. Also returns the album's name.
+    async fn into_link(self, node: &Handle) -> Result<(Link, String)> {
+        let Publish { album, place, url, password, originals, seconds, label, select, .. } = self;
+        let select = SelectFlags { stacks: true, ..select };
+        let look = move |node: &mut Node| {
+            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+            let album = node.album(album.as_deref())?;
+            require_right(node, album)?;
+            select.find(node, album)?;
+            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), select))
+        };
+        let (album, name, maker, select) = node.with(look).await??;
+        if seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
+            let why = "a link lasts a second at least, and 100 years at most";
+            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d, or none"));
+        }
+        if password.as_ref().is_some_and(|it| it.0.trim().is_empty()) {
+            return Err(Failure::new(Code::Usage, "the password has only blanks", "choose a few words"));
+        }
+        let link = Link {
+            id: Record::new_id(),
+            album,
+            maker,
+            label: checked_label(label)?,
+            place: *place,
+            address: remote::web::secure_address(&url)?,
+            folder: new_secret()[..16].to_owned(),
+            keys: blocking(move || Keys::new(password.as_ref().map(|it| it.0.as_str()))).await,
+            select,
+            originals,
+            made: clock_ms(),
+            until: seconds.map(|seconds| clock_ms() + seconds * 1000),
+            is_ended: false,
+        };
+        Ok((link, name))
+    }
+}
+
+/// Puts up an empty album, and then tells the members. If this is cut off, the keeper finds a link that nobody was told of, and
+/// deletes it.
+async fn begin(node: &Handle, link: &Link, album: &str, files: &LinkFiles, _turn: &Turn) -> Result<()> {
+    let space = WebSpace::open(link, files)?;
+    space.create().await?;
+    files.create(link.clone()).await?;
+    let mut site = Site::new(space, link.keys.clone(), Ledger::default());
+    site.open(page_files()?, 0).await?;
+    let heading = Heading { album: album.to_owned(), ..Heading::default() };
+    site.show(&Contents { heading, wishes: Vec::new() }).await?;
+    site.close().await?;
+    let host = link.address.split('/').nth(2).map(str::to_owned);
+    let note = Note { key: link.id.clone(), ..Note::of_album(Field::Published, host, link.made) };
+    let album = link.album.clone();
+    let tell = move |node: &mut Node| edit(node, node.album_id(Some(&album))?, vec![note.into()], Vec::new());
+    wait_until_stored(node.with(tell).await??).await
+}
