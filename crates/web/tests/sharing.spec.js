@@ -1,5 +1,6 @@
 // Pairing a phone and making guest links in the page, and what the other browser then sees.
-import { MARKUP, checkAccessible, expect, shot, test } from "./harness/index.js";
+import { readdir } from "node:fs/promises";
+import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 
 /** @param {import("@playwright/test").Locator} dialog */
 async function linkOfCode(dialog) {
@@ -12,7 +13,7 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
   await open(alice, "#/browsers");
   const rows = page.getByRole("list", { name: "Paired browsers" }).getByRole("listitem");
   await expect(rows.filter({ hasText: "(this one)" })).toHaveCount(1);
-  await expect(page.getByText("No other machine can reach this page")).toBeVisible();
+  await expect(page.getByText("No other computer can reach this page")).toBeVisible();
   await page.getByRole("button", { name: "Pair a phone" }).click();
   if (!process.env.CALOTYPE_TEST_LAN) {
     consoleErrors.allow(/status of 403/);
@@ -46,7 +47,7 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
 
   await page.getByRole("button", { name: "Unpair Safari on iPhone" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Unpair" }).click();
-  await expect(page.getByText("No other machine can reach this page")).toBeVisible();
+  await expect(page.getByText("No other computer can reach this page")).toBeVisible();
   await expect(phone.locator(".banner")).toBeVisible();
 });
 
@@ -58,6 +59,7 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
     await page.getByRole(isMobile ? "menuitem" : "button", { name: "Share" }).click();
   };
   await share();
+  await page.getByRole("button", { name: "New link" }).click();
   await page.getByLabel("For whom").fill("Grandma");
   await page.getByLabel("How long it works").selectOption("A month");
   await page.getByLabel("They may add photos").check();
@@ -79,9 +81,8 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
   await expect(guest.getByRole("link", { name: /^photo-/ })).toHaveCount(2);
 
   await album.run(alice, "guest-link", "--label", MARKUP, "--originals");
-  await share();
   const rows = page.getByRole("list", { name: "Guest links" }).getByRole("listitem");
-  await expect(rows).toHaveText([/^GrandmaMay look and add 10 GB/, /May look and download originals/]);
+  await expect(rows).toHaveText([/^GrandmaCan look · Can add 10 GB/, /Can look · Can download originals/]);
   await expect(rows.last()).toContainText(MARKUP);
   await checkAccessible(page);
   await shot(page, "guest-links");
@@ -133,4 +134,67 @@ test("a phone's app is connected, logs in on its page, sends a file, and is disc
   expect(await (await phone.request.fetch(`${folder}Albums`, { method: "PROPFIND" })).text()).toContain("/Albums/camera/");
   await alice.attempt("connections", "--end", "all");
   for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera");
+});
+
+test("guests comment, give a heart and add, and the link's maker is told who it was @phone", async ({ page, open, newPage, newAlbum, alice }) => {
+  const album = await newAlbum({ name: "Party", photos: 1 });
+  await open(alice, `#/album/${album.id}`);
+  const link = await album.run(alice, "--no-lan", "guest-link", "--comment", "--add", "--label", "Cousins");
+  const guest = await newPage();
+  await guest.goto(link.url);
+  await guest.getByRole("link", { name: /^photo-/ }).click();
+  await guest.getByRole("button", { name: "Comment", exact: true }).click();
+  await guest.getByRole("button", { name: "Give a heart" }).click();
+  await guest.getByRole("textbox", { name: "Your name" }).fill("<i>Anna");
+  await guest.getByRole("button", { name: "Done" }).click();
+  await expect(guest.getByText("♥ <i>Anna")).toBeVisible();
+  await expect(page.getByText("<i>Anna (guest) commented on")).toBeVisible();
+  await guest.getByLabel("Write a comment").pressSequentially("<b>is fine");
+  await guest.keyboard.press("Enter");
+  await expect(guest.locator(".viewer-comments")).toContainText("<b>is fine");
+  await checkAccessible(guest);
+  await shot(guest, "guest-talk");
+  await guest.getByRole("button", { name: "Give a heart", pressed: true }).click();
+  await expect(guest.getByText("♥ <i>Anna")).toBeHidden();
+
+  await guest.goto(link.url);
+  const [chooser] = await Promise.all([guest.waitForEvent("filechooser"), guest.getByRole("button", { name: "Add", exact: true }).click()]);
+  await chooser.setFiles(await makePhotos([{ name: "cake.jpg", picture: 1 }]));
+  await expect(page.getByText("Cousins (guest) added cake.jpg")).toBeVisible();
+  await page.getByRole("link", { name: /^cake\.jpg/ }).click();
+  await page.getByRole("button", { name: "Details", exact: true }).click();
+  await expect(page.getByText("Added by Cousins (guest)")).toBeVisible();
+  await guest.close();
+  await album.run(alice, "guest-links", "--end", "all");
+});
+
+test("an album is published from Share, shows among its members, and is ended", async ({ page, open, newAlbum, alice }, info) => {
+  const [album, folder] = [await newAlbum({ name: "Lake", photos: 2 }), info.outputPath("space")];
+  await open(alice, `#/album/${album.id}`);
+  await page.getByRole("button", { name: "Share" }).click();
+  await page.getByRole("button", { name: "Publish" }).click();
+  const form = page.getByRole("dialog", { name: "Publish Lake" });
+  await form.getByLabel("Kind of storage").selectOption("folder");
+  await form.getByLabel("Full path").fill(folder);
+  // The gallery stands in for a web server that refuses.
+  await form.getByLabel("Its address for browsers").fill(new URL(page.url()).origin);
+  await form.getByLabel("For whom").fill("Grandma");
+  await checkAccessible(page);
+  await shot(page, "publish-form");
+  await form.getByRole("button", { name: "Publish" }).click();
+  const shown = page.getByRole("dialog", { name: "Send them this link" });
+  await expect(shown).toContainText("The link does not work yet");
+  expect(await linkOfCode(shown)).toBe((await album.run(alice, "published")).links[0].url);
+  await shown.getByRole("button", { name: "Done" }).click();
+  await expect(page.getByRole("list", { name: "Published links" })).toContainText("Up to date · 2 photos");
+  await checkAccessible(page);
+  await shot(page, "share");
+  await open(alice, `#/album/${album.id}/members`);
+  await expect(page.getByText("alice has published this album at 127.0.0.1")).toBeVisible();
+  await open(alice, `#/album/${album.id}`);
+  await page.getByRole("button", { name: "Share" }).click();
+  await page.getByRole("button", { name: "End Grandma" }).click();
+  await page.getByRole("button", { name: "End the link" }).click();
+  await expect(page.getByText("The link works no more")).toBeVisible();
+  expect(await readdir(folder)).toEqual([]);
 });

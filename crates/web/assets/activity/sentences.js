@@ -31,6 +31,7 @@ function ofNotes(who, { field, count, notes }) {
     case "place": return [tParts("{who} changed the place of {what}", values)];
     case "turn": return [tParts("{who} turned {what}", values)];
     case "top": return [tParts("{who} chose which version of {what} is shown", values)];
+    case "published": return [tParts("{who} has published this album at {host}.", { ...values, host: value })];
     case "cover": return [tParts("{who} changed the cover", values)];
     case "description": return [tParts("{who} changed the description", values), value];
     case "deleted": return value === null ? undefined : [tParts("{who} deleted the album", values)];
@@ -69,7 +70,7 @@ function ofOthers(who, { text, undoes }) {
 
 /** @param {Entry[]} run */
 export function sentenceOf(run) {
-  const who = h("strong", null, h("bdi", null, nameOf(run[0].user)));
+  const who = h("strong", null, h("bdi", null, run[0].guest ?? nameOf(run[0].user)));
   const effects = run.flatMap((entry) => entry.did);
   const kind = LEADING.find((leading) => effects.some((it) => it.kind === leading)) ?? effects[0]?.kind;
   const [words, detail] = ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);

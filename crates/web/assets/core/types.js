@@ -44,6 +44,8 @@
  *   "connections": Rust.ConnectionList,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList,
+ *   "publish": Rust.PublishedLink,
+ *   "published": Rust.PublishedList,
  *   "vaults": Rust.VaultList,
  *   "add-vault": Rust.AddedVault,
  *   "pin": Rust.PinnedImages,
@@ -115,7 +117,7 @@
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
  * Among all photos, `cards` has all albums, and `holders` the ids of those that have the photo in sight.
  * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
- *   & {cards?: Album[], holders?: string[], guest?: boolean, published?: boolean, may_add?: boolean, may_download?: boolean}} Me
+ *   & {cards?: Album[], holders?: string[], guest?: boolean, published?: boolean, may_add?: boolean, may_comment?: boolean, may_download?: boolean}} Me
  */
 
 /** @typedef {Rust.HomeAnswer} Home */

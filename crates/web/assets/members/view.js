@@ -8,6 +8,7 @@ import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { sentence } from "../core/text.js";
+import { publicationLine } from "../sharing/publish.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
 import { askName } from "./name.js";
 import { removeMember } from "./remove.js";
@@ -51,6 +52,7 @@ export async function show(root, context) {
   const { api, me, signal } = context;
   const summary = h("p", { class: "muted" });
   const members = h("ul", { class: "card list members", "aria-label": t("Members") });
+  const published = h("div");
   const codes = h("ul", { class: "card list members" });
   const codesSection = h("section", { class: "column" }, h("h2", null, t("Open codes")), codes);
   const invite = button({ label: t("Invite"), icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
@@ -83,6 +85,7 @@ export async function show(root, context) {
       return { user, name: nameOf(user), role, online, images, machines: machines.map(({ label }) => machineName(user, label)), isChangeable: changeable.includes(role) };
     });
     fillList(members, rows, (row) => memberRow(row, context, reload));
+    fill(published, list.published?.map(publicationLine));
     const here = rows.filter(({ online }) => online).length;
     fill(summary, h("bdi", null, me.album), " · ", tn(rows.length, "{n} member, {here} here now", "{n} members, {here} here now", { here }));
     invite.hidden = !changeable.length;
@@ -100,6 +103,7 @@ export async function show(root, context) {
       h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Members")), summary), invite),
       me.why && h("p", { class: "problem" }, isEnglish ? sentence(me.why) : t("You can no longer change this album.")),
       members,
+      published,
       codesSection,
       h("section", { class: "column", tabindex: 0, "aria-label": t("Roles") }, h("h2", null, t("Roles")), h("dl", { class: "roles" }, explained)),
     ),

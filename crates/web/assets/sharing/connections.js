@@ -5,17 +5,17 @@ import { closed, confirm, dialog } from "../core/dialogs.js";
 import { button, fillList, h, icon } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
-import { ago, count, sentence } from "../core/text.js";
-import { right } from "./guests.js";
-import { qrCode } from "./qr.js";
+import { t, tn } from "../core/language.js";
+import { ago, sentence } from "../core/text.js";
+import { qrCode, right } from "./parts.js";
 
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
 /** @typedef {import("../../replies.js").NewConnection} NewConnection */
 
 /** @param {Connection} connection */
 function rightsOf({ album, members, may_see: maySee }) {
-  const who = ["not here any more", "only you"][members] ?? `all its ${members} members see what comes`;
-  return sentence([album && `adds to ${album} (${who})`, maySee && "reads all albums"].filter(Boolean).join(" and "));
+  const adds = members ? tn(members, "Adds to {album} (only you).", "Adds to {album} (all its {n} members see what comes).", { album }) : t("Its album is not here any more.");
+  return [album && adds, maySee && t("Reads all albums.")].filter(Boolean).join(" ");
 }
 
 /** @param {[string, string | null | undefined][]} lines */
@@ -24,14 +24,14 @@ const secrets = (lines) => h("dl", { class: "account" }, lines.flatMap(([name, v
 /** @param {NewConnection} made */
 function showCode({ code, url, lasting_url: lasting, dav, user, password, fingerprint, connection }) {
   const element = dialog({
-    title: "Scan this in the Nextcloud app",
+    title: t("Scan this in the Nextcloud app"),
     body: [
-      h("div", { class: "qr-box" }, qrCode(code ?? ""), secrets([["Address", lasting ?? url], ["or", lasting && url], ["Name", user], ["Password", password]])),
-      connection.reach === "machine" && h("p", { class: "problem" }, "No phone can reach it: this machine is in no network, or keeps out of it."),
-      h("p", null, "Then switch on the app's auto upload. ", fingerprint && "On an iPhone, first type the address and accept the certificate. ", "The password is shown only now."),
-      h("details", { class: "muted" }, h("summary", null, "Other apps, and the certificate"), secrets([["WebDAV", dav.replace(url, lasting ?? url)], ["SHA-256", fingerprint]])),
+      h("div", { class: "qr-box" }, qrCode(code ?? ""), secrets([[t("Address"), lasting ?? url], [t("or"), lasting && url], [t("Name"), user], [t("Password"), password]])),
+      connection.reach === "machine" && h("p", { class: "problem" }, t("No phone can reach it: this computer is in no network, or keeps out of it.")),
+      h("p", null, t("Then switch on the app's auto upload."), " ", fingerprint && t("On an iPhone, first type the address and accept the certificate."), " ", t("The password is shown only now.")),
+      h("details", { class: "muted" }, h("summary", null, t("Other apps, and the certificate")), secrets([["WebDAV", dav.replace(url, lasting ?? url)], ["SHA-256", fingerprint]])),
     ],
-    buttons: [{ label: "Done", kind: "primary" }],
+    buttons: [{ label: t("Done"), kind: "primary" }],
   });
   return closed(element);
 }
@@ -40,14 +40,14 @@ async function connectPhone() {
   const { albums } = await home.get("api/home");
   const choices = albums.map(({ id, name }) => h("option", { value: id }, name));
   const made = await formDialog({
-    title: "Connect a phone",
+    title: t("Connect a phone"),
     fields: [
-      h("p", { class: "muted" }, "The free Nextcloud app sends each new photo here. Nothing that you do here changes anything on the phone."),
-      field("Which phone (a note for you)", "label", { required: false, maxlength: 64 }),
-      h("label", { class: "field" }, "Its photos go to", h("select", { name: "into" }, h("option", { value: "" }, "A private album, “camera”"), choices)),
-      right("see", "It may read all albums", "The app shows them as folders."),
+      h("p", { class: "muted" }, t("The free Nextcloud app sends each new photo here. Nothing that you do here changes anything on the phone.")),
+      field(t("Which phone (a note for you)"), "label", { required: false, maxlength: 64 }),
+      h("label", { class: "field" }, t("Its photos go to"), h("select", { name: "into" }, h("option", { value: "" }, t("A private album, “camera”")), choices)),
+      right("see", t("It may read all albums"), t("The app shows them as folders.")),
     ],
-    yes: "Show the code",
+    yes: t("Show the code"),
     submit: ({ label, into, see }, options) => home.run("connect", { kind: "phone", label, into: into || null, see: Boolean(see) }, null, options),
   });
   if (made) await showCode(made);
@@ -56,13 +56,13 @@ async function connectPhone() {
 async function connectFolder() {
   const { dav } = await home.run("connect", { kind: "folder" });
   const element = dialog({
-    title: "Open this in a file manager",
+    title: t("Open this in a file manager"),
     body: [
-      h("div", { class: "qr-box" }, h("p", { class: "secret-text" }, dav), copyButton("Copy the address", dav)),
-      h("p", null, "It has all albums by year and month, read-only, on the machine where calotype runs. The address is shown only now."),
-      h("p", { class: "muted" }, "In Finder: Go, Connect to Server. GNOME wants it to begin with “dav:”, and KDE with “webdav:”."),
+      h("div", { class: "qr-box" }, h("p", { class: "secret-text" }, dav), copyButton(t("Copy the address"), dav)),
+      h("p", null, t("It has all albums by year and month, read-only, on the computer where calotype runs. The address is shown only now.")),
+      h("p", { class: "muted" }, t("In Finder: Go, Connect to Server. GNOME wants it to begin with “dav:”, and KDE with “webdav:”.")),
     ],
-    buttons: [{ label: "Done", kind: "primary" }],
+    buttons: [{ label: t("Done"), kind: "primary" }],
   });
   await closed(element);
 }
@@ -70,20 +70,20 @@ async function connectFolder() {
 /** @type {(connection: Connection, reload: () => unknown) => HTMLElement} */
 function row(connection, reload) {
   const { id, kind, label, last_seen: seen, is_ended: isEnded, received, waiting, kept, unsafe_images: unsafe, refused } = connection;
-  const name = label ?? `${kind === "phone" ? "Phone" : "Folder"} ${id}`;
+  const name = label ?? `${kind === "phone" ? t("Phone") : t("Folder")} ${id}`;
   const onClick = async () => {
-    if (!(await confirm({ title: `Disconnect ${name}?`, text: "It is shut out at once. No photo is deleted, here or there.", yes: "Disconnect", danger: true }))) return;
-    await change(home, home.run("connections", { end: id }), `${name} is disconnected`);
+    if (!(await confirm({ title: t("Disconnect {name}?", { name }), text: t("It is shut out at once. No photo is deleted, here or there."), yes: t("Disconnect"), danger: true }))) return;
+    await change(home, home.run("connections", { end: id }), t("{name} is disconnected", { name }));
     reload();
   };
   const facts = [
-    seen ? `Last seen ${ago(seen)}` : "Not seen yet",
-    received && `${count(received, "file")} received`,
-    waiting && `${waiting} still to be added`,
-    unsafe && `${count(unsafe, "photo")} on 1 machine only`,
+    seen ? t("Last seen {when}", { when: ago(seen) }) : t("Not seen yet"),
+    received && tn(received, "{n} file received", "{n} files received"),
+    waiting && t("{n} still to be added", { n: waiting }),
+    unsafe && tn(unsafe, "{n} photo on one computer only", "{n} photos on one computer only"),
   ];
-  const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [`nothing answers at ${connection.url} now`])];
-  const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [`${count(kept, "file")} kept in ${connection.kept_in}`] : [])];
+  const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
+  const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
   return h(
     "li",
     { class: "paired connection" },
@@ -92,30 +92,30 @@ function row(connection, reload) {
       "div",
       { class: "grows" },
       h("p", null, h("strong", null, h("bdi", null, name))),
-      h("small", null, isEnded ? "Ended." : rightsOf(connection)),
+      h("small", null, isEnded ? t("Ended.") : rightsOf(connection)),
       h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
       warnings.map((warning) => h("small", { class: "problem" }, sentence(warning))),
-      leftOut.length > 0 && h("details", null, h("summary", null, "Files that are not in the album"), leftOut.map((line) => h("small", { class: "muted" }, line))),
+      leftOut.length > 0 && h("details", null, h("summary", null, t("Files that are not in the album")), leftOut.map((line) => h("small", { class: "muted" }, line))),
     ),
-    button({ label: `Disconnect ${name}`, icon: "close", iconOnly: true, kind: "plain", onClick }),
+    button({ label: t("Disconnect {name}", { name }), icon: "close", iconOnly: true, kind: "plain", onClick }),
   );
 }
 
 /** The part of the page, which is hidden until `load` has filled it. */
 export function connectionsSection() {
-  const list = h("ul", { class: "card list sharing-list", "aria-label": "Connections" });
+  const list = h("ul", { class: "card list sharing-list", "aria-label": t("Connections") });
   const reload = () => load().catch(showError);
   const element = h(
     "section",
     { class: "connections column", hidden: true },
-    h("h2", null, "Automatic upload and folders"),
-    h("p", { class: "muted" }, "A phone sends its photos by itself, and a file manager shows your albums."),
+    h("h2", null, t("Automatic upload and folders")),
+    h("p", { class: "muted" }, t("A phone sends its photos by itself, and a file manager shows your albums.")),
     list,
     h(
       "div",
       { class: "connect-buttons" },
-      button({ label: "Connect a phone", icon: "camera", onClick: () => connectPhone().catch(showError).then(reload) }),
-      button({ label: "Connect a folder", icon: "albums", onClick: () => connectFolder().catch(showError).then(reload) }),
+      button({ label: t("Connect a phone"), icon: "camera", onClick: () => connectPhone().catch(showError).then(reload) }),
+      button({ label: t("Connect a folder"), icon: "albums", onClick: () => connectFolder().catch(showError).then(reload) }),
     ),
   );
 

@@ -7,9 +7,9 @@ import { change, showError, toast } from "../core/feedback.js";
 import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
-import { ago } from "../core/text.js";
+import { ago, dateTime } from "../core/text.js";
 import { connectionsSection } from "./connections.js";
-import { dateAndTime, qrCode } from "./qr.js";
+import { qrCode } from "./parts.js";
 
 /** @typedef {{id: string, name: string, phone: boolean, address: string, served: boolean, first_seen: string, last_seen: string, until: string | null}} Browser */
 
@@ -26,17 +26,17 @@ const loadBrowsers = () => home.get("api/browsers");
 async function pairPhone() {
   const { id, url, phone } = await home.post("api/browsers/pair", {});
   const element = dialog({
-    title: "Scan this with the phone",
+    title: t("Scan this with the phone"),
     body: [
-      h("div", { class: "qr-box" }, qrCode(phone.lasting_url ?? url), copyButton("Copy the link", url)),
+      h("div", { class: "qr-box" }, qrCode(phone.lasting_url ?? url), copyButton(t("Copy the link"), url)),
       h("p", null, h("strong", null, t("Keep this open. It works once, for ten minutes."))),
-      h("p", null, "The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page."),
-      phone.lasting_url && h("details", { class: "muted" }, h("summary", null, "The phone does not find this machine"), h("p", null, "This code has its address in place of its name:"), qrCode(url)),
+      h("p", null, t("The phone must be in the same network. It will warn that it does not know the certificate: go on by “Advanced” or “Show details”. Then bookmark the page.")),
+      phone.lasting_url && h("details", { class: "muted" }, h("summary", null, t("The phone does not find this computer")), h("p", null, t("This code has its address in place of its name:")), qrCode(url)),
       h(
         "details",
         { class: "muted" },
-        h("summary", null, "Be sure that nobody is in between"),
-        h("p", null, "The warning's details must have this SHA-256 fingerprint:"),
+        h("summary", null, t("Be sure that nobody is in between")),
+        h("p", null, t("The warning's details must have this SHA-256 fingerprint:")),
         h("p", { class: "secret-text" }, phone.fingerprint),
       ),
     ],
@@ -48,23 +48,23 @@ async function pairPhone() {
   await closed(element);
   clearInterval(timer);
   const paired = await findPhone();
-  if (paired) toast(`${paired.name} is paired`);
-  else if (Date.now() - shownAt > LINK_LIFE_MS) toast("Nobody scanned the code in time");
+  if (paired) toast(t("{name} is paired", { name: paired.name }));
+  else if (Date.now() - shownAt > LINK_LIFE_MS) toast(t("Nobody scanned the code in time"));
   else await home.post("api/browsers/end", { id });
 }
 
 /** @type {(browser: Browser & {isThis: boolean}, reload: () => unknown) => HTMLElement} */
 function browserRow({ id, name, phone, address, served, first_seen: first, last_seen: last, until, isThis }, reload) {
   const end = async () => {
-    const text = `${isThis ? "This browser" : "It"} loses the gallery at once, and needs a new link to come back. No photo is deleted.`;
-    if (!(await confirm({ title: `Unpair ${name}?`, text, yes: "Unpair", danger: true }))) return;
-    const isEnded = await change(home, home.post("api/browsers/end", { id }), `${name} is not paired any more`);
+    const text = t("It loses the gallery at once, and needs a new link to come back. No photo is deleted.");
+    if (!(await confirm({ title: t("Unpair {name}?", { name }), text, yes: t("Unpair"), danger: true }))) return;
+    const isEnded = await change(home, home.post("api/browsers/end", { id }), t("{name} is not paired any more", { name }));
     if (isEnded && isThis) location.reload();
     else reload();
   };
-  const facts = [isThis ? "Here now" : `Last seen ${ago(last)}`, `paired ${ago(first)}`, until && `until ${dateAndTime(until)}`];
-  const unpair = button({ label: "Unpair", onClick: end });
-  unpair.setAttribute("aria-label", `Unpair ${name}`);
+  const facts = [isThis ? t("Here now") : t("Last seen {when}", { when: ago(last) }), t("Paired {when}", { when: ago(first) }), until && t("Until {time}", { time: dateTime(until) })];
+  const unpair = button({ label: t("Unpair"), onClick: end });
+  unpair.setAttribute("aria-label", t("Unpair {name}", { name }));
   return h(
     "li",
     { class: "paired" },
@@ -72,9 +72,9 @@ function browserRow({ id, name, phone, address, served, first_seen: first, last_
     h(
       "div",
       { class: "grows" },
-      h("p", null, h("strong", null, name), isThis && h("span", { class: "muted" }, " (this one)")),
+      h("p", null, h("strong", null, name), isThis && h("span", { class: "muted" }, " ", t("(this one)"))),
       h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
-      !served && h("p", null, h("small", { class: "problem" }, `The gallery is not at ${address} now. If that stays so, pair it again.`)),
+      !served && h("p", null, h("small", { class: "problem" }, t("The gallery is not at {address} now. If that stays so, pair it again.", { address }))),
     ),
     unpair,
   );
@@ -82,24 +82,24 @@ function browserRow({ id, name, phone, address, served, first_seen: first, last_
 
 /** @type {(root: HTMLElement, context: {signal: AbortSignal}) => Promise<void>} */
 export async function show(root, { signal }) {
-  const list = h("ul", { class: "card list sharing-list", "aria-label": "Paired browsers" });
+  const list = h("ul", { class: "card list sharing-list", "aria-label": t("Paired browsers") });
   const reach = h("p", { class: "muted" });
   const connections = connectionsSection();
   const reload = () => load().catch(showError);
-  const pair = button({ label: "Pair a phone", icon: "phone", kind: "primary", onClick: () => pairPhone().catch(showError).then(reload) });
+  const pair = button({ label: t("Pair a phone"), icon: "phone", kind: "primary", onClick: () => pairPhone().catch(showError).then(reload) });
 
   async function load() {
     const { browsers, this: own } = await loadBrowsers();
     fillList(list, browsers.map((browser) => ({ ...browser, isThis: browser.id === own })), (browser) => browserRow(browser, reload));
     reach.textContent = browsers.some(({ phone }) => phone)
-      ? "This page is open to your local network, for the phones above only. Unpair them all to close it."
-      : "No other machine can reach this page until you pair a phone.";
+      ? t("This page is open to your local network, for the phones above only. Unpair them all to close it.")
+      : t("No other computer can reach this page until you pair a phone.");
     // A phone that is paired for a limited time may not see them.
     if (!browsers.find(({ id }) => id === own)?.until) await connections.load();
   }
 
   await Promise.all([useStyle(import.meta.url, "sharing.css"), load()]);
-  const title = h("div", null, h("h1", null, "Phones and browsers"), h("p", { class: "muted" }, "These open your albums, and act in your name."));
+  const title = h("div", null, h("h1", null, t("Phones and browsers")), h("p", { class: "muted" }, t("These open your albums, and act in your name.")));
   root.classList.add("scrolls");
   root.append(h("div", { class: "page narrow" }, h("header", { class: "page-head" }, title, pair), list, reach, connections.element));
   keepCurrent(load, () => false, signal);

@@ -117,7 +117,8 @@ export function makeBars(actions) {
     stack.hidden = beneath < (tile?.shows ? 2 : 1) || showsDetails;
     fill(stack, icon("stack"), beneath === tile?.versions ? tn(beneath, "{n} version", "{n} versions") : tn(beneath + 1, "{n} file", "{n} files"));
     const said = image?.comments?.length ?? tile?.comments ?? 0;
-    stars.element.hidden = comments.hidden = !tile || !isMember(me, "viewer");
+    stars.element.hidden = !tile || !isMember(me, "viewer");
+    comments.hidden = stars.element.hidden && !(tile && me.may_comment);
     comments.ariaLabel = comments.title = said ? tn(said, "{n} comment", "{n} comments") : t("Comment");
     fill(comments, icon("comment"), said || null);
     stars.show(image?.rating?.mine ?? null);

@@ -108,7 +108,7 @@ export function factSection(subject, signal) {
       camera?.place && placeFact(api, camera.place, sourceText(camera.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
       fact("photo", image.name, [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),
-      image.author && fact("invite", t("Added by {who}", { who: nameOf(image.author) }), [image.added && ago(image.added), restored]),
+      image.author && fact("invite", t("Added by {who}", { who: details.guest ?? nameOf(image.author) }), [image.added && ago(image.added), restored]),
       holders && safety(holders, me),
       ...(holders?.vaults ?? []).map(({ name, checked }) => fact("lock", t("Stored in {name}", { name }), [checked ? t("Checked {when}", { when: ago(checked) }) : t("Not checked yet")])),
     ];

@@ -5,6 +5,7 @@ import { button, fill, h } from "../core/dom.js";
 import { locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
+import { guestTalkSection } from "../sharing/guest_talk.js";
 import { factSection } from "./facts.js";
 import { stackSection } from "./stack.js";
 import { starRow } from "./stars.js";
@@ -65,7 +66,7 @@ export class Panel {
     this.#visit = new AbortController();
     this.#sections = [];
     if (subject) {
-      const [caption, comments] = [captionSection(subject), commentSection(subject)];
+      const [caption, comments] = [captionSection(subject), (subject.me.may_comment ? guestTalkSection : commentSection)(subject)];
       const { signal } = this.#visit;
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
