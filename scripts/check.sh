@@ -125,6 +125,7 @@ check_tests() {
   done
   bash scripts/e2e/library.sh 50
   python3 scripts/vault/apart.py folder minio nginx
+  python3 scripts/publish/story.py
 }
 
 # side_by_side COUNT 'SCRIPT WORDS'…: runs COUNT at a time, and prints the output of each in one piece.

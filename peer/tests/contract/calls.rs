@@ -150,6 +150,13 @@ pub const CALLS: &[Call] = &[
     at("alice", "guest-link", Good::Elsewhere("guests.rs: what is behind it"), &["--for", "2y"]),
     call("guest-links", &["--end", "all"], &["--end", "00000000"]),
     call("guest-proxy", &[], &["photos.example.org"]),
+    at(
+        "alice",
+        "publish",
+        Good::Elsewhere("scripts/publish/story.py: real servers"),
+        &["space", "--url", "ftp://localhost"],
+    ),
+    call("published", &[], &["--end", "00000000"]),
     call("browsers", &[], &["--end", "00000000"]),
     at("alice", "connect", Good::Elsewhere("connections: real clients"), &["phone", "--album", "none"]),
     call("connections", &[], &["--end", "00000000"]),

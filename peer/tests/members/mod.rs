@@ -15,6 +15,7 @@ mod meet;
 mod newer;
 pub mod passwords;
 mod peers;
+mod published;
 mod quitting;
 mod roles;
 mod swarm;

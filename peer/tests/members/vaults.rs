@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::world::{Home, World, bitmap, wait_for};
 
-fn files_in(folder: &Path) -> Vec<PathBuf> {
+pub(super) fn files_in(folder: &Path) -> Vec<PathBuf> {
     let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
 }
@@ -15,12 +15,12 @@ fn vault(home: &Home<'_>, flags: &[&str]) -> Value {
     home.json(&[&["vaults"], flags].concat())["vaults"][0].clone()
 }
 
-fn assert_fails(home: &Home<'_>, args: &[&str], text: &str) {
+pub(super) fn assert_fails(home: &Home<'_>, args: &[&str], text: &str) {
     let run = home.run(args, "");
     assert!(run.code != 0 && run.err.contains(text), "{args:?}: {run:?}");
 }
 
-fn begin(world: &World) -> Home<'_> {
+pub(super) fn begin(world: &World) -> Home<'_> {
     let alice = world.home("alice");
     let account = alice.json(&["register", "alice", "--password-file", "pw"]);
     std::fs::write(world.path("words"), account["recovery_words"].as_str().unwrap()).unwrap();

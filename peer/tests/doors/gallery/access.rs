@@ -99,6 +99,8 @@ visitor purges
 visitor vaults
 phone   vaults {"check":true}
 phone   vaults {"tidy":true}
+phone   publish {"place":"/no/such/folder"}
+phone   published
 phone   add-vault {"place":"/no/such/folder"}
 phone   remove-vault {"name":"stick"}
 phone   trust-vault {"name":"stick","trusted":true}

@@ -10,7 +10,7 @@ use super::acts::{alone, these};
 use super::curl::{Curl, host_of, origin_of, text};
 use super::pairing::WRONG_LINKS_MAX;
 use super::uploads::{offer, piece_path};
-use super::{CONNECTIONS_MAX, Gallery, is_open};
+use super::{Gallery, is_open};
 use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
 use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
@@ -18,6 +18,7 @@ use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
 const GUIDE: &str = include_str!("../../../../docs/how-to/guests.md");
 /// As in `crates/web/src/limits.rs`.
 const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
+const GUEST_CONNECTIONS_KEPT: usize = 768;
 
 fn guest(world: &World) -> Curl {
     Curl::new(world, "guest", "a guest")
@@ -291,14 +292,30 @@ fn guests_add_only_if_they_may_and_only_so_much() {
 }
 
 #[test]
-fn guests_cannot_take_the_users_connections() {
+fn a_hundred_guests_come_at_once_idle_ones_give_way_and_the_user_loses_nothing() {
     let world = World::new();
     let alice = alone(&world);
     let gallery = Gallery::start(&alice, &[]);
     let (browser, page) = (gallery.enter(), link(&alice, &[]));
     let connect = || TcpStream::connect(host_of(&page)).unwrap();
-    let _quiet: Vec<_> = (0..CONNECTIONS_MAX).map(|_| connect()).collect();
-    assert_eq!(connect().read_to_end(&mut Vec::new()).unwrap_or(0), 0);
+    let path = page.strip_prefix(origin_of(&page)).unwrap();
+    let ask = || {
+        let (mut stream, request) =
+            (connect(), format!("GET {path}api/months HTTP/1.1\r\nHost: {}\r\n\r\n", host_of(&page)));
+        stream.write_all(request.as_bytes()).unwrap();
+        stream
+    };
+    let assert_answered = |mut stream: &TcpStream| {
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.1 200");
+    };
+    // A browser opens six.
+    let mut streams: Vec<_> = (0..600).map(|_| ask()).collect();
+    streams.iter().for_each(assert_answered);
+    // More than the port takes, unless it closes the idle ones.
+    platform::process::allow_open_files(4096).unwrap();
+    streams.extend((0..GUEST_CONNECTIONS_KEPT).map(|_| ask()).inspect(assert_answered));
     assert_eq!(browser.get("api/me").status, 200);
 }
 
@@ -379,4 +396,59 @@ fn a_link_works_through_the_nginx_block_of_the_guide_and_guessing_is_slowed() {
     alice.ok(&["guest-proxy", "--off"]);
     guest.wait_for_status(&page, 502);
     assert_eq!(alice.json(&["guest-links"])["links"], json!([]));
+}
+
+#[test]
+fn what_guests_say_and_add_reaches_all_members_under_their_names() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob, guest) = (world.home("alice"), world.home("bob"), guest(&world));
+    let page = link(&alice, &["--comment", "--add", "--label", "Wedding"]);
+    assert_eq!(add(&world, &guest, &page, "cake.bmp", &world::bmp(1))["added"], 1);
+    alice.ok(&["comment", "cake.bmp", "Anna (guest): between us"]);
+    let talk = |page: &str, browser: &str, deed: Value| {
+        guest.post(
+            page,
+            &format!("api/talk/{}", hash_of(&world::bmp(1))),
+            &json!({"browser": browser, "deed": deed}).to_string(),
+        )
+    };
+    let lines = |page: &str, browser: &str, deed: Value| {
+        talk(page, browser, deed).json()["lines"].as_array().unwrap().clone()
+    };
+    let comment = |name: &str, text: &str| json!({"comment": {"name": name, "text": text}});
+    let heart = json!({"heart": {"name": "bob"}});
+
+    assert_eq!(talk(&link(&alice, &[]), "a", heart.clone()).status, 403);
+    let at = lines(&page, "a", heart.clone())[0]["at"].take();
+    assert_eq!(lines(&page, "a", heart).len(), 1, "one heart for a browser, and nothing of members");
+    assert_eq!(lines(&page, "b", json!({"take_back": {"at": at}}))[0]["mine"], false);
+    assert!(lines(&link(&alice, &["--comment"]), "a", Value::Null).is_empty());
+    let (name, long) = ("\u{1f382}".repeat(24), "\u{1f382}".repeat(400));
+    for wrong in [
+        comment(" ", "hi"),
+        comment("a\u{1b}[2J", "hi"),
+        comment("Anna", ""),
+        comment(&format!("{name}x"), "hi"),
+        comment("Anna", &format!("{long}x")),
+    ] {
+        assert!((400..500).contains(&talk(&page, "b", wrong.clone()).status), "{wrong}");
+    }
+    let at = lines(&page, "b", comment(&name, &long))[1]["at"].take();
+    assert_eq!(lines(&page, "b", json!({"take_back": {"at": at}})).len(), 1);
+
+    // The maker's undo passes over what guests did.
+    alice.ok(&["undo"]);
+    world.sync(&["alice", "bob"]);
+    let info = bob.json(&["info", "cake.bmp"]);
+    let comments = info["image"]["comments"].as_array().unwrap();
+    assert_eq!(
+        Vec::from_iter(comments.iter().map(|it| (text(it, "user"), text(it, "text")))),
+        [("bob (guest)", "♥")]
+    );
+    assert_eq!(info["guest"], "Wedding (guest)");
+    assert!(bob.ok(&["log"]).contains("alice, for Wedding (guest), added cake.bmp"));
 }
