@@ -18,7 +18,7 @@ let isLoading = false;
 export async function share(api, tile) {
   if (isLoading) return;
   isLoading = true;
-  const blob = await withProgress(t("Downloading…"), (options) => sources.blob(api.picture("large", tile), options)).catch(showError);
+  const blob = await withProgress(t("Downloading…"), ({ signal }) => sources.blob(api.picture("large", tile), { signal })).catch(showError);
   isLoading = false;
   if (!blob) return;
   const name = `${tile.name.replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;
