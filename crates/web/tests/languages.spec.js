@@ -1,0 +1,105 @@
+// The pages in other languages than English. scripts/lint/texts.js checks that the catalogs are complete.
+import { readFileSync, readdirSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+
+import { MARKUP, expect, newFolder, shot, test } from "./harness/index.js";
+
+const CATALOGS = new URL("../translations/", import.meta.url);
+/** @param {string} language */
+const catalogOf = (language) => JSON.parse(readFileSync(new URL(`${language}.json`, CATALOGS), "utf8"));
+
+/** The labels that are wider than their control, or leave the screen where nothing scrolls sideways. Runs in the page. */
+function cutLabels() {
+  const scrolls = (it) => it && !it.matches(".view, dialog") && (getComputedStyle(it).overflowX === "auto" || scrolls(it.parentElement));
+  const isCut = (it) => {
+    const { left, right, width } = it.getBoundingClientRect();
+    return width > 1 && (it.scrollWidth > it.clientWidth + 1 || ((left < -1 || right > innerWidth + 1) && !scrolls(it)));
+  };
+  return [...document.querySelectorAll(".button, .chip, .menu button, .places > *")].filter(isCut).map((it) => it.textContent || it.ariaLabel);
+}
+
+// German has the longest words.
+for (const language of (process.env.LANGUAGES ?? "de").split(" ")) {
+  test(`each view is reached from a bar of five places, and its labels fit in ${language} @phone`, async ({ newPage, open, alice, sample }) => {
+    const [page, texts] = [await newPage({ locale: language }), catalogOf(language)];
+    const bar = page.getByRole("navigation", { name: texts.Views });
+    for (const start of ["#/albums", `#/album/${sample.id}`]) {
+      await open(alice, start, page);
+      await expect(bar.locator(`[href="${start}"]`)).toHaveAttribute("aria-current", "page");
+      expect(await bar.locator("a:visible, button:visible").count()).toBeLessThanOrEqual(5);
+      for (const link of await bar.locator(start === "#/albums" ? "a" : `[href^="${start}"]`).all()) {
+        const name = await link.textContent();
+        expect(Object.values(texts)).toContain(name);
+        if (await link.isVisible()) {
+          await link.tap();
+        } else {
+          await bar.getByRole("button", { name: texts.Menu }).tap();
+          await page.getByRole("menuitem", { name, exact: true }).tap();
+        }
+        await expect(link).toHaveAttribute("aria-current", "page");
+        await expect(page.locator("main h1")).toBeAttached();
+        await shot(page, `${language}-${page.url().split("#/")[1].replace(sample.id, "").replace(/\W+/g, "-")}`);
+        expect.soft(await page.evaluate(cutLabels), name).toEqual([]);
+      }
+    }
+  });
+}
+
+test("a guest gets the first known language of the browser, and only its catalog @desktop", async ({ context, alice, sample }) => {
+  await alice.gallery();
+  const link = await sample.run(alice, "--no-lan", "guest-link");
+  const cases = [
+    [["de-AT@euro"], "de", "34 Fotos", "Juli 2024"],
+    [["i-default", "es-419", "en"], "es", "34 fotos", "julio de 2024"],
+    [["fr_CA"], "fr", "34 photos", "juillet 2024"],
+    [["pt-PT"], "pt", "34 fotos", "julho de 2024"],
+    [["zh-Hans-CN"], "zh", "34 张照片", "2024年7月"],
+    [["nl", "en-US", "de"], "en", "34 photos", "July 2024"],
+  ];
+  expect(cases, "one for each catalog, and English").toHaveLength(readdirSync(CATALOGS).length + 1);
+  for (const [wishes, language, count, month] of cases) {
+    const [page, loaded] = [await context.newPage(), []];
+    page.on("request", (request) => loaded.push(...(/languages\/(\w\w)\.js/.exec(request.url())?.slice(1) ?? [])));
+    await page.addInitScript((value) => Object.defineProperty(navigator, "languages", { value }), wishes);
+    await page.goto(link.url);
+    await expect(page.getByText(count)).toBeVisible();
+    await expect(page.getByRole("heading", { name: month }).first()).toBeVisible();
+    await expect(page.locator("html")).toHaveAttribute("lang", language);
+    expect(loaded).toEqual(language === "en" ? [] : [language]);
+    await page.close();
+  }
+  await sample.run(alice, "guest-links", "--end", link.id);
+});
+
+test("a failure is told by its code, a translation stays text, and a lost catalog leaves English @desktop", async ({ newPage, open, alice, sample, consoleErrors }) => {
+  consoleErrors.allow(/api\/command/, /languages\/de\.js/);
+  const [page, texts] = [await newPage({ locale: "de" }), catalogOf("de")];
+  await open(alice, `#/album/${sample.id}/storage`, page);
+  await page.getByRole("button", { name: texts["Add a vault"] }).click();
+  await page.locator("[name=place]").fill("somewhere");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("alert")).toHaveText(/^Das geht so nicht.*\(.*full path/);
+
+  const body = `calotypeCatalog.texts = ${JSON.stringify({ Storage: `\u202e${MARKUP}\u0007` })}`;
+  await page.route(/de\.js/, (route) => route.fulfill({ contentType: "text/javascript; charset=utf-8", body }));
+  await page.reload();
+  await expect(page.locator("h1")).toHaveText(MARKUP);
+
+  await page.route(/de\.js/, (route) => route.abort());
+  await page.reload();
+  await expect(page.locator("h1")).toHaveText("Storage");
+  await expect(page.locator("html")).toHaveAttribute("lang", "en");
+});
+
+test("an exported page follows the browser from a disk @phone", async ({ newPage, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  const address = pathToFileURL((await album.run(alice, "export", "--web", newFolder())).web.page).href;
+  for (const [locale, count, close] of [["de", /^1 Foto\b/, "Schließen"], ["zh", /^1 张照片/, "关闭"]]) {
+    const page = await newPage({ locale });
+    await page.goto(address);
+    await expect(page.locator("#summary")).toHaveText(count);
+    await shot(page, `${locale}-export`);
+    await page.getByRole("link").click();
+    await expect(page.getByRole("button", { name: close })).toBeVisible();
+  }
+});
