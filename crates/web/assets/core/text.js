@@ -18,14 +18,6 @@ export const clean = (text) => text.replace(UNSAFE, "");
 export const grouped = (n) => number(n);
 
 /**
- * `1 photo`, `1,200 photos`.
- * @param {number} n
- * @param {string} one
- * @param {string} [many]
- */
-export const count = (n, one, many = `${one}s`) => `${grouped(n)} ${n === 1 ? one : many}`;
-
-/**
  * `1.23 MB`.
  * @param {number} size In bytes.
  */
