@@ -3,7 +3,7 @@
 #
 #   scripts/lint.sh shell          shellcheck
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
-#   scripts/lint.sh javascript     ESLint, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
+#   scripts/lint.sh javascript     ESLint, the pages' texts and catalogs, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
 #   scripts/lint.sh workflows      actionlint
 #   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs
 #
@@ -33,6 +33,7 @@ case "${1:-}" in
     tools=scripts/lint/node_modules/.bin
     needs "$tools/eslint"
     files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
+    node scripts/lint/texts.js
     python3 scripts/lint/reply_types.py >crates/web/replies.ts
     # tsc also reads the older files that new ones import; what it says of those is dropped. It has no types for what node runs.
     complaints="$(files '*.js' | grep -v -e /tests/ -e lint/texts.js |
