@@ -76,7 +76,7 @@ fn an_exported_page_has_the_version_and_no_longer_the_original() {
     home.ok(&["add-image", "a.bmp"]);
     home.ok(&["filter", "a.bmp", "invert", "--as", "b.png"]);
     let pictures = |folder: &str, flags: &[&str]| {
-        home.ok(&[&["export", folder, "--web"], flags].concat());
+        home.ok(&[&["export", "--web", folder], flags].concat());
         let (mut waiting, mut found) = (vec![world.path(folder)], Vec::new());
         while let Some(path) = waiting.pop() {
             waiting.extend(path.read_dir().into_iter().flatten().map(|entry| entry.unwrap().path()));
