@@ -4,7 +4,7 @@
 //!
 //! All members' programs must have the same limits, or they would disagree about what an album contains. Each program
 //! may choose only these for itself: `DEPS_INTRO_MAX`, `WAITING_OPS_MAX`, `WAITING_BYTES_MAX`, `CHECKPOINT_BYTES_MAX`,
-//! `HISTORY_NAMES_MAX` and `ADD_OVERHEAD_BYTES_MAX`.
+//! `HISTORY_NAMES_MAX`, `PEOPLE_PER_MEMBER_MAX`, `PEOPLE_PER_FILE_MAX` and `ADD_OVERHEAD_BYTES_MAX`.
 
 /// Largest integer in signed text and messages: 2^53 − 1, what every JSON reader holds exactly (RFC 8259 §6).
 pub const INTEGER_MAX: u64 = (1 << 53) - 1;
@@ -62,8 +62,12 @@ pub const CHECKPOINT_BYTES_MAX: usize = 1024 * 1024 * 1024;
 pub const CHAT_BYTES_MAX: usize = 2_000;
 /// Longest caption, comment or description, in bytes. IPTC allows a caption as many.
 pub const WORDS_BYTES_MAX: usize = 2_000;
-/// Longest tag, in bytes.
+/// Longest tag or name of a person, in bytes.
 pub const TAG_BYTES_MAX: usize = 200;
+/// Most people whom one member brings into an album. A limit for the album would let one member use it up for all.
+pub const PEOPLE_PER_MEMBER_MAX: usize = 5_000;
+/// Most people who are named in one file.
+pub const PEOPLE_PER_FILE_MAX: usize = 500;
 /// Longest name of an image, in bytes.
 pub const IMAGE_NAME_BYTES_MAX: usize = 255;
 /// Longest name of a user or an album, in bytes.

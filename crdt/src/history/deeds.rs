@@ -244,7 +244,7 @@ impl Tally {
             Class::Album => self.has_removed_name = true,
             Class::Chat => {}
             Class::Member | Class::Note | Class::Other => match album.graph.read_fact(fact) {
-                Fact::Note(note) => self.count_note(note, true),
+                Fact::Note(note) => self.count_note(album.with_names_then(note, Some(fact)), true),
                 Fact::Purge { image, .. } => self.called_back.push(image),
                 Fact::Expiry { .. } => self.expiry = self.expiry.or(Some(None)),
                 Fact::Vault(vault) => self.deeds.push(Deed::Vault { name: vault.name, is_set: false }),
@@ -275,8 +275,8 @@ impl Tally {
             }
             Fact::Purge { image, .. } => self.purged.push(image),
             Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
-            Fact::Note(note) => self.count_note(note, false),
             Fact::Chat { .. } | Fact::Called(_) | Fact::Preview { .. } => {}
+            Fact::Note(note) => self.count_note(album.with_names_then(note, Some(fact)), false),
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
             Fact::Vault(vault) => {
                 // New credentials replace the fact.

@@ -11,6 +11,7 @@
 //! | any other | the last of its slot in the total order |
 
 mod outside;
+pub mod people;
 mod place;
 mod source;
 pub(crate) mod table;
@@ -58,11 +59,21 @@ pub enum Field {
     Top = 11,
     /// The host at which the album is published, under the id in the note's key. Any contributor's counts.
     Published = 12,
+    /// Whether the person with the note's key is in a file, and where ([`people`]).
+    Person = 13,
+    /// A new name for a person.
+    Alias = 14,
+    /// The key of the person into whom one is merged.
+    Same = 15,
+    /// A person is `hidden` or `forgotten`.
+    Listed = 16,
+    /// Machines may not group the album's faces.
+    Faces = 17,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 13] = [
+    pub const ALL: [Field; 18] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
@@ -76,11 +87,27 @@ impl Field {
         Field::Source,
         Field::Top,
         Field::Published,
+        Field::Person,
+        Field::Alias,
+        Field::Same,
+        Field::Listed,
+        Field::Faces,
     ];
 
-    /// Whether it is about the album. Only the owner's such notes count.
+    /// Whether it is about no file. Unless they are about a person, only the owner's such notes count.
     pub fn is_of_album(self) -> bool {
-        matches!(self, Field::Description | Field::Cover | Field::Deleted | Field::Published)
+        matches!(self, Field::Description | Field::Cover | Field::Deleted | Field::Published | Field::Faces)
+            || self.is_of_person()
+    }
+
+    /// Whether it is about a person, whatever the file.
+    pub fn is_of_person(self) -> bool {
+        matches!(self, Field::Alias | Field::Same | Field::Listed)
+    }
+
+    /// Whether its key stands for a person.
+    fn is_about_people(self) -> bool {
+        self == Field::Person || self.is_of_person()
     }
 }
 
@@ -94,7 +121,7 @@ pub struct Note {
     pub image: Option<BlobHash>,
     /// What it is about.
     pub field: Field,
-    /// For a tag the tag, for a name the name as added, for a source its field; else empty.
+    /// For a tag the tag, for a name the name as added, for a source its field, for a person their key; else empty.
     pub key: String,
     /// `None` clears the field, or takes the tag off. Texts must be cleaned before they are shown.
     pub value: Option<String>,
@@ -124,6 +151,7 @@ impl Note {
         let fits_key = match self.field {
             Field::Tag => (1..=TAG_BYTES_MAX).contains(&self.key.len()),
             Field::Name | Field::Source | Field::Published => !self.key.is_empty(),
+            field if field.is_about_people() => people::is_key(&self.key),
             _ => self.key.is_empty(),
         };
         let fits_value = |value: &str| match self.field {
@@ -132,6 +160,11 @@ impl Note {
             }
             Field::Tag | Field::Deleted => value == YES,
             Field::Name => name::image_name(value).is_ok_and(|name| name == value),
+            Field::Person => people::Presence::read(value).is_some(),
+            Field::Alias => (1..=TAG_BYTES_MAX).contains(&value.len()),
+            Field::Same => people::is_key(value),
+            Field::Listed => matches!(value, people::HIDDEN | people::FORGOTTEN),
+            Field::Faces => value == people::NO,
             Field::Taken => is_camera_time(value),
             Field::Place => place::degrees(value).is_some(),
             Field::Turn => matches!(value, "90" | "180" | "270"),

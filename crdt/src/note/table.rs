@@ -1,8 +1,10 @@
 //! The live notes of an album in one sorted index: by file, field and key, and within such a slot the newest first.
 
 use std::cmp::Ordering;
+use std::sync::OnceLock;
 
 use super::Field;
+use super::people::People;
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
 use crate::index::{Index, key_prefix};
@@ -14,17 +16,27 @@ pub(crate) const THE_ALBUM: BlobHash = BlobHash([0; 32]);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NoteTable {
     pub(crate) index: Index,
+    /// What the notes about people amount to, until one comes or goes.
+    pub(super) people: OnceLock<Box<People>>,
 }
 
 impl NoteTable {
     pub(crate) fn insert(&mut self, graph: &Graph, note: FactPosition) {
+        self.outdate_people(graph, note);
         if is_honoured(graph, note) {
             self.index.insert(prefix_of(graph, note), note, |other| compare(graph, other, note));
         }
     }
 
     pub(crate) fn remove(&mut self, graph: &Graph, note: FactPosition) {
+        self.outdate_people(graph, note);
         self.index.remove(prefix_of(graph, note), |other| compare(graph, other, note));
+    }
+
+    fn outdate_people(&mut self, graph: &Graph, note: FactPosition) {
+        if note_keys(graph, note).field.is_about_people() {
+            self.people.take();
+        }
     }
 
     /// The notes of one field of a file, from the slot of `key` on.
@@ -67,7 +79,10 @@ impl NoteTable {
 pub(crate) fn is_honoured(graph: &Graph, note: FactPosition) -> bool {
     let genesis = 0;
     let field = note_keys(graph, note).field;
-    !field.is_of_album() || field == Field::Published || graph.user_of(note.op) == graph.user_of(genesis)
+    !field.is_of_album()
+        || field == Field::Published
+        || field.is_of_person()
+        || graph.user_of(note.op) == graph.user_of(genesis)
 }
 
 /// Seven bytes of the file's hash, and the field. So a search for tags reads no captions: reading a fact is a cache miss.

@@ -111,11 +111,13 @@ impl Album {
         views
     }
 
-    /// A received note, live or not. `None` for other facts, and for a note about the album that is not the owner's.
+    /// A received note, live or not, with the names of people for their keys. `None` for other facts, and for a note about
+    /// the album that is not the owner's.
     pub fn note(&self, id: &FactId) -> Option<Note> {
         let is_note = |fact: &FactPosition| self.graph.packed(*fact).note_keys().is_some();
         let note = self.find_fact(id).filter(|fact| is_note(fact) && is_honoured(&self.graph, *fact))?;
-        if let Fact::Note(note) = self.graph.read_fact(note) { Some(note) } else { None }
+        let Fact::Note(read) = self.graph.read_fact(note) else { return None };
+        Some(self.with_names_then(read, Some(note)))
     }
 
     /// The album's description.
@@ -167,7 +169,8 @@ impl Album {
         if keys.field == Field::Comment {
             return NoteStanding::Counts;
         }
-        if self.slot_of(note).take(RIVALS_MAX).any(|other| self.follows(other, note)) {
+        let is_forgotten = keys.field == Field::Person && self.is_forgotten(keys.key);
+        if is_forgotten || self.slot_of(note).take(RIVALS_MAX).any(|other| self.follows(other, note)) {
             return NoteStanding::Replaced;
         }
         let counts = match keys.field {

@@ -155,11 +155,11 @@ impl Album {
                 let Fact::Rating { stars, .. } = packed.fact() else { return None };
                 Some(SceneAct::Rated { id, stars, live })
             }
-            Class::Note if self.file_of(fact) == Some(*file) => {
+            Class::Note if self.file_of(fact) == Some(*file) || self.is_about_somebody_in(fact, file) => {
                 let Fact::Note(note) = packed.fact() else { return None };
                 (note.field != Field::Source).then(|| SceneAct::Noted {
                     id,
-                    note,
+                    note: self.with_names_then(note, Some(fact)),
                     standing: self.note_standing(fact),
                 })
             }

@@ -81,6 +81,9 @@ fn any_note() -> impl Strategy<Value = Note> {
             }
             Field::Tag | Field::Deleted => YES.to_owned(),
             Field::Name => FILES[choice % 2].to_owned(),
+            Field::Person | Field::Faces => "no".to_owned(),
+            Field::Alias | Field::Same => format!("person {choice}"),
+            Field::Listed => "hidden".to_owned(),
             Field::Taken => format!("197{choice}-08-17T00:00:00"),
             Field::Place => format!("41.{choice},-12"),
             Field::Source => format!("google 41.{choice},-12"),
@@ -91,6 +94,7 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Tag => ["beach", "rome"][file],
             Field::Name => FILES[file],
             Field::Source | Field::Published => "place",
+            Field::Person | Field::Alias | Field::Same | Field::Listed => "person 0",
             _ => "",
         };
         let image = (!field.is_of_album()).then(|| blob(FILES[if field == Field::Tag { 0 } else { file }]));
