@@ -89,6 +89,10 @@ impl Source for Pieces<'_> {
         self.size
     }
 
+    fn position(&self) -> Option<u64> {
+        Some(0)
+    }
+
     fn bytes_at(&self, range: Range<u64>) -> Option<Cow<'_, [u8]>> {
         let len = range.end.checked_sub(range.start).filter(|_| range.end <= self.size)?;
         if len == 0 {

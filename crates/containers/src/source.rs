@@ -11,6 +11,11 @@ pub trait Source {
     /// Exactly these bytes. `None` if they are not all there, or cannot be read.
     fn bytes_at(&self, range: Range<u64>) -> Option<Cow<'_, [u8]>>;
 
+    /// Where they begin in their file. `None` for bytes in memory, such as unpacked ones.
+    fn position(&self) -> Option<u64> {
+        None
+    }
+
     /// `len` bytes from `start` on, or fewer at the end.
     fn up_to(&self, start: u64, len: u64) -> Option<Cow<'_, [u8]>> {
         self.bytes_at(start..start.saturating_add(len).min(self.size()))
@@ -68,6 +73,10 @@ impl<'a, S: Source + ?Sized> Section<'a, S> {
 impl<S: Source + ?Sized> Source for Section<'_, S> {
     fn size(&self) -> u64 {
         self.size
+    }
+
+    fn position(&self) -> Option<u64> {
+        self.source.position()?.checked_add(self.start)
     }
 
     fn bytes_at(&self, range: Range<u64>) -> Option<Cow<'_, [u8]>> {

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::limits::JSON_BYTES_MAX;
 use crate::position::{Axis, LATITUDE, LONGITUDE, is_known};
 use crate::words::written_by_a_person;
-use crate::{Unreadable, Words, decode_text};
+use crate::{Named, Unreadable, Words, decode_text};
 
 /// The JSON of a photo has at least one of these keys.
 const KEYS: [&str; 9] = [
@@ -14,7 +14,7 @@ const KEYS: [&str; 9] = [
     "trashed", "inLockedFolder",
 ];
 
-/// The description becomes the caption, people become tags, and a favourite gets five stars.
+/// The description becomes the caption, people also become tags, and a favourite gets five stars.
 pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
     let json = parse(bytes)?;
     if KEYS.iter().all(|key| json.get(key).is_none()) {
@@ -23,10 +23,11 @@ pub fn read_google(bytes: &[u8]) -> Result<Words, Unreadable> {
     // The first is what Google shows, which the owner may have set; the second what the file had at its upload.
     let places = [&json["geoData"], &json["geoDataExif"]];
     let is_stated = |place: &Value| !(place["latitude"].is_null() && place["longitude"].is_null());
-    let people = json["people"].as_array().into_iter().flatten();
+    let people = json["people"].as_array().into_iter().flatten().filter_map(|it| it["name"].as_str());
     Ok(Words {
         caption: json["description"].as_str().and_then(written_by_a_person),
-        tags: people.filter_map(|person| person["name"].as_str()).map(str::to_owned).collect(),
+        tags: people.clone().map(str::to_owned).collect(),
+        people: Named::each_once(people.map(Named::anywhere)),
         rating: (json["favorited"] == true).then_some(5.0),
         taken_utc: seconds(&json["photoTakenTime"]),
         position: places.into_iter().filter_map(position).find(is_known),

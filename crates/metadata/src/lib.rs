@@ -1,4 +1,4 @@
-//! Reads the captions, keywords and stars that other programs keep inside a photo or beside it, and writes them for those programs.
+//! Reads the captions, keywords, people and stars that other programs keep inside a photo or beside it, and writes them for those programs.
 //!
 //! | function | what it does |
 //! |---|---|
@@ -6,6 +6,7 @@
 //! | [`read_xmp`], [`read_google`] | read a *sidecar*, a file that lies beside the photo |
 //! | [`read_apple`] | reads a list of iCloud's export, the sidecar of a whole folder |
 //! | [`write_xmp`] | makes the sidecar of an export |
+//! | [`NameMask::of`] | takes the names of people out of a file for outsiders |
 //!
 //! The bytes may come from anywhere. Nothing here recurses by them, and time and memory are bounded by [`limits`].
 
@@ -16,6 +17,7 @@ mod embedded;
 mod google;
 mod iptc;
 pub mod limits;
+mod mask;
 mod orientation;
 mod position;
 #[cfg(test)]
@@ -27,11 +29,12 @@ mod xmp;
 pub use apple::{AppleRow, is_apple_list, read_apple};
 pub use embedded::{Embedded, read_embedded};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
+pub use mask::{NameMask, WithoutNames};
 pub use orientation::Orientation;
 pub use position::read_position;
 use text::decode_text;
 pub use text::is_encoding_guessed;
-pub use words::{Comment, Exported, Version, Words};
+pub use words::{Comment, Exported, Named, Version, Words};
 pub use xmp::{read_xmp, write_xmp};
 
 /// Why words cannot be read.

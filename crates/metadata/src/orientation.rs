@@ -28,8 +28,31 @@ impl Orientation {
         Orientation { quarters: (self.quarters + usize::from(degrees / 90)) % 4, ..self }
     }
 
+    /// Where a box of the stored pixels is when they are shown. It is left, top, width and height, as fractions.
+    pub fn shown_area(self, area: [f64; 4]) -> [f64; 4] {
+        turn_area(self.mirror_area(area), self.quarters)
+    }
+
+    /// The way back.
+    pub fn stored_area(self, area: [f64; 4]) -> [f64; 4] {
+        self.mirror_area(turn_area(area, (4 - self.quarters) % 4))
+    }
+
+    /// Width and height of the stored pixels, from those of the shown ones.
+    pub fn stored_size(self, (width, height): (u32, u32)) -> (u32, u32) {
+        if self.quarters % 2 == 1 { (height, width) } else { (width, height) }
+    }
+
+    fn mirror_area(self, [x, y, width, height]: [f64; 4]) -> [f64; 4] {
+        [if self.is_mirrored { 1.0 - x - width } else { x }, y, width, height]
+    }
+
     /// The degrees clockwise that lead to another; `None` if that needs a mirror.
     pub fn turn_to(self, other: Orientation) -> Option<u16> {
         [0, 90, 180, 270].into_iter().find(|degrees| self.turned(*degrees) == other)
     }
+}
+
+fn turn_area(area: [f64; 4], quarters: usize) -> [f64; 4] {
+    (0..quarters).fold(area, |[x, y, width, height], _| [1.0 - y - height, x, height, width])
 }

@@ -1,6 +1,6 @@
 //! What a file or its sidecar says about a photo, whatever the format. The texts are as they were found.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Orientation;
 
@@ -22,6 +22,10 @@ pub struct Words {
     pub title: Option<String>,
     /// Keywords and people; of a hierarchy each level.
     pub tags: Vec<String>,
+    /// Who is in it.
+    pub people: Vec<Named>,
+    /// Width and height of its pixels as they are stored. They are only written, with the boxes of people.
+    pub size: Option<(u32, u32)>,
     /// As in XMP: 1 to 5, also with a fraction; 0 is "not rated", and -1 "rejected".
     pub rating: Option<f64>,
     /// When it was taken by the camera's clock, as written: from `1965` to `1965-07-14T18:30:05.2+02:00`.
@@ -40,6 +44,33 @@ pub struct Words {
     pub is_withheld: bool,
     /// Only in the sidecars of an export.
     pub exported: Option<Box<Exported>>,
+}
+
+/// Somebody in a photo.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Named {
+    /// Their name.
+    pub name: String,
+    /// Left, top, width and height of their face, as fractions of the picture. In files that is the picture as it is stored,
+    /// before its [`Orientation`].
+    pub area: Option<[f64; 4]>,
+}
+
+impl Named {
+    pub(crate) fn anywhere(name: &str) -> Named {
+        Named { name: name.to_owned(), area: None }
+    }
+
+    /// From A to Z, each with their first box.
+    pub(crate) fn each_once(people: impl Iterator<Item = Named>) -> Vec<Named> {
+        let mut by_name: BTreeMap<String, Named> = BTreeMap::new();
+        for person in people {
+            let area = person.area;
+            let first = by_name.entry(person.name.to_lowercase()).or_insert(person);
+            first.area = first.area.or(area);
+        }
+        by_name.into_values().collect()
+    }
 }
 
 /// What an album knows of a file and XMP has no usual property for.
@@ -88,7 +119,8 @@ pub struct Version {
 }
 
 impl Words {
-    /// These words, with the gaps filled from others, and with the tags of both. An export has no gaps: what it lacks was taken off.
+    /// These words, with the gaps filled from others, and with the tags and people of both. An export has no gaps: what it lacks
+    /// was taken off.
     #[must_use]
     pub fn or(mut self, others: Words) -> Words {
         if self.exported.is_some() {
@@ -97,10 +129,17 @@ impl Words {
         self.tags.extend(others.tags);
         let mut seen = BTreeSet::new();
         self.tags.retain(|tag| seen.insert(tag.to_lowercase()));
+        // A sidecar may mend the name that the file has for a face.
+        let spot = |person: &Named| person.area.map(|area| area.map(|it| (it * 1000.0).round() as i64));
+        let spots: BTreeSet<_> = self.people.iter().filter_map(spot).collect();
+        let more_people =
+            others.people.into_iter().filter(|it| spot(it).is_none_or(|it| !spots.contains(&it)));
         Words {
             caption: self.caption.or(others.caption),
             title: self.title.or(others.title),
             tags: self.tags,
+            people: Named::each_once(self.people.into_iter().chain(more_people)),
+            size: self.size.or(others.size),
             rating: self.rating.or(others.rating),
             taken: self.taken.or(others.taken),
             taken_utc: self.taken_utc.or(others.taken_utc),
@@ -120,7 +159,9 @@ impl Words {
             list.shrink_to_fit();
         }
         cut_list(&mut self.tags, items);
+        cut_list(&mut self.people, items);
         let mut texts: Vec<&mut String> = self.tags.iter_mut().collect();
+        texts.extend(self.people.iter_mut().map(|it| &mut it.name));
         texts.extend(
             [&mut self.caption, &mut self.title, &mut self.taken, &mut self.about].into_iter().flatten(),
         );

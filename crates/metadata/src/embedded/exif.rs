@@ -14,7 +14,7 @@ const ZONE: u16 = 0x9011;
 // Those of Windows.
 const TITLE: u16 = 0x9c9b;
 const COMMENT: u16 = 0x9c9c;
-const KEYWORDS: u16 = 0x9c9e;
+pub(crate) const KEYWORDS: u16 = 0x9c9e;
 const SUBJECT: u16 = 0x9c9f;
 
 /// Their drones put versions and modes into the comment and keywords of Windows.

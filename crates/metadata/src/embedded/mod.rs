@@ -9,6 +9,7 @@ use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
 use containers::{Budget, Pieces, Source, UnpackError, photoshop};
 
+pub(crate) use self::exif::KEYWORDS as WINDOWS_KEYWORDS;
 use crate::limits::VALUES_MAX;
 use crate::{Orientation, Unreadable, Words, decode_text, iptc, read_xmp};
 
@@ -27,10 +28,17 @@ pub struct Embedded {
 
 /// Reads the words inside a file. A file of an unknown kind has none.
 pub fn read_embedded(file: impl Read + Seek) -> Embedded {
-    let Ok(file) = Pieces::of_file(file, Budget::METADATA) else { return Embedded::default() };
-    let Some(container) = Container::of(&file) else { return Embedded::default() };
+    Pieces::of_file(file, Budget::METADATA).map(|file| read_pieces(&file)).unwrap_or_default()
+}
+
+pub(crate) fn film_has_keywords(index: &[u8]) -> bool {
+    !film::read(index).tags.is_empty()
+}
+
+pub(crate) fn read_pieces(file: &Pieces<'_>) -> Embedded {
+    let Some(container) = Container::of(file) else { return Embedded::default() };
     let mut found = Found::default();
-    let searched = container.blocks(&file, Reach::Whole, |block, content| _ = found.add(block, content));
+    let searched = container.blocks(file, Reach::Whole, |block, content| _ = found.add(block, content));
     let left_out = match (searched, file.is_over_budget()) {
         (Err(UnpackError::TooLarge), _) | (_, true) => Some(Unreadable::TooLarge("metadata")),
         (Err(UnpackError::Damaged), _) => Some(Unreadable::Damaged("metadata")),
@@ -104,8 +112,8 @@ impl Found {
 }
 
 /// `None` if there are none. Date, place and orientation are those of the picture as its decoder reads it.
-fn only_words(Words { caption, title, tags, rating, .. }: Words) -> Option<Words> {
-    Some(Words { caption, title, tags, rating, ..Words::default() })
+fn only_words(Words { caption, title, tags, people, rating, .. }: Words) -> Option<Words> {
+    Some(Words { caption, title, tags, people, rating, ..Words::default() })
         .filter(|words| *words != Words::default())
 }
 

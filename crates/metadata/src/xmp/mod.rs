@@ -1,6 +1,7 @@
 //! XMP (ISO 16684-1): `tree` parses it, `read` takes the words from that, and `write` makes a sidecar.
 
 mod read;
+mod regions;
 mod tree;
 mod write;
 
@@ -13,4 +14,6 @@ const XMP: &str = "http://ns.adobe.com/xap/1.0/";
 const EXIF: &str = "http://ns.adobe.com/exif/1.0/";
 const TIFF: &str = "http://ns.adobe.com/tiff/1.0/";
 const PHOTOSHOP: &str = "http://ns.adobe.com/photoshop/1.0/";
+const IPTC: &str = "http://iptc.org/std/Iptc4xmpExt/2008-02-29/";
+const MWG: &str = "http://www.metadataworkinggroup.com/schemas/regions/";
 const CALOTYPE: &str = "urn:calotype:xmp:1/";

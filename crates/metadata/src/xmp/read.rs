@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::tree::{self, Property, Value};
-use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, TIFF, XMP};
+use super::{CALOTYPE, DC, EXIF, IPTC, MWG, PHOTOSHOP, TIFF, XMP, regions};
 use crate::limits::{VALUES_MAX, XMP_BYTES_MAX};
 use crate::position::{self, Axis};
 use crate::words::written_by_a_person;
-use crate::{Comment, Exported, Orientation, Unreadable, Version, Words, decode_text};
+use crate::{Comment, Exported, Named, Orientation, Unreadable, Version, Words, decode_text};
 
 const MICROSOFT: &str = "http://ns.microsoft.com/photo/1.0/";
 
@@ -24,8 +24,8 @@ properties! {
     TITLE = DC, "title";
     HEADLINE = PHOTOSHOP, "Headline";
     KEYWORDS = DC, "subject";
-    PEOPLE = "http://iptc.org/std/Iptc4xmpExt/2008-02-29/", "PersonInImage";
-    REGIONS = "http://www.metadataworkinggroup.com/schemas/regions/", "Regions";
+    PEOPLE = IPTC, "PersonInImage";
+    REGIONS = MWG, "Regions";
     WINDOWS_REGIONS = "http://ns.microsoft.com/photo/1.2/", "RegionInfo";
     ACDSEE_REGIONS = "http://ns.acdsee.com/regions/", "Regions";
     LIGHTROOM_PATHS = "http://ns.adobe.com/lightroom/1.0/", "hierarchicalSubject";
@@ -75,6 +75,8 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
         caption: by_a_person(DESCRIPTION),
         title: by_a_person(TITLE).or_else(|| by_a_person(HEADLINE)),
         tags: packet.tags(exported.is_some()),
+        people: Named::each_once(packet.people()),
+        size: None,
         rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
         taken: packet.text(ORIGINAL_TIME).or_else(|| packet.text(CREATED)).map(str::to_owned),
         taken_utc: None,
@@ -117,7 +119,7 @@ impl Packet {
         default.filter(|text| !text.is_empty()).or_else(|| self.text(wanted))
     }
 
-    /// At most one more than the limit. In an export a `|` is part of its tag.
+    /// At most one more than the limit. In an export a `|` is part of its tag, and people are no tags.
     fn tags(&self, is_export: bool) -> Vec<String> {
         // darktable tags each photo for its own use: `darktable|format|jpg`. Older versions also list the levels as keywords.
         let is_darktables = |path: &&str| path.starts_with("darktable|");
@@ -131,27 +133,19 @@ impl Packet {
         let slashed_paths = self.texts(DIGIKAM_PATHS).chain(self.texts(WINDOWS_PATHS));
         let levels =
             paths.flat_map(|path| path.split('|')).chain(slashed_paths.flat_map(|path| path.split('/')));
+        let people: Vec<Named> = self.people().filter(|_| !is_export).collect();
         let mut seen = BTreeSet::new();
-        let tags = keywords.chain(levels).chain(self.texts(PEOPLE)).chain(self.faces()).map(str::trim);
+        let tags = keywords.chain(levels).chain(people.iter().map(|it| &it.name[..])).map(str::trim);
         tags.filter(|tag| !tag.is_empty() && seen.insert(*tag))
             .take(VALUES_MAX + 1)
             .map(str::to_owned)
             .collect()
     }
 
-    /// The names on regions of the picture. Cameras also mark where they focused, and bar codes.
-    fn faces(&self) -> impl Iterator<Item = &str> {
-        let structures = [REGIONS, WINDOWS_REGIONS, ACDSEE_REGIONS].into_iter().flat_map(|it| self.items(it));
-        let regions =
-            structures.filter_map(|it| it.child("RegionList").or(it.child("Regions"))).flat_map(Value::items);
-        let faces = regions.filter(|it| {
-            it.child("Type").is_none_or(|kind| !matches!(kind.text.trim(), "Focus" | "BarCode"))
-        });
-        let names = faces
-            .filter_map(|it| it.child("Name").or(it.child("PersonDisplayName")))
-            .map(|it| it.text.trim());
-        // What programs write for a face that nobody has named.
-        names.filter(|name| !matches!(*name, "Unknown" | "Unconfirmed" | "Ignored" | "ffffffffffffffff"))
+    /// Programs name a person in several properties.
+    fn people(&self) -> impl Iterator<Item = Named> {
+        let properties = [REGIONS, WINDOWS_REGIONS, ACDSEE_REGIONS].into_iter().flat_map(|it| self.items(it));
+        self.texts(PEOPLE).map(Named::anywhere).chain(properties.flat_map(regions::read))
     }
 
     fn exported(&self) -> Option<Box<Exported>> {

@@ -3,9 +3,9 @@
 
 use quick_xml::escape::partial_escape;
 
-use super::{CALOTYPE, DC, EXIF, PHOTOSHOP, RDF, TIFF, XMP};
+use super::{CALOTYPE, DC, EXIF, IPTC, MWG, PHOTOSHOP, RDF, TIFF, XMP};
 use crate::position::{LATITUDE, LONGITUDE};
-use crate::{Exported, Words};
+use crate::{Exported, Named, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
 pub fn write_xmp(words: &Words) -> String {
@@ -15,6 +15,9 @@ pub fn write_xmp(words: &Words) -> String {
         properties.push(list("dc:description", "Alt", vec![item]));
     }
     properties.push(list("dc:subject", "Bag", words.tags.iter().map(|tag| element("rdf:li", tag)).collect()));
+    let names = words.people.iter().map(|it| element("rdf:li", &it.name));
+    properties.push(list("Iptc4xmpExt:PersonInImage", "Bag", names.collect()));
+    properties.extend(regions(words));
     properties.extend(words.rating.map(|rating| element("xmp:Rating", &rating.to_string())));
     for name in ["exif:DateTimeOriginal", "photoshop:DateCreated"] {
         properties.extend(words.taken.as_deref().map(|taken| element(name, taken)));
@@ -30,6 +33,15 @@ pub fn write_xmp(words: &Words) -> String {
     properties.extend(words.exported.as_deref().into_iter().flat_map(own_properties));
     let lines: String =
         properties.iter().filter(|it| !it.is_empty()).map(|it| format!("   {it}\n")).collect();
+    let of_people = [
+        ("Iptc4xmpExt", IPTC),
+        ("mwg-rs", MWG),
+        ("stArea", "http://ns.adobe.com/xmp/sType/Area#"),
+        ("stDim", "http://ns.adobe.com/xap/1.0/sType/Dimensions#"),
+    ];
+    let needed = of_people.iter().filter(|_| !words.people.is_empty());
+    let more_namespaces: String =
+        needed.map(|(prefix, name)| format!("\n    xmlns:{prefix}=\"{name}\"")).collect();
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
 <x:xmpmeta xmlns:x="adobe:ns:meta/" x:xmptk="calotype">
@@ -39,13 +51,31 @@ pub fn write_xmp(words: &Words) -> String {
     xmlns:xmp="{XMP}"
     xmlns:exif="{EXIF}"
     xmlns:tiff="{TIFF}"
-    xmlns:photoshop="{PHOTOSHOP}"
+    xmlns:photoshop="{PHOTOSHOP}"{more_namespaces}
     xmlns:calotype="{CALOTYPE}">
 {lines}  </rdf:Description>
  </rdf:RDF>
 </x:xmpmeta>
 "#
     )
+}
+
+/// The boxes of people, in the form of the Metadata Working Group.
+fn regions(words: &Words) -> Option<String> {
+    let region = |Named { name, area }: &Named| {
+        let [left, top, w, h] = (*area)?;
+        let (x, y, name) = (left + w / 2.0, top + h / 2.0, element("mwg-rs:Name", name));
+        let area = format!(r#"stArea:x="{x:.5}" stArea:y="{y:.5}" stArea:w="{w:.5}" stArea:h="{h:.5}""#);
+        let fields =
+            format!(r#"<mwg-rs:Type>Face</mwg-rs:Type><mwg-rs:Area {area} stArea:unit="normalized"/>"#);
+        Some(format!(r#"<rdf:li rdf:parseType="Resource">{name}{fields}</rdf:li>"#))
+    };
+    let regions = list("mwg-rs:RegionList", "Bag", words.people.iter().filter_map(region).collect());
+    let size = words.size.map_or(String::new(), |(w, h)| {
+        format!(r#"<mwg-rs:AppliedToDimensions stDim:w="{w}" stDim:h="{h}" stDim:unit="pixel"/>"#)
+    });
+    (!regions.is_empty())
+        .then(|| format!(r#"<mwg-rs:Regions rdf:parseType="Resource">{size}{regions}</mwg-rs:Regions>"#))
 }
 
 fn own_properties(exported: &Exported) -> Vec<String> {
