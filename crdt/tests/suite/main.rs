@@ -15,6 +15,7 @@ mod hostile;
 mod laws;
 mod limits;
 mod litmus;
+mod naming;
 mod notes;
 mod people;
 mod plain;

@@ -28,6 +28,11 @@ impl Area {
         self.0.map(|part| f64::from(part) / f64::from(SIDE))
     }
 
+    /// A number that grows with what it covers.
+    pub fn size(self) -> u32 {
+        u32::from(self.0[2]) * u32::from(self.0[3])
+    }
+
     /// Whether each has the other's centre in it. People and programs draw very different margins around one face.
     pub fn is_same_face(self, other: Area) -> bool {
         (0..2).all(|axis| {

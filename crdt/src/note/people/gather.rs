@@ -31,6 +31,7 @@ pub(super) fn gather(album: &Album) -> People {
     let mut persons: BTreeMap<String, Person> = BTreeMap::new();
     for (key, head) in find_heads(&keys) {
         let (said, person) = (&keys[key], persons.entry(name_of(head).to_lowercase()).or_default());
+        person.keys.push(key.to_owned());
         person.files.extend(&said.files);
         if key == head {
             if person.heads.is_empty() {
@@ -49,7 +50,7 @@ pub(super) fn gather(album: &Album) -> People {
     for mut person in persons.into_values() {
         person.files.sort_unstable();
         person.files.dedup();
-        for key in person.keys() {
+        for key in &person.keys {
             people.by_key.insert(key.clone(), Some(people.all.len()));
         }
         people.all.push(person);

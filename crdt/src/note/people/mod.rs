@@ -46,6 +46,11 @@ impl Presence {
         if let Presence::In(area) = self { area } else { None }
     }
 
+    /// What counts if it is said under two keys of one person: the first box, and "in" before "not".
+    fn or(self, other: Presence) -> Presence {
+        if self.area().is_some() || other == Presence::Not { self } else { other }
+    }
+
     pub(super) fn read(value: &str) -> Option<Presence> {
         match value {
             YES => Some(Presence::In(None)),
@@ -71,7 +76,9 @@ pub struct Person {
     pub is_hidden: bool,
     /// The files that they are in, sorted; also those that are not in the album.
     pub files: Vec<BlobHash>,
-    /// Their keys that are merged into no other. There is at least one.
+    /// All their keys, sorted.
+    keys: Vec<String>,
+    /// Those that are merged into no other. There is at least one.
     heads: Vec<String>,
     /// Their other keys, each with the name that it has by itself.
     merged: Vec<(String, String)>,
@@ -133,6 +140,11 @@ impl People {
         tag.split(['/', '|']).chain([tag]).any(|name| self.key_of(name.trim(), Claim::Forgotten).is_some())
     }
 
+    /// Whether only somebody who was forgotten had this name.
+    pub fn has_forgotten(&self, name: &str) -> bool {
+        self.by_name.get(&name.to_lowercase()).is_some_and(|(claim, _)| *claim == Claim::Forgotten)
+    }
+
     /// A number that changes with any note about people. It means nothing to another device.
     pub fn mark(&self) -> u64 {
         self.mark
@@ -148,7 +160,7 @@ impl People {
 }
 
 /// The name that a key has until it is renamed.
-pub fn first_name(key: &str) -> &str {
+fn first_name(key: &str) -> &str {
     key.split_once(NUMBER_SIGN).map_or(key, |(name, _)| name)
 }
 
@@ -169,16 +181,26 @@ impl Album {
         for (key, presence) in self.presences_by_key(file) {
             let Some(Some(person)) = self.people().by_key.get(key) else { continue };
             let counting = found.entry(*person).or_insert(presence);
-            if counting.area().is_none() && presence != Presence::Not {
-                *counting = presence;
-            }
+            *counting = counting.or(presence);
         }
         found.into_iter().map(|(person, presence)| (&self.people().all[person], presence)).collect()
     }
 
     /// What is said of one person and a file.
     pub fn presence(&self, person: &Person, file: &BlobHash) -> Option<Presence> {
-        self.presences(file).into_iter().find(|(other, _)| other.name == person.name).map(|it| it.1)
+        let said =
+            |key: &String| Presence::read(self.live.notes.value(&self.graph, *file, Field::Person, key)?);
+        person.keys.iter().filter_map(said).reduce(Presence::or)
+    }
+
+    /// Where a person is in a file.
+    pub fn area_of(&self, person: &Person, file: &BlobHash) -> Option<Area> {
+        self.presence(person, file)?.area()
+    }
+
+    /// The files of the album that a person is in.
+    pub fn files_with(&self, person: &Person) -> impl Iterator<Item = BlobHash> {
+        person.files.iter().copied().filter(|file| self.live.images.has_file(&self.graph, file))
     }
 
     /// Who is in a file and where, from A to Z.

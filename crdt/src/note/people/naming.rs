@@ -83,7 +83,8 @@ impl<'a> Naming<'a> {
             return Ok(false);
         }
         if !was_in && presence != Presence::Not {
-            let count = album.people_in(&file).count() + self.planned.get(&file).map_or(0, BTreeMap::len);
+            let count = album.presences_by_key(&file).filter(|it| it.1 != Presence::Not).count()
+                + self.planned.get(&file).map_or(0, BTreeMap::len);
             fail_if(count >= PEOPLE_PER_FILE_MAX, TooMany::InFile)?;
         }
         let keys = match key {
@@ -155,13 +156,9 @@ impl Person {
         let tags = album
             .words()
             .filter(|(file, field, tag)| *field == Field::Tag && self.is_in(file) && is_theirs(*tag));
-        let mut notes = notes(self.keys(), Field::Listed, Some(FORGOTTEN), at);
+        let mut notes = notes(self.keys.iter(), Field::Listed, Some(FORGOTTEN), at);
         notes.extend(tags.map(|(file, _, tag)| Note::tag(file, tag, false, at)));
         notes
-    }
-
-    pub(super) fn keys(&self) -> impl Iterator<Item = &String> {
-        self.heads.iter().chain(self.merged.iter().map(|(key, _)| key))
     }
 }
 
