@@ -23,6 +23,8 @@ pub enum Field {
     Kind,
     /// Its rating.
     Stars,
+    /// Somebody who is in it.
+    Person,
 }
 
 /// How well a typed word fits one of a text.
@@ -37,7 +39,7 @@ pub(super) enum Fit {
 }
 
 impl Field {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Name,
         Self::Caption,
         Self::Tag,
@@ -48,6 +50,7 @@ impl Field {
         Self::Date,
         Self::Kind,
         Self::Stars,
+        Self::Person,
     ];
 
     /// What replies call it.
@@ -63,6 +66,7 @@ impl Field {
             Self::Date => "date",
             Self::Kind => "kind",
             Self::Stars => "stars",
+            Self::Person => "person",
         }
     }
 
@@ -70,7 +74,7 @@ impl Field {
     /// any worse one.
     pub(super) fn points(self, fit: Fit) -> u16 {
         let points = match self {
-            Self::Tag => 6,
+            Self::Tag | Self::Person => 6,
             Self::Caption | Self::Place | Self::Date | Self::Kind | Self::Stars => 5,
             Self::Name => 4,
             Self::Member => 3,

@@ -1,4 +1,4 @@
-//! Searches an album by words: names, captions, tags, comments, members, places, cameras and dates. `find::words` has the method.
+//! Searches an album by words: names, captions, tags, people, comments, members, places, cameras and dates. `find::words` has the method.
 //!
 //! The loop only copies the album's texts. They are folded and searched beside it, and kept until the album or the camera facts change.
 
@@ -142,6 +142,8 @@ struct Copied {
     texts: Texts,
     /// Each member's name, and what they added.
     members: Vec<(String, Vec<u32>)>,
+    /// Each person's names, and what they are in.
+    people: Vec<(Vec<String>, Vec<u32>)>,
 }
 
 impl Copied {
@@ -171,6 +173,11 @@ impl Copied {
                 copied.texts.add(number, field, text);
             }
         }
+        for person in album.people().all().iter().filter(|person| !person.is_hidden) {
+            let names = [&person.name[..]].into_iter().chain(person.merged_names()).map(str::to_owned);
+            let numbers = person.files.iter().filter_map(|file| copied.files.number_of(file));
+            copied.people.push((names.collect(), numbers.collect()));
+        }
         copied.members =
             by_member.into_iter().map(|(user, numbers)| (node.name_of(&user), numbers)).collect();
         copied
@@ -191,13 +198,16 @@ pub(crate) struct AlbumWords {
 }
 
 impl AlbumWords {
-    fn new(Copied { files, times, texts, members }: Copied, atlas: &Atlas) -> Self {
+    fn new(Copied { files, times, texts, members, people }: Copied, atlas: &Atlas) -> Self {
         let mut catalog = Catalog::new(times, texts);
         let numbers_of =
             |some: &[BlobHash]| Vec::from_iter(some.iter().filter_map(|file| files.number_of(file)));
         catalog.set_southern(&numbers_of(&atlas.southern_files()));
         for (name, numbers) in members {
             catalog.add_label(Field::Member, [name.as_str()], numbers);
+        }
+        for (names, numbers) in people {
+            catalog.add_label(Field::Person, names.iter().map(String::as_str), numbers);
         }
         for (names, of_place) in atlas.files_by_names() {
             catalog.add_label(Field::Place, names.all(), numbers_of(&of_place));

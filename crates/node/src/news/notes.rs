@@ -29,13 +29,17 @@ pub(super) fn news_of_notes(node: &Node, album: &Album, changes: &[Change], remo
     }
     let news =
         |((author, guest, field), (note, count)): ((Option<_>, Option<String>, Field), (Note, u64))| {
-            let view = album.images_of_blob(&note.image?).into_iter().next()?;
+            let (name, hash) = match note.image {
+                Some(file) => (album.images_of_blob(&file).into_iter().next()?.name, file.hex()),
+                None if field.is_of_person() || field == Field::Faces => Default::default(),
+                None => return None,
+            };
             Some(News::Noted {
                 by: guest.unwrap_or_else(|| author.map_or(removers.to_owned(), |user| node.name_of(&user))),
                 field: serde_json::to_value(field).ok()?.as_str()?.to_owned(),
                 count,
-                name: view.name,
-                hash: view.image.hash.hex(),
+                name,
+                hash,
                 key: note.key,
                 value: note.value,
                 taken_back: author.is_none(),

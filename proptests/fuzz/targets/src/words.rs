@@ -8,6 +8,9 @@ use crate::{Seed, seed};
 
 pub fn run(data: &[u8]) {
     let embedded = read_embedded(Cursor::new(data)).words;
+    if let Ok(masked) = metadata::WithoutNames::new(Cursor::new(data)) {
+        assert!(read_embedded(masked).words.people.is_empty());
+    }
     assert!(metadata::read_apple(data).is_err() || metadata::is_apple_list(data));
     let typed = metadata::read_position(&String::from_utf8_lossy(data));
     assert!(typed.is_none_or(|(north, east)| north.abs() <= 90.0 && east.abs() <= 180.0));
@@ -18,6 +21,7 @@ pub fn run(data: &[u8]) {
         match read_xmp(write_xmp(&words).as_bytes()) {
             Ok(back) => {
                 assert_eq!(back.position.is_some(), words.position.is_some());
+                assert!(back.people.len() <= words.people.len());
                 assert!(back.tags.len() <= words.tags.len());
                 assert_eq!((back.rating, back.orientation), (words.rating, words.orientation));
             }
@@ -47,6 +51,7 @@ pub fn seeds() -> Vec<Seed> {
     let words = Words {
         caption: Some("a & b".into()),
         tags: vec!["sea".into()],
+        people: vec![metadata::Named { name: "Anna".into(), area: Some([0.1, 0.2, 0.3, 0.4]) }],
         rating: Some(4.0),
         ..Words::default()
     };

@@ -3,7 +3,7 @@
 //! | what | order |
 //! |---|---|
 //! | caption, stars | XMP sidecar, Google's JSON, iCloud's list, the file |
-//! | tags | those of all |
+//! | tags, people | those of all |
 //! | date | XMP sidecar, Google's JSON, the file, iCloud's list, the file's name, its last change |
 //! | place | XMP sidecar, Google's JSON, the file |
 //! | turn | XMP sidecar |
@@ -58,6 +58,7 @@ pub(super) struct OfExport {
 /// What counts of all that a file and its sidecars say.
 #[derive(Default, PartialEq)]
 pub struct FileWords {
+    /// The boxes of its people are those in the upright picture.
     pub words: Words,
     /// By how many degrees clockwise a sidecar has it shown turned.
     pub turn: u16,
@@ -94,6 +95,9 @@ impl FileWords {
         let utc_mends = google.taken_utc.is_some() && !export.is_dated_by_upload;
         let mut words = xmp.or(google).or(export.icloud.clone()).or(file.words.clone());
         words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
+        for area in words.people.iter_mut().filter_map(|it| it.area.as_mut()) {
+            *area = file.orientation.unwrap_or_default().shown_area(*area);
+        }
         // Programs that must have a title take the file's name.
         words.title.take_if(|title| [path.file_name(), path.file_stem()].contains(&Some(title.as_ref())));
         let turn = match file.orientation.zip(words.orientation) {

@@ -83,6 +83,9 @@ pub struct ImageEntry {
     pub caption: Option<Option<String>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tags: Option<Vec<String>>,
+    /// Who is in it. Plain lists leave them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub people: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comments: Option<Vec<CommentEntry>>,
 }
@@ -200,6 +203,7 @@ impl Node {
             state: state.into(),
             turn: album.turn(&image.hash),
             caption: album.caption(&image.hash).map(|caption| Some(caption.to_owned())),
+            people: Vec::new(),
             tags: Some(tags).filter(|tags| !tags.is_empty()),
             comments: None,
         }

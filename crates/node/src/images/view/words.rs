@@ -27,12 +27,14 @@ pub fn comment_entries(node: &Node, album: &Album, file: &BlobHash) -> Vec<Comme
     album.comments(file).into_iter().map(entry).collect()
 }
 
-/// Gives an entry its comments, and the keys `caption` and `tags` also where they are empty. Plain lists leave these out, since
+/// Gives an entry its comments and people, and the keys `caption` and `tags` also where they are empty. Plain lists leave these out, since
 /// their time grows with their text.
 pub fn describe(node: &Node, album: &Album, entry: &mut ImageEntry) {
     entry.caption.get_or_insert_default();
     entry.tags.get_or_insert_default();
-    entry.comments = BlobHash::from_hex(&entry.hash).map(|file| comment_entries(node, album, &file));
+    let file = BlobHash::from_hex(&entry.hash);
+    entry.people = file.map(|file| album.names_in(&file)).unwrap_or_default();
+    entry.comments = file.map(|file| comment_entries(node, album, &file));
 }
 
 /// Reads a key that is there, so that `null` differs from its absence.
