@@ -24,6 +24,8 @@ DEFINITION = re.compile(
     re.MULTILINE | re.DOTALL,
 )
 KNOWN = {"default", "deserialize_with", "flatten", "rename", "rename_all", "skip", "skip_serializing_if", "tag", "transparent"}
+# These are right only for a type that has the shape of what it is converted to. The goldens tell.
+KNOWN |= {"into", "try_from"}
 STANDARD = {
     "String|str|PathBuf|SocketAddr|IpAddr": "string",
     r"[uif](\d+|size)": "number",

@@ -128,6 +128,7 @@ impl Plan {
                 .push(RemovedEntry { name: view.name.clone(), hash: file.hex() });
         }
         let mut draft = crdt::Draft { facts, removes: Vec::new() };
+        draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
         for (file, is_new) in files {
             words::Words { node, from, to, file, is_new, now }.add_to(&mut draft);
         }

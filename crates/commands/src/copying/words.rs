@@ -2,6 +2,7 @@
 
 use crdt::Draft;
 use crdt::limits::WORDS_BYTES_MAX;
+use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
 
 use crate::prelude::*;
@@ -76,6 +77,24 @@ impl Words<'_> {
         };
         self.from.comments(&self.file).iter().filter_map(copy).collect()
     }
+}
+
+/// Names in `to` the people whom `from` has in these files, unless it hides them.
+pub(super) fn people<'a>(
+    node: &Node,
+    from: &Album,
+    to: &Album,
+    files: impl Iterator<Item = &'a BlobHash>,
+    now: u64,
+) -> Result<Vec<Note>> {
+    let mut naming = Naming::new(to, node.user(), now);
+    for file in files {
+        for (person, area) in from.people_in(file).filter(|(person, _)| !person.is_hidden) {
+            let Ok(name) = note::tag(&person.name) else { continue };
+            naming.bring(&name, *file, area).map_err(crate::naming::too_many)?;
+        }
+    }
+    Ok(naming.into_notes())
 }
 
 /// The text of a comment as this user can write it. Nobody can sign for another member, so theirs is quoted.

@@ -8,7 +8,7 @@ use crate::select::{SelectFlags, StackFlags};
 
 /// Find images by words, place, date and what they show
 ///
-/// Looks at names, captions, tags, comments, members, places, cameras and dates, whatever the letter case and accents. An
+/// Looks at names, captions, tags, people, comments, members, places, cameras and dates, in any letter case and accents. An
 /// image has to match all words. The best come first; at the prompt /more shows the next page.
 ///
 /// It also finds plurals and parts of compounds, and understands "summer 2019", "last year", "christmas", "video" and

@@ -1,5 +1,6 @@
 //! Puts notes into words, for `/log`, `/undo` and `/why`: captions, tags, comments, new names, dates and the like.
 
+use crdt::note::people::{HIDDEN, NO};
 use crdt::note::{Field, Note};
 
 use super::effects::short_name;
@@ -20,7 +21,7 @@ pub struct NamedNote {
     pub name: String,
     /// The hash of that image. For a cover, of the cover.
     pub hash: String,
-    /// A tag, or the name under which a renamed image was added.
+    /// A tag, a person, or the name under which a renamed image was added.
     pub key: String,
     /// `null` if it clears the field, or takes the tag off.
     pub value: Option<String>,
@@ -42,7 +43,11 @@ impl Notes {
     /// `tagged a.jpg and b.jpg: beach`. Values are given where all notes have the same.
     pub fn text(&self) -> String {
         let Some(first) = self.notes.first() else { return String::new() };
-        let is_alike = |note: &NamedNote| (&note.key, &note.value) == (&first.key, &first.value);
+        let is_alike = |note: &NamedNote| match self.field {
+            // Boxes differ, and are not told.
+            Field::Person => note_text(self.field, note, "") == note_text(self.field, first, ""),
+            _ => (&note.key, &note.value) == (&first.key, &first.value),
+        };
         // News has only the first of many.
         let is_told = self.notes.len() > 1 || self.count == 1;
         if is_told && self.notes.iter().all(is_alike) {
@@ -61,6 +66,9 @@ impl Notes {
         match &self.notes[..] {
             [note] if self.count == 1 && !self.field.is_of_album() => {
                 format!("took back the change to the {} of {}", nouns(self.field).0, short_name(&note.name))
+            }
+            [note] if self.count == 1 && self.field.is_of_person() => {
+                format!("took back the change to the person {}", short_name(&note.key))
             }
             [_] if self.count == 1 => format!("took back the album's {}", nouns(self.field).0),
             _ => format!("took back the changes to {}", self.counted()),
@@ -83,6 +91,9 @@ fn nouns(field: Field) -> (&'static str, &'static str) {
         Field::Place => ("place", "places"),
         Field::Source => ("source", "sources"),
         Field::Top => ("shown version", "shown versions"),
+        Field::Person => ("people", "names of people"),
+        Field::Alias | Field::Same | Field::Listed => ("person", "people"),
+        Field::Faces => ("rule for faces", "rules for faces"),
         Field::Turn => ("turn", "turns"),
         Field::Published => ("published link", "published links"),
         Field::Description => ("description", "descriptions"),
@@ -117,6 +128,17 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         (Field::Top, Some(_)) => format!("chose a version to show for {image}"),
         (Field::Top, None) => format!("chose to show the original of {image}"),
         (Field::Published, host) => format!("published the album at {}", host.unwrap_or_default()),
+        (Field::Person, Some(value)) if value != NO => format!("named {key} in {image}"),
+        (Field::Person, _) => format!("said that {key} is not in {image}"),
+        (Field::Alias, Some(name)) => format!("renamed the person {key} to {name}"),
+        (Field::Alias, None) => format!("gave {key} their former name again"),
+        (Field::Same, Some(other)) => format!("merged {key} into {other}"),
+        (Field::Same, None) => format!("made {key} a person of their own again"),
+        (Field::Listed, Some(value)) if value == HIDDEN => format!("hid the person {key}"),
+        (Field::Listed, Some(_)) => format!("forgot the person {key}"),
+        (Field::Listed, None) => format!("showed the person {key} again"),
+        (Field::Faces, Some(_)) => "forbade grouping faces".to_owned(),
+        (Field::Faces, None) => "allowed grouping faces".to_owned(),
         (Field::Description, Some(text)) => format!("described the album: \"{text}\""),
         (Field::Description, None) => "cleared the album's description".to_owned(),
         (Field::Cover, Some(_)) => format!("made {image} the cover"),

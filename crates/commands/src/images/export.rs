@@ -19,7 +19,7 @@ use crate::select::{SelectFlags, StackFlags};
 /// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
 /// writes one archive instead.
 ///
-/// --sidecars writes x.jpg.xmp beside each x.jpg, with its caption, tags, comments, stars, date, place and turn. Other photo
+/// --sidecars writes x.jpg.xmp beside each x.jpg, with caption, tags, people, comments, stars, date, place and turn. Other photo
 /// programs read these files, and add-image gives it all back. Lightroom and Capture One look for x.xmp: add --lightroom.
 /// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
 ///

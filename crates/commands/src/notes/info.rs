@@ -174,12 +174,13 @@ impl Show for ImageInfo {
             };
             format!("{} ({part}, {})", it.name, human::bytes(it.size))
         };
-        let fields: [(&str, Vec<String>); 13] = [
+        let fields: [(&str, Vec<String>); 14] = [
             (
                 "caption",
                 image.caption.iter().flatten().flat_map(|it| it.lines()).map(str::to_owned).collect(),
             ),
             ("tags", vec![image.tags.clone().unwrap_or_default().join(", ")]),
+            ("people", vec![image.people.join(", ")]),
             ("taken", vec![taken]),
             ("place", self.place.iter().map(Place::to_string).chain(position).collect()),
             ("camera", self.camera.iter().cloned().collect()),

@@ -50,6 +50,16 @@ impl Plan {
         }
     }
 
+    /// Plans finished notes. The reply tells of those of its own field.
+    pub(crate) fn add(&mut self, album: &Album, notes: Vec<Note>) {
+        for note in notes.iter().filter(|note| note.field == self.reply.field) {
+            let view = note.image.and_then(|file| album.images_of_blob(&file).pop());
+            let name = view.map(|view| view.name).unwrap_or_default();
+            self.reply.changed.push(NamedNote { name, ..album.with_names(note.clone()).into() });
+        }
+        self.notes.extend(notes);
+    }
+
     /// Plans to give a field without a key this value, unless it has it.
     pub(crate) fn set(&mut self, album: &Album, view: &ImageView, value: Option<String>) {
         match album.noted(&view.image.hash, self.reply.field) == value.as_deref() {
@@ -135,7 +145,7 @@ pub(crate) fn checked_tag(text: &str) -> Result<String> {
     note::tag(text).map_err(|error| refusal("tag", &error))
 }
 
-fn refusal(what: &str, error: &NameError) -> Failure {
+pub(crate) fn refusal(what: &str, error: &NameError) -> Failure {
     match error {
         NameError::TooLong { bytes, limit } => Failure::new(
             Code::TooLarge,
@@ -163,6 +173,11 @@ impl Show for NotedImages {
         };
         let mut notes = list(&self.unchanged, "so already")
             + &list(&self.undated, "without a date to shift, which /setDate --to gives");
+        if self.field == Field::Listed
+            && self.changed.iter().any(|it| it.value.as_deref() == Some(note::people::FORGOTTEN))
+        {
+            notes += "the name stays in the album's history, and inside files that came with it\n";
+        }
         if let [_, others @ ..] = &self.places[..]
             && !others.is_empty()
         {

@@ -126,6 +126,17 @@ commands! {
     turn: typed Turn(Arguments) changes Turn;
     set_top: in_album SetTop changes SetTop;
 
+    // Who is in the photos.
+    list_people: in_album People asks People answers People(PeopleList);
+    name_person: in_album NamePerson changes NamePerson;
+    unname_person: in_album UnnamePerson changes UnnamePerson;
+    rename_person: in_album RenamePerson changes RenamePerson;
+    merge_people: in_album MergePeople changes MergePeople;
+    split_person: in_album SplitPerson changes SplitPerson;
+    hide_person: in_album HidePerson changes HidePerson;
+    forget_person: in_album ForgetPerson changes ForgetPerson;
+    forbid_faces: in_album ForbidFaces changes ForbidFaces;
+
     // Finding.
     search: typed Search(Search) asks Search;
     similar: typed Similar(Similar) asks Similar;

@@ -41,6 +41,9 @@ pub struct Arguments {
     /// Guests may download originals, which may tell where they were taken
     #[arg(long)]
     pub originals: bool,
+    /// Guests see who is named in the photos, and originals keep names and keywords
+    #[arg(long)]
+    pub names: bool,
     /// Guests may comment and give hearts, under a name that they type
     #[arg(long, alias = "comments")]
     pub comment: bool,
@@ -62,6 +65,7 @@ impl Arguments {
             bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
             originals: self.originals,
             comment: self.comment,
+            names: self.names,
             label: self.label,
             no_lan: !context.settings.lan.value,
         };
@@ -78,6 +82,8 @@ pub struct MakeGuestLink {
     pub originals: bool,
     #[serde(default)]
     pub comment: bool,
+    #[serde(default)]
+    pub names: bool,
     pub label: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
@@ -96,6 +102,9 @@ pub struct GuestLinkEntry {
     pub may_download: bool,
     #[serde(default)]
     pub may_comment: bool,
+    /// Whether its guests see who is named in the photos.
+    #[serde(default)]
+    pub sees_names: bool,
     /// From where it works: `lan`, `proxy`, or only on this `machine`.
     pub reach: String,
     /// Whether the gallery listens for it now.
@@ -124,6 +133,7 @@ impl GuestLinkEntry {
             bytes_left: guest.bytes_left,
             may_download: guest.may_download,
             may_comment: guest.comments_left.is_some(),
+            sees_names: guest.sees_names,
             reach: reach.to_owned(),
             served,
             lacks_ffmpeg: !video::is_installed(),
@@ -151,7 +161,7 @@ impl Command for MakeGuestLink {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let MakeGuestLink { album, seconds, bytes, originals, comment, label, no_lan } = self;
+        let MakeGuestLink { album, seconds, bytes, originals, names, comment, label, no_lan } = self;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a guest link lasts a second at least, and a year at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
@@ -185,6 +195,7 @@ impl Command for MakeGuestLink {
                 maker,
                 label,
                 may_download: originals,
+                sees_names: names,
                 bytes_left: bytes,
                 comments_left: comment.then_some(GUEST_COMMENTS_MAX),
                 made: now,
@@ -206,6 +217,9 @@ impl Show for GuestLinkEntry {
         let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));
         let mut notes =
             format!("whoever has this link to {album} may {}, until {until}\n", self.rights_text());
+        if self.sees_names {
+            notes += "they see who is named in the photos\n";
+        }
         notes += match self.reach.as_str() {
             "lan" => "it works in this network; browsers will warn that they do not know the certificate\n",
             "machine" => "it works on this machine only, as this home is in no network or keeps out of it\n",

@@ -116,6 +116,8 @@ pub struct Guest {
     pub maker: String,
     pub label: Option<String>,
     pub may_download: bool,
+    #[serde(default)]
+    pub sees_names: bool,
     /// How many more bytes its guests may send; `None` if they may not add.
     pub bytes_left: Option<u64>,
     /// How many more comments and hearts they may give; `None` if they may not.

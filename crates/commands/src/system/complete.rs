@@ -26,6 +26,7 @@ pub enum NameKind {
     Album,
     Member,
     Tag,
+    Person,
     /// A town or a country.
     Place,
 }
@@ -63,6 +64,7 @@ impl Names {
             NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),
             NameKind::Tag => crate::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect(),
+            NameKind::Person => crate::naming::all_names(album()?),
             NameKind::Member => album()?.members().map(|member| node.name_of(&member.user)).collect(),
             // They are no part of the album.
             NameKind::Place => Vec::new(),

@@ -14,11 +14,12 @@ const GROUP_COLUMNS: usize = 10;
 
 /// The groups of commands. Each has its name and its first command, and goes on until the next one begins: the commands are
 /// in the order of `registry/mod.rs`, and the prompt's own come last. A test in `walk.rs` has a snapshot of the result.
-const GROUPS: [(&str, &str); 10] = [
+const GROUPS: [(&str, &str); 11] = [
     ("account", "register"),
     ("albums", "list"),
     ("images", "get-images"),
     ("care", "info"),
+    ("who", "people"),
     ("find", "search"),
     ("history", "undo"),
     ("disk", "storage"),

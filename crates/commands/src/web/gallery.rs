@@ -132,6 +132,9 @@ pub struct PhonePage {
 pub struct Details {
     pub album: Option<String>,
     pub hash: String,
+    /// Leaves out people, and the tags that are their names.
+    #[serde(default)]
+    pub without_names: bool,
 }
 
 /// Asks for the file of an image's picture: the preview if there is one, else the image; with `whole` the other way
@@ -216,9 +219,27 @@ impl Command for Details {
         let read_details = move |node: &mut Node| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
-            Ok(Reply::Details(Box::new(details_of(node, album, &view))))
+            let mut details = details_of(node, album, &view);
+            if self.without_names {
+                details.take_names_off(album);
+            }
+            Ok(Reply::Details(Box::new(details)))
         };
         node.with(read_details).await?
+    }
+}
+
+impl ImageDetails {
+    fn take_names_off(&mut self, album: &Album) {
+        for entry in [&mut self.image]
+            .into_iter()
+            .chain(&mut self.source)
+            .chain(&mut self.versions)
+            .chain(&mut self.others)
+        {
+            entry.people.clear();
+            entry.tags.iter_mut().for_each(|tags| tags.retain(|tag| !album.people().is_name(tag)));
+        }
     }
 }
 

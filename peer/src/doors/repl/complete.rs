@@ -195,6 +195,7 @@ fn expected_value(arg: &clap::Arg) -> Expected {
         "USER" | "PEER" | "MEMBER" | "WHO" => Expected::Name(NameKind::Member),
         "PLACE" => Expected::Name(NameKind::Place),
         "TAG" => Expected::Name(NameKind::Tag),
+        "PERSON" => Expected::Name(NameKind::Person),
         "IMAGE" => Expected::Name(NameKind::Image),
         "FILE" | "DIR" | "PATH" => Expected::Path,
         _ => Expected::Nothing,

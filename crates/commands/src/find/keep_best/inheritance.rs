@@ -19,6 +19,7 @@ pub enum Gain {
     Date,
     Place,
     Tags,
+    People,
     Comments,
     /// It stands for the album now.
     Cover,
@@ -32,6 +33,7 @@ impl Gain {
             Self::Date => "a date",
             Self::Place => "a place",
             Self::Tags => "tags",
+            Self::People => "people",
             Self::Comments => "comments",
             Self::Cover => "the place of the cover",
         }
@@ -88,6 +90,7 @@ impl Inheritance<'_> {
             (Gain::Date, Vec::from_iter(self.date())),
             (Gain::Place, Vec::from_iter(self.place())),
             (Gain::Tags, self.tags()),
+            (Gain::People, self.people()),
             (Gain::Comments, self.comments()),
             (Gain::Cover, Vec::from_iter(self.cover())),
         ];
@@ -136,6 +139,16 @@ impl Inheritance<'_> {
         let noted = |file: &BlobHash| self.album.noted(file, Field::Place);
         let place = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
         Some(self.note(Field::Place, place.to_owned()))
+    }
+
+    /// Without their boxes, since a copy may be cut or turned.
+    fn people(&self) -> Vec<Note> {
+        let mut naming = crdt::note::people::Naming::new(self.album, self.node.user(), self.now);
+        for (person, _) in self.other_files().flat_map(|file| self.album.people_in(file)) {
+            // Those beyond the limit of a photo stay with the copy.
+            naming.bring(&person.name, self.file(), None).ok();
+        }
+        naming.into_notes()
     }
 
     fn tags(&self) -> Vec<Note> {

@@ -7,6 +7,7 @@ use std::path::Path;
 use crdt::fact::{Image, Version};
 use crdt::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crdt::name::NameError;
+use crdt::note::people::{Area, Naming};
 use crdt::note::{self, Field, Note, Source};
 use metadata::Exported;
 use node::import::ImportedFile;
@@ -24,6 +25,9 @@ pub struct WordCounts {
     pub captions: u64,
     /// A tag counts once for each image.
     pub tags: u64,
+    /// So does a person.
+    #[serde(default)]
+    pub people: u64,
     pub ratings: u64,
     pub comments: u64,
     /// Dates that a sidecar mended.
@@ -42,6 +46,7 @@ impl WordCounts {
         WordCounts {
             captions: count(Field::Caption),
             tags: count(Field::Tag),
+            people: count(Field::Person),
             ratings: facts.iter().filter(|fact| matches!(fact, Fact::Rating { .. })).count() as u64,
             comments: count(Field::Comment),
             dates: count(Field::Taken),
@@ -56,10 +61,11 @@ impl WordCounts {
 
     /// `2 captions, 1 tag`
     pub(super) fn text(&self) -> String {
-        let WordCounts { captions, tags, ratings, comments, dates, places, turns } = *self;
+        let WordCounts { captions, tags, people, ratings, comments, dates, places, turns } = *self;
         let counts = [
             (captions, "caption"),
             (tags, "tag"),
+            (people, "named face"),
             (ratings, "rating"),
             (comments, "comment"),
             (dates, "mended date"),
@@ -221,7 +227,29 @@ impl<'a> Telling<'a> {
             facts.retain(|fact| Slot::of(fact).is_none_or(|slot| !emptied.contains(&slot.without_text())));
         }
         self.spell_tags_alike(&mut facts);
+        facts.extend(self.people(files).into_iter().map(Fact::from));
         (facts, self.lost)
+    }
+
+    fn people(&mut self, files: &[ToldFile]) -> Vec<Note> {
+        let mut naming = Naming::new(self.album, self.node.user(), self.now);
+        for ToldFile { path, hash, told } in files {
+            for person in &told.words.people {
+                let Some(name) = self.checked(path, "a person's name", note::tag(&printable(&person.name)))
+                else {
+                    continue;
+                };
+                let area = person.area.and_then(Area::new);
+                match naming.bring(&name, *hash, area) {
+                    Ok(true) if person.area.is_some() && area.is_none() => {
+                        self.lose(path, "a box is empty or outside the picture; its name came".to_owned());
+                    }
+                    Ok(_) => {}
+                    Err(limit) => self.lose(path, format!("not all of its people came: {limit}")),
+                }
+            }
+        }
+        naming.into_notes()
     }
 
     /// Captions and tags that were taken off, comments that were removed, and stars that this user took back. This looks at all facts.
@@ -293,10 +321,11 @@ impl<'a> Telling<'a> {
             self.lose(path, format!("it has more than {TAGS_MAX} keywords; the first came"));
         }
         let has: BTreeSet<String> = album.tags(hash).map(str::to_lowercase).collect();
+        let is_forgotten = |tag: &str| !words.people.is_empty() && album.people().has_forgotten(tag);
         for text in words.tags.iter().take(TAGS_MAX) {
             let tag = self.checked(path, "a keyword", note::tag(&printable(text)));
             facts.extend(
-                tag.filter(|tag| !has.contains(&tag.to_lowercase()))
+                tag.filter(|tag| !has.contains(&tag.to_lowercase()) && !is_forgotten(tag))
                     .map(|tag| Note::tag(*hash, &tag, true, now).into()),
             );
         }

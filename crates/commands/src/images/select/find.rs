@@ -38,9 +38,10 @@ impl SelectFlags {
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
         let SelectFlags { reverse, limit, offset, stacks, twins, .. } = *self;
-        let (taken, tags) = (self.taken.clone(), self.tags.clone());
+        self.check_people(album)?;
+        let (taken, tags, people) = (self.taken.clone(), self.tags.clone(), self.people.clone());
         let asks_only_glances =
-            *self == (Self { reverse, limit, offset, stacks, twins, taken, tags, ..Self::default() });
+            *self == (Self { reverse, limit, offset, stacks, twins, taken, tags, people, ..Self::default() });
         let hidden = self.hidden_twins(album);
         if hidden.count() > 0 {
             return match asks_only_glances && !self.asks_date_or_tags() {
@@ -137,13 +138,19 @@ impl SelectFlags {
         SelectedImages { views, total: total as u64, offset: self.offset as u64 }
     }
 
+    fn check_people(&self, album: &Album) -> Result<()> {
+        self.people.iter().try_for_each(|name| crate::naming::person_named(album, name).map(drop))
+    }
+
+    /// People count as tags here: both are known without a view of the image.
     fn asks_date_or_tags(&self) -> bool {
-        self.taken.is_some() || !self.tags.is_empty()
+        self.taken.is_some() || !self.tags.is_empty() || !self.people.is_empty()
     }
 
     fn has_date_and_tags(&self, album: &Album, file: &BlobHash, taken: Option<&str>) -> bool {
         self.taken.as_ref().is_none_or(|choice| choice.selects(taken))
             && self.tags.iter().all(|wanted| album.tags(file).any(|tag| is_same_tag(tag, wanted)))
+            && self.people.iter().all(|name| album.people().named(name).is_some_and(|it| it.is_in(file)))
     }
 
     /// The images of an album among which these flags select: those of the place, or with the hashes in `ids`, or with the date and
@@ -174,6 +181,7 @@ impl SelectFlags {
         album: &Album,
         images: impl IntoIterator<Item = ImageView>,
     ) -> Result<SelectedImages> {
+        self.check_people(album)?;
         let pattern = match &self.name {
             Some(text) => Some(Pattern::new(text).map_err(|why| {
                 let message = format!("{text:?} is not a pattern for names: {why}");

@@ -50,6 +50,10 @@ pub struct SelectFlags {
     #[arg(long = "tag", value_name = "TAG", value_parser = parse_tag)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
+    /// Only those with this person; given several times, with all of them
+    #[arg(long = "person", value_name = "PERSON", value_parser = parse_person)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub people: Vec<String>,
     /// Only those taken there: a town, a country, or 'Rome, Italy'
     #[arg(long, value_name = "PLACE", value_parser = parse_place)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -163,6 +167,10 @@ fn parse_rating(text: &str) -> Result<f64, String> {
 
 fn parse_tag(text: &str) -> Result<String, String> {
     crate::notes::writing::checked_tag(text).map_err(|failure| failure.message)
+}
+
+fn parse_person(text: &str) -> Result<String, String> {
+    crate::naming::checked_name(text).map_err(|failure| failure.message)
 }
 
 fn parse_place(text: &str) -> Result<PlaceChoice, String> {

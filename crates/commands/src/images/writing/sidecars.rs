@@ -3,14 +3,15 @@
 use std::fs::File;
 
 use ::central::names::caseless;
-use metadata::{Comment, Exported, Version, Words};
+use crdt::note::people::Area;
+use metadata::{Comment, Exported, Named, Version, Words};
 use store::Blobs;
 
 use super::ImageToWrite;
 use crate::images::file_names::FILE_NAME_BYTES_MAX;
 use crate::prelude::*;
 
-/// The words of an image, for its sidecar.
+/// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until [`Sidecar::of`] has the file.
 pub fn words_of(node: &Node, album: &Album, image: &crdt::fact::Image) -> Words {
     let (file, me) = (&image.hash, node.user());
     // Other programs know one rating. It is this user's, or else the average.
@@ -40,6 +41,11 @@ pub fn words_of(node: &Node, album: &Album, image: &crdt::fact::Image) -> Words 
     Words {
         caption: album.caption(file).map(str::to_owned),
         tags: album.tags(file).map(str::to_owned).collect(),
+        people: album
+            .people_in(file)
+            .map(|(person, area)| Named { name: person.name.clone(), area: area.map(Area::parts) })
+            .collect(),
+        size: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
         rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
         taken: image.taken.clone(),
         position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
@@ -83,11 +89,15 @@ impl Sidecar {
         let own_name = file_name.rsplit('/').next()?;
         // So a file that the user renames later keeps its new name.
         exported.name.take_if(|name| name == own_name);
-        if exported.turn != 0 {
-            // Programs take the sidecar's orientation in place of the file's, so it has to include that.
+        if exported.turn != 0 || words.people.iter().any(|it| it.area.is_some()) {
             let file = copy.or_else(|| blobs.path(&image.hash.0)).and_then(|path| File::open(path).ok());
-            let stored = file.and_then(|file| metadata::read_embedded(file).orientation);
-            words.orientation = Some(stored.unwrap_or_default().turned(exported.turn));
+            let stored = file.and_then(|file| metadata::read_embedded(file).orientation).unwrap_or_default();
+            // Programs take the sidecar's orientation in place of the file's, so it has to include that.
+            words.orientation = (exported.turn != 0).then(|| stored.turned(exported.turn));
+            words.size = words.size.map(|size| stored.stored_size(size));
+            for area in words.people.iter_mut().filter_map(|it| it.area.as_mut()) {
+                *area = stored.stored_area(*area);
+            }
         }
         let stem = match file_name.rsplit_once('.') {
             Some((stem, _))

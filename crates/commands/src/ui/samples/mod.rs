@@ -63,6 +63,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         turn: 0,
         caption: None,
         tags: None,
+        people: Vec::new(),
         comments: None,
     }
 }

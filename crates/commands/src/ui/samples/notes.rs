@@ -31,6 +31,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         caption: Some(Some(format!("The last evening\n{HOSTILE_TEXT}"))),
         tags: Some(vec!["beach".into(), evil()]),
         comments: Some(comments.clone()),
+        people: vec!["Grandma".into(), evil()],
         turn: 90,
         ..image("sunset.jpg", HASH)
     };
@@ -73,11 +74,28 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         removed: None,
         id: None,
     };
+    let area = crdt::note::people::Area::new([0.4, 0.2, 0.1, 0.15]);
+    let face = Portrait { hash: HASH.into(), name: "sunset.jpg".into(), turn: 0, area };
+    let people = vec![
+        PersonEntry {
+            name: "Grandma".into(),
+            images: 1_204,
+            hidden: false,
+            merged: vec![evil()],
+            face: face.clone(),
+        },
+        PersonEntry { name: evil(), images: 1, hidden: true, merged: Vec::new(), face },
+    ];
     vec![
         ("caption", noted(Field::Caption, "", HOSTILE_TEXT)),
         ("tag", noted(Field::Tag, HOSTILE_TEXT, "yes")),
         ("set-place", noted(Field::Place, "", "41.8902,12.4922")),
         ("tags", Reply::Tags(TagList { album: "trip".into(), tags })),
+        ("name-person", noted(Field::Person, HOSTILE_TEXT, "yes")),
+        (
+            "people",
+            Reply::People(PeopleList { album: "trip".into(), people, total: 3, faces_forbidden: false }),
+        ),
         ("comments", Reply::Comments(list)),
         ("info", Reply::Info(Box::new(info))),
         ("timeline", Reply::Timeline(ImageCounts { album: "trip".into(), total: 1_209, undated: 2, years })),

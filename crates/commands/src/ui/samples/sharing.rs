@@ -31,6 +31,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         bytes_left: Some(2_000_000_000),
         may_download: false,
         may_comment: false,
+        sees_names: false,
         reach: "lan".into(),
         lacks_ffmpeg: false,
         served: false,

@@ -32,6 +32,10 @@ pub struct TimelineView {
     /// This day of earlier years, as `12-27`.
     pub day: Option<String>,
     pub tag: Option<String>,
+    /// The names of people who are all in it, one on each line.
+    pub person: Option<String>,
+    /// Whether no person's name selects anything, not even as a tag.
+    pub without_names: bool,
     /// A part of a name, or a pattern.
     pub name: Option<String>,
     /// A mark. It leaves nothing out, and only says what counts as new.
@@ -89,7 +93,12 @@ impl TimelineView {
         if let Some(tag) = self.tag.as_deref().filter(|tag| !tag.trim().is_empty()) {
             let wanted = crate::notes::writing::checked_tag(tag)?;
             let matches = |file: &BlobHash| album.tags(file).any(|tag| is_same_tag(tag, &wanted));
-            keep(&|top| is_in_stack(top.file, &matches));
+            let is_told = !(self.without_names && album.people().is_name(&wanted));
+            keep(&|top| is_told && is_in_stack(top.file, &matches));
+        }
+        for name in self.person.iter().flat_map(|names| names.lines()) {
+            let person = album.people().named(name).filter(|_| !self.without_names);
+            keep(&|top| person.is_some_and(|person| is_in_stack(top.file, &|file| person.is_in(file))));
         }
         if let Some(name) = self.name.as_deref().map(str::trim).filter(|name| !name.is_empty()) {
             let pattern = name_pattern(name)?;

@@ -119,6 +119,35 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         "copy-image" => CopyImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
         "move-image" => MoveImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }.into(),
 
+        // Who is in the photos.
+        "people" => People { album: page.album()?, image: None, hidden: page.get("hidden")? }.into(),
+        "people-in" => People { album: page.album()?, image: Some(page.one_image()?), hidden: false }.into(),
+        "name-person" => {
+            let (person, area) = (page.get("person")?, page.get("box")?);
+            NamePerson { album: page.album()?, person, names, area, select: page.select()? }.into()
+        }
+        "unname-person" => {
+            UnnamePerson { album: page.album()?, person: page.get("person")?, names, select: page.select()? }
+                .into()
+        }
+        "rename-person" => RenamePerson {
+            album: page.album()?,
+            person: page.get("person")?,
+            new_name: page.get("new_name")?,
+        }
+        .into(),
+        "merge-people" => MergePeople { album: page.album()?, people: page.get("people")? }.into(),
+        "split-person" => {
+            let to: Option<String> = page.get("to")?;
+            let select = if to.is_some() { page.select()? } else { SelectFlags::default() };
+            SplitPerson { album: page.album()?, person: page.get("person")?, names, to, select }.into()
+        }
+        "hide-person" => {
+            HidePerson { album: page.album()?, person: page.get("person")?, off: page.get("off")? }.into()
+        }
+        "forget-person" => ForgetPerson { album: page.album()?, person: page.get("person")? }.into(),
+        "forbid-faces" => ForbidFaces { album: page.album()?, off: page.get("off")? }.into(),
+
         // Finding.
         "find" => FindHits {
             album: page.album()?,

@@ -1,0 +1,40 @@
+//! `forbid-faces`: the owner's ban on grouping the faces of an album.
+
+use crdt::note::people::NO;
+use crdt::note::{Field, Note};
+
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+
+/// Forbid members' machines to group the faces in this album
+///
+/// Only its owner can. A changed program could ignore it. Names stay, and members can still name people by hand.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype forbid-faces --off
+  /forbidFaces")]
+pub struct ForbidFaces {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Allow it again
+    #[arg(long)]
+    pub off: bool,
+}
+
+impl Command for ForbidFaces {
+    const ACCESS: Access = Access::Paired;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        write_notes(node, self.album, Field::Faces, move |node, album, plan| {
+            rights::require_role(node, album, Role::Owner)?;
+            if album.forbids_faces() == self.off {
+                plan.add(
+                    album,
+                    vec![Note::of_album(Field::Faces, (!self.off).then(|| NO.to_owned()), clock_ms())],
+                );
+            }
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,35 @@
+//! `forget-person`: takes a person off all photos.
+
+use crdt::note::Field;
+
+use super::person_named;
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+
+/// Take a person's name off all photos
+///
+/// Boxes and tags of that name go too, and neither suggestions nor files name the person again. The photos stay. So
+/// does the name in the album's history, which members can read, and inside files that came with it.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype forget-person \"Aunt May\"
+  /forgetPerson Postman")]
+pub struct ForgetPerson {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The name of the person
+    #[arg(value_name = "PERSON")]
+    pub person: String,
+}
+
+impl Command for ForgetPerson {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        write_notes(node, self.album, Field::Listed, move |_, album, plan| {
+            plan.add(album, person_named(album, &self.person)?.forget(album, clock_ms()));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,37 @@
+//! `hide-person`: keeps a person out of lists.
+
+use crdt::note::Field;
+
+use super::person_named;
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+
+/// Keep a person out of /people, searches and suggestions
+///
+/// That counts for all members. The photos stay, and --person still selects them. /people --hidden lists who is hidden.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype hide-person Postman --off
+  /hidePerson Postman")]
+pub struct HidePerson {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The name of the person
+    #[arg(value_name = "PERSON")]
+    pub person: String,
+    /// Show them again
+    #[arg(long)]
+    pub off: bool,
+}
+
+impl Command for HidePerson {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        write_notes(node, self.album, Field::Listed, move |_, album, plan| {
+            plan.add(album, person_named(album, &self.person)?.hide(!self.off, clock_ms()));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,38 @@
+//! `merge-people`: makes one person of several.
+
+use crdt::note::Field;
+
+use super::person_named;
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+
+/// Make one person of several
+///
+/// The last name stays; the others still find the person. /splitPerson parts them again.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype merge-people Granny Oma Grandma
+  /mergePeople Oma Grandma")]
+pub struct MergePeople {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Their names, and last the one that stays
+    #[arg(value_name = "PERSON", num_args = 2.., required = true)]
+    pub people: Vec<String>,
+}
+
+impl Command for MergePeople {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        write_notes(node, self.album, Field::Same, move |_, album, plan| {
+            let people: Vec<_> =
+                self.people.iter().map(|name| person_named(album, name)).collect::<Result<_>>()?;
+            if let Some((staying, others)) = people.split_last() {
+                plan.add(album, others.iter().flat_map(|it| it.merge_into(staying, clock_ms())).collect());
+            }
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,82 @@
+//! Commands that say who is in the photos. `crdt::note::people` has the rules; here is what the commands share.
+
+pub(crate) mod forbid_faces;
+pub(crate) mod forget_person;
+pub(crate) mod hide_person;
+pub(crate) mod list_people;
+pub(crate) mod merge_people;
+pub(crate) mod name_person;
+pub(crate) mod rename_person;
+pub(crate) mod split_person;
+pub(crate) mod unname_person;
+
+use crdt::ImageView;
+use crdt::note::people::{Naming, Person, Presence, TooMany};
+use crdt::note::{self, Field};
+
+use crate::notes::writing::{Plan, refusal, write_notes};
+use crate::prelude::*;
+
+/// Checks the name of a person; returns it in normal form.
+pub(crate) fn checked_name(text: &str) -> Result<String> {
+    note::tag(text).map_err(|error| refusal("name", &error))
+}
+
+/// Errors: `not_found`, with the name that may be meant.
+pub(crate) fn person_named<'a>(album: &'a Album, typed: &str) -> Result<&'a Person> {
+    let (people, name) = (album.people(), checked_name(typed)?);
+    people.named(&name).ok_or_else(|| {
+        let hint = match people.once_named(&name) {
+            Some(renamed) => format!("that person is now called {}", renamed.name),
+            None => did_you_mean(&name, &all_names(album), "/people lists them, /namePerson names somebody"),
+        };
+        Failure::new(Code::NotFound, format!("nobody in {} is called {name:?}", album.name()), hint)
+    })
+}
+
+pub(crate) fn all_names(album: &Album) -> Vec<String> {
+    album.people().all().iter().filter(|it| !it.files.is_empty()).map(|it| it.name.clone()).collect()
+}
+
+/// Says of each file whether somebody is in it, as one command. Files that have left the album are passed over.
+#[allow(dead_code, reason = "for the commands of faces")]
+pub(crate) async fn say_of_files(
+    node: &Handle,
+    album: Option<String>,
+    name: &str,
+    said: Vec<(BlobHash, Presence)>,
+) -> Result<Reply> {
+    let name = checked_name(name)?;
+    write_notes(node, album, Field::Person, move |node, album, plan| {
+        let said = said
+            .into_iter()
+            .filter_map(|(file, presence)| Some((album.images_of_blob(&file).pop()?, presence)));
+        plan_presences(node, album, plan, &name, said.collect())
+    })
+    .await
+}
+
+fn plan_presences(
+    node: &Node,
+    album: &Album,
+    plan: &mut Plan,
+    name: &str,
+    said: Vec<(ImageView, Presence)>,
+) -> Result<()> {
+    let mut naming = Naming::new(album, node.user(), clock_ms());
+    for (view, presence) in said {
+        if !naming.say(name, view.image.hash, presence).map_err(too_many)? {
+            plan.leave(&view);
+        }
+    }
+    plan.add(album, naming.into_notes());
+    Ok(())
+}
+
+pub(crate) fn too_many(limit: TooMany) -> Failure {
+    let hint = match limit {
+        TooMany::InAlbum => "/forgetPerson makes room",
+        TooMany::InFile => "/unnamePerson makes room",
+    };
+    Failure::new(Code::TooLarge, limit.to_string(), hint)
+}

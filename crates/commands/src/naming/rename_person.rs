@@ -1,0 +1,46 @@
+//! `rename-person`: gives a person another name.
+
+use crdt::note::Field;
+
+use super::{checked_name, person_named};
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+
+/// Give a person another name
+///
+/// Files that come with the former name still mean this person.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype rename-person Anna \"Anna Berg\"
+  /renamePerson Grnadma Grandma")]
+pub struct RenamePerson {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The name of the person
+    #[arg(value_name = "PERSON")]
+    pub person: String,
+    /// The new name
+    #[arg(value_name = "NEW")]
+    pub new_name: String,
+}
+
+impl Command for RenamePerson {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let name = checked_name(&self.new_name)?;
+        write_notes(node, self.album, Field::Alias, move |_, album, plan| {
+            let person = person_named(album, &self.person)?;
+            if let Some(other) =
+                album.people().named(&name).filter(|it| it.name != person.name && !it.files.is_empty())
+            {
+                let [from, into] = [person, other].map(|it| quote_if_needed(&it.name));
+                let hint = format!("if they are one person: /mergePeople {from} {into}");
+                return Err(Failure::new(Code::Exists, format!("somebody else is called {name}"), hint));
+            }
+            plan.add(album, person.rename(&name, clock_ms()));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,53 @@
+//! `unname-person`: says that somebody is not in photos.
+
+use crdt::note::Field;
+use crdt::note::people::Presence;
+use node::stacks::Reach;
+
+use super::{person_named, plan_presences};
+use crate::image_choice::ImageChoice;
+use crate::notes::writing::write_notes;
+use crate::prelude::*;
+use crate::select::SelectFlags;
+
+/// Say that somebody is not in photos
+///
+/// The name comes off, and neither a suggestion nor adding the file again brings it back. /namePerson does.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype unname-person Grandma --taken 2024
+  /unnamePerson Grandma sunset.jpg")]
+pub struct UnnamePerson {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The name of the person
+    #[arg(value_name = "PERSON")]
+    pub person: String,
+    /// Names of images, or patterns
+    #[arg(value_name = "NAME", num_args = 1..)]
+    pub names: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Command for UnnamePerson {
+    const ACCESS: Access = Access::Visitor;
+    selects_by!(select);
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let which = ImageChoice { names: self.names, select: self.select }
+            .refuse_if_empty("/unnamePerson Grandma sunset.jpg")?;
+        write_notes(node, self.album, Field::Person, move |node, album, plan| {
+            let person = person_named(album, &self.person)?;
+            let mut said = Vec::new();
+            for view in which.with_stacks(true).find_stacked(node, album, Reach::Beneath)? {
+                match person.is_in(&view.image.hash) {
+                    true => said.push((view, Presence::Not)),
+                    false => plan.leave(&view),
+                }
+            }
+            plan_presences(node, album, plan, &person.name, said)
+        })
+        .await
+    }
+}
