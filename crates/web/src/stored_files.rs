@@ -5,6 +5,7 @@ use std::fs::File;
 use std::ops::Range;
 
 use axum::body::Bytes;
+use metadata::NameMask;
 
 use super::node_connection::NodeConnection;
 use commands::api::{CheckedRange, Code, Failure, FindFiles, ReadRange, Result, StoredFile, StoredFiles};
@@ -42,11 +43,24 @@ pub struct RangeReader<'a> {
     hash: &'a str,
     /// What is left to read.
     range: Range<u64>,
+    mask: Option<&'a NameMask>,
 }
 
 impl<'a> RangeReader<'a> {
     pub fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
-        RangeReader { node, album, hash, range }
+        RangeReader { node, album, hash, range, mask: None }
+    }
+
+    pub fn through(self, mask: &'a NameMask) -> Self {
+        RangeReader { mask: Some(mask), ..self }
+    }
+
+    pub async fn into_bytes(mut self) -> Result<Vec<u8>> {
+        let mut all = Vec::new();
+        while let Some(bytes) = self.next().await? {
+            all.extend_from_slice(&bytes);
+        }
+        Ok(all)
     }
 
     /// The next verified bytes, or `None` at the end of the range. Fails with `not_found` if nobody who has them is online.
@@ -64,7 +78,10 @@ impl<'a> RangeReader<'a> {
                 platform::disk::read_exact_at(&File::open(checked.path).ok()?, &mut bytes, offset).ok()?;
                 (blake3::hash(&bytes).to_hex().as_str() == checked.checksum).then_some(bytes)
             };
-            if let Some(bytes) = run_blocking(read).await? {
+            if let Some(mut bytes) = run_blocking(read).await? {
+                if let Some(mask) = self.mask {
+                    mask.apply(offset, &mut bytes);
+                }
                 self.range.start += bytes.len() as u64;
                 return Ok(Some(bytes.into()));
             }

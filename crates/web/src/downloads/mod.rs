@@ -15,9 +15,11 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
+use metadata::NameMask;
 use serde::{Deserialize, Serialize};
 
 use super::changes::read_json;
+use super::guests::names::mask_for;
 use super::in_album::InAlbum;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
@@ -41,6 +43,8 @@ struct Download {
     originals: OriginalFiles,
     /// The CRC-32 of each file, once it was read for an archive.
     crcs: Vec<OnceLock<u32>>,
+    /// For the one file of a guest.
+    mask: NameMask,
 }
 
 /// The page's request for a download.
@@ -66,7 +70,7 @@ struct PreparedDownload {
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
 pub async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
     let answer = async {
-        let download = Download::of(&gallery, album, read_json(body).await?).await?;
+        let download = Download::of(&gallery, album, read_json(body).await?, NameMask::default()).await?;
         let OriginalFiles { files, missing, .. } = &download.originals;
         let prepared = PreparedDownload {
             path: format!("download/{}", gallery.downloads.add(download.clone())),
@@ -101,9 +105,10 @@ pub async fn send_original(
     request: Parts,
 ) -> Answer {
     let answer = async {
-        let name = find_in_album(&gallery.node, &album, &hash).await?.name;
-        let wish = DownloadRequest { images: vec![PageImage { hash, name }], stacks: false };
-        send(gallery.clone(), Download::of(&gallery, album, wish).await?, &request).await
+        let file = find_in_album(&gallery.node, &album, &hash).await?;
+        let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
+        let wish = DownloadRequest { images: vec![PageImage { hash, name: file.name }], stacks: false };
+        send(gallery.clone(), Download::of(&gallery, album, wish, mask).await?, &request).await
     };
     or_failure(answer.await)
 }
@@ -132,7 +137,12 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
 }
 
 impl Download {
-    async fn of(gallery: &Gallery, album_id: String, wish: DownloadRequest) -> Result<Arc<Download>> {
+    async fn of(
+        gallery: &Gallery,
+        album_id: String,
+        wish: DownloadRequest,
+        mask: NameMask,
+    ) -> Result<Arc<Download>> {
         let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
         let mut originals: OriginalFiles = gallery.node.ask(request.into()).await?.try_into()?;
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
@@ -142,7 +152,12 @@ impl Download {
             let why = format!("the bytes of {name} are not here yet");
             return Err(Failure::new(Code::NotFound, why, "they come from members who have them"));
         }
-        Ok(Arc::new(Download { album_id, crcs: vec![OnceLock::new(); originals.files.len()], originals }))
+        Ok(Arc::new(Download {
+            album_id,
+            crcs: vec![OnceLock::new(); originals.files.len()],
+            originals,
+            mask,
+        }))
     }
 
     fn reader<'a>(
@@ -151,7 +166,7 @@ impl Download {
         file: &'a OriginalFile,
         range: Range<u64>,
     ) -> RangeReader<'a> {
-        RangeReader::new(&gallery.node, &self.album_id, &file.hash, range)
+        RangeReader::new(&gallery.node, &self.album_id, &file.hash, range).through(&self.mask)
     }
 
     /// Where each file's header begins in the archive, and last where the directory begins.

@@ -13,6 +13,7 @@ use axum::http::request::Parts;
 use codec::UndecodedMedia;
 use serde::Deserialize;
 
+use super::guests::names::mask_for;
 use super::in_album::InAlbum;
 use super::ranges::{self, Content};
 use super::responses::{Answer, or_failure, refuse_query};
@@ -59,9 +60,10 @@ pub async fn send_copy(
 
 async fn original(gallery: Arc<Gallery>, album: String, hash: String, request: &Parts) -> Result<Answer> {
     let (file, kind) = find_film(&gallery, &album, &hash).await?;
+    let mask = mask_for(request, &gallery, &album, &hash, file.size).await?;
     let content = Content { content_type: kind.mime(), len: file.size, tag: &file.hash };
     ranges::answer(request, content, |range, output| async move {
-        output.send_all(RangeReader::new(&gallery.node, &album, &hash, range)).await
+        output.send_all(RangeReader::new(&gallery.node, &album, &hash, range).through(&mask)).await
     })
     .await
 }

@@ -3,6 +3,7 @@
 //! [`admit`] looks the token up, asks the node whether the link's maker still has the album, and takes the prefix off the address.
 //! The album is the link's: no address can name another. `routes.rs` is the closed list of what can be asked then.
 
+pub(crate) mod names;
 mod routes;
 mod talk;
 

@@ -12,6 +12,7 @@ use axum::{Extension, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::names::select_by_no_name;
 use super::word_of;
 use crate::guard::single_value;
 use crate::in_album::InAlbum;
@@ -30,6 +31,7 @@ pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/api/months", get(timeline::count_months))
         .route("/api/tiles", get(timeline::list_tiles).layer(from_fn(without_members)))
         .route("/api/position/{hash}", get(timeline::find_position))
+        .route_layer(from_fn(select_by_no_name))
         .route("/api/image/{hash}", get(show_image))
         .route("/api/talk/{hash}", post(super::talk::talk))
         .route("/small/{hash}", get(picture_routes::send_small_picture))
@@ -81,11 +83,15 @@ async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Gue
 async fn show_image(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
+    Extension(guest): Extension<Guest>,
     Path(hash): Path<String>,
 ) -> Answer {
     let answer = async {
-        let details: Box<ImageDetails> =
-            gallery.node.ask(Details { album: Some(album), hash }.into()).await?.try_into()?;
+        let details: Box<ImageDetails> = gallery
+            .node
+            .ask(Details { album: Some(album), hash, without_names: !guest.sees_names }.into())
+            .await?
+            .try_into()?;
         let all = |entries: &[ImageEntry]| entries.iter().map(for_guests).collect::<Vec<_>>();
         let details = json!({
             "album": details.album,
@@ -118,6 +124,7 @@ fn for_guests(entry: &ImageEntry) -> Value {
         "local": entry.local,
         "caption": entry.caption,
         "tags": entry.tags,
+        "people": entry.people,
     })
 }
 

@@ -117,15 +117,18 @@ async fn make_guest_link(
         originals: bool,
         #[serde(default)]
         comment: bool,
+        #[serde(default)]
+        names: bool,
         label: Option<String>,
     }
     let answer = async {
         let node = gallery.node.for_sender(browser.access());
-        let Wish { seconds, add, originals, comment, label } = read_json(body).await?;
+        let Wish { seconds, add, originals, names, comment, label } = read_json(body).await?;
         let bytes = add.then_some(GUEST_BYTES_DEFAULT);
         let no_lan = !gallery.node.settings().lan.value;
         node.ask(
-            MakeGuestLink { album: Some(album), seconds, bytes, originals, comment, label, no_lan }.into(),
+            MakeGuestLink { album: Some(album), seconds, bytes, originals, names, comment, label, no_lan }
+                .into(),
         )
         .await
     };

@@ -1,0 +1,63 @@
+//! Keeps the names of people from guests, unless their link was made with `--names`.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::Request;
+use axum::http::request::Parts;
+use axum::middleware::Next;
+use metadata::NameMask;
+
+use crate::Gallery;
+use crate::responses::{Answer, refuse_query};
+use crate::stored_files::RangeReader;
+use commands::api::{Code, Failure, Result};
+use commands::host::run_blocking;
+use commands::sharing::Guest;
+
+/// So that a guest cannot try names out on the timeline. A query that has the word already is refused for having it twice.
+pub(super) async fn select_by_no_name(
+    Extension(guest): Extension<Guest>,
+    mut request: Request,
+    next: Next,
+) -> Answer {
+    if !guest.sees_names {
+        let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
+        let Ok(uri) = format!("{path}?without_names=true&{query}").parse() else {
+            return refuse_query("it is too long");
+        };
+        *request.uri_mut() = uri;
+    }
+    next.run(request).await
+}
+
+/// What whoever sent this request must not read of an original. For members that is nothing.
+pub(crate) async fn mask_for(
+    request: &Parts,
+    gallery: &Arc<Gallery>,
+    album: &str,
+    hash: &str,
+    size: u64,
+) -> Result<NameMask> {
+    if request.extensions.get::<Guest>().is_none_or(|guest| guest.sees_names) {
+        return Ok(NameMask::default());
+    }
+    let (gallery, album, hash) = (gallery.clone(), album.to_owned(), hash.to_owned());
+    let runtime = tokio::runtime::Handle::current();
+    run_blocking(move || {
+        let mut failure = None;
+        let mask = NameMask::of(size, |start, len| {
+            let reader = RangeReader::new(&gallery.node, &album, &hash, start..start + len as u64);
+            runtime.block_on(reader.into_bytes()).map_err(|why| {
+                failure = Some(why);
+                io::ErrorKind::Other.into()
+            })
+        });
+        let refusal = |why| {
+            Failure::new(Code::Denied, format!("this file is not given: {why}"), "ask whoever sent the link")
+        };
+        mask.map_err(|why| failure.unwrap_or_else(|| refusal(why)))
+    })
+    .await?
+}
