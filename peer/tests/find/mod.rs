@@ -6,6 +6,7 @@ mod duplicates;
 mod hub;
 mod index;
 mod model;
+mod people;
 pub mod places;
 pub mod search;
 mod second_look;

@@ -63,6 +63,16 @@ visitor restore*
 visitor filter* {"recipe":"none-such"}
 visitor tag* {"word":"sea"}
 visitor untag* {"word":"sea"}
+visitor name-person* {"person":"Anna"}
+visitor unname-person* {"person":"Anna"}
+visitor people-in*
+visitor people
+visitor rename-person {"person":"Anna","new_name":"Hanna"}
+visitor merge-people
+visitor split-person {"person":"Anna"}
+visitor hide-person {"person":"Anna"}
+visitor forget-person {"person":"Anna"}
+phone   forbid-faces
 visitor caption* {"words":["sea"]}
 visitor comment* {"words":["sea"]}
 visitor comments*

@@ -14,6 +14,7 @@ mod connections;
 mod curl;
 mod downloads;
 mod films;
+mod guest_names;
 mod guests;
 mod moving;
 mod page_commands;

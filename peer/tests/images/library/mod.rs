@@ -1,6 +1,7 @@
 //! Bringing a library along with its words, and taking it away again. exiftool writes what we read, and reads what we write.
 
 mod places;
+mod regions;
 mod side_files;
 
 use std::collections::BTreeMap;
