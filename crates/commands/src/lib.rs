@@ -73,11 +73,11 @@ use images::{
     remove_image, save, select, show, watch_folder,
 };
 use keep::{borrow, delete_set_aside, free_space, holders, pin, storage, unpin};
-use notes::{caption, comment, comments, info, rename_image, set_place, set_top, tag, tags, turn, untag};
 use naming::{
     forbid_faces, forget_person, hide_person, list_people, merge_people, name_person, rename_person,
     split_person, unname_person,
 };
+use notes::{caption, comment, comments, info, rename_image, set_place, set_top, tag, tags, turn, untag};
 use people::{
     add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,
     verify_user,
