@@ -63,6 +63,25 @@ shown_edit() {
   held "with a version that is shown for its photo the digests are equal"
 }
 
+# people USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+people() {
+  new does "$1" name-person Oma blue.bmp --box 0.1,0.2,0.3,0.4
+  new does "$1" name-person Gran 'picture-*'
+  new does "$1" unname-person Gran picture-00001.jpg
+  new does "$1" rename-person Gran Grandma
+  new does "$1" merge-people Oma Grandma
+  new does "$1" forget-person Grandma
+  new does "$1" undo
+  new does "$1" name-person Gran blue.bmp
+  new does "$1" hide-person Gran
+  [ "$1" != "$owner" ] || new does "$1" forbid-faces
+  meet new "$1" old "$2"
+  old does "$2" log
+  old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds names: $(old as "$2" held)"
+  new as "$1" people | grep -q '"name":"Grandma","images":2' || fail "Grandma is not in two photos: $(new as "$1" people)"
+  held "with people who were named, renamed, merged, hidden and forgotten the digests are equal"
+}
+
 # late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 late_preview() {
   old does "$2" add-image crates/codec/tests/media/h264-rotated.mp4
@@ -114,6 +133,7 @@ share() {
   fi
   if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
   if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
+  if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   down "$owner"
   down "$guest"

@@ -1,4 +1,4 @@
-"""The steps of scripts/bench/bench_find.sh that count and measure: python3 find_figures.py STEP ARGUMENT…; `STEPS` lists them.
+"""The steps of scripts/bench/bench_find.sh and scripts/people/bench.sh: python3 find_figures.py STEP ARGUMENT…; `STEPS` lists them.
 
 A step that misses a goal ends with 1.
 """
@@ -101,6 +101,31 @@ def describe(home: str) -> bool:
     return True
 
 
+def people(home: str) -> bool:
+    """Names two people in each photo, by the last digits of its name, and asks for them."""
+    ask(home, "enter-album", "Family")
+    for digit in range(10):
+        ask(home, "name-person", f"Anna {digit}", f"IMG_*{digit}.jpg", "--box", "0.1,0.1,0.2,0.2")
+        ask(home, "name-person", f"Bo {digit}", f"IMG_*{digit}?.jpg")
+    one = ["get-images", "--person", "Anna 1", *PAGE]
+    met = []
+    for what, words, after_naming in [
+        ("--person, first page", one, False),
+        ("the same for two people", [*one, "--person", "Bo 2"], False),
+        ("the same right after a naming", one, True),
+        ("people", ["people"], False),
+    ]:
+        runs = []
+        for number in range(9):
+            if after_naming:
+                ask(home, "name-person", f"Cy {number}", "--person", "Bo 1", "--limit", "1")
+            runs.append(timed(home, *words))
+        median, total = statistics.median(ms for ms, _ in runs), runs[0][1]["total"]
+        goal = "≤ 200 ms" if "--person" in words else ""
+        met.append(report(f"{what} ({total} found), median of 9", f"{median:.0f} ms", goal, total > 0 and (median <= 200 or not goal)))
+    return all(met)
+
+
 def write_table(path: pathlib.Path, bytes_max: int, rows: Iterable[tuple[bytes, bytes]]) -> None:
     """A file of the index, as crates/store/src/cache_table.rs reads it, with values that count as made here."""
     with path.open("wb") as file:
@@ -195,6 +220,7 @@ def times(home: str, model: str) -> bool:
 STEPS: dict[str, Callable[..., bool]] = {
     "copies": copies,
     "describe": describe,
+    "people": people,
     "make-up": make_up,
     "rest": rest,
     "memory": memory,
