@@ -57,6 +57,8 @@
  * }
  * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
+ * & Record<`${"name" | "unname" | "rename" | "split" | "hide" | "forget"}-person` | "merge-people" | "forbid-faces", Rust.NotedImages>
+ * & Record<"people" | "people-in", Rust.PeopleList>
  * & Record<"copy-image" | "move-image", Rust.CopiedImages>
  * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>
  * & Record<"register" | "login" | "begin", Rust.Session>

@@ -6,6 +6,7 @@ import { locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
 import { guestTalkSection } from "../sharing/guest_talk.js";
+import { peopleSection } from "../people/section.js";
 import { factSection } from "./facts.js";
 import { stackSection } from "./stack.js";
 import { starRow } from "./stars.js";
@@ -70,7 +71,7 @@ export class Panel {
       const { signal } = this.#visit;
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
-      this.#sections = [caption, albumSection(subject), tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
+      this.#sections = [caption, albumSection(subject), peopleSection(subject), tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;
