@@ -173,7 +173,8 @@ impl Copied {
                 copied.texts.add(number, field, text);
             }
         }
-        for person in album.people().all().iter().filter(|person| !person.is_hidden) {
+        for person in albums.iter().flat_map(|album| album.people().all()).filter(|person| !person.is_hidden)
+        {
             let names = [&person.name[..]].into_iter().chain(person.merged_names()).map(str::to_owned);
             let numbers = person.files.iter().filter_map(|file| copied.files.number_of(file));
             copied.people.push((names.collect(), numbers.collect()));
