@@ -11,7 +11,8 @@ import { askDate, askPlace, askTag } from "./questions.js";
 /**
  * @typedef {import("../core/types.js").Api} Api
  * @typedef {import("../core/types.js").ImageId & Partial<import("../core/types.js").Tile> & {restored_by?: string | null}} Image
- * @typedef {{api: Api, me: import("../core/types.js").Me, images: Image[]}} Targets
+ * @typedef {{api: Api, me: import("../core/types.js").Me, images: Image[], moreActions?: MoreActions}} Targets
+ * @typedef {(images: Image[]) => Action[]} MoreActions Those that only one view has.
  * @typedef {{id: string, label: string, icon: string, danger?: boolean, onClick: () => Promise<unknown>}} Action `onClick`
  *   resolves to the node's answer, or to nothing if the user cancelled or it failed.
  */
@@ -45,6 +46,7 @@ export function actionsFor(targets) {
   const all = [
     [true, "download", t("Download"), "download", () => download(targets, !isOne)],
     [isOne && images[0].beneath, "download-stack", t("Download all its files"), "stack", () => download(targets, true)],
+    [mayChange, "person", t("Name a person"), "person", async () => (await import("../people/ask.js")).nameInAll(targets)],
     [mayChange, "tag", t("Tag"), "tag", () => tag(targets)],
     [mayChange, "date", t("Change the date"), "calendar", () => setDate(targets)],
     [mayChange, "place", t("Set the place"), "place", () => setPlace(targets)],
@@ -56,7 +58,8 @@ export function actionsFor(targets) {
     [isOne && isAtLeast(me, "owner"), "cover", t("Use as the album's cover"), "cover", cover],
     [mayRemove, "remove", t("Move to the trash"), "trash", remove],
   ];
-  return all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
+  const usual = all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
+  return [...(targets.moreActions?.(images) ?? []), ...usual];
 }
 
 /**

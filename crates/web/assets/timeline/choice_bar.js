@@ -14,7 +14,7 @@ const ON_DESKTOP = ["download", "tag", "date", "turn", "filter", "copy", "remove
 const ENDS_CHOICE = ["remove", "move", "filter"];
 /** In a longer menu than this, those that change the photos are one tap further. */
 const UNFOLDED_MAX = 6;
-const CHANGES = ["tag", "date", "place", "turn", "turn-left", "filter"];
+const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter"];
 
 export class ChoiceBar {
   #text = h("p", { class: "grows", role: "status" });
@@ -23,9 +23,9 @@ export class ChoiceBar {
   #album;
   #choice;
 
-  /** @param {{api: import("../core/types.js").Api, me: import("../core/types.js").Me}} album @param {import("./choice.js").Choice} choice */
-  constructor({ api, me }, choice) {
-    this.#album = { api, me };
+  /** @param {Omit<import("./actions.js").Targets, "images">} album @param {import("./choice.js").Choice} choice */
+  constructor(album, choice) {
+    this.#album = album;
     this.#choice = choice;
     const end = button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: () => choice.end() });
     this.element.append(end, this.#text, this.#actions);

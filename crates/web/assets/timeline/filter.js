@@ -113,6 +113,7 @@ export class Filter {
     const view = {
       ...this.#search?.view,
       ...(this.#album.favourites && { favourites: true }),
+      person: this.#album.person,
       new_since: (this.#only === "new" && this.#seen) || undefined,
       day: this.#only === "day" ? today().slice(5) : undefined,
     };
@@ -125,7 +126,7 @@ export class Filter {
   }
 
   #showChips() {
-    if (this.#album.favourites) return;
+    if (this.#album.favourites || this.#album.person) return;
     const { mark, newCount, onThisDay } = this.#tiles;
     remember(this.#key, mark);
     // At the first visit nothing is new, but what comes from now on is.

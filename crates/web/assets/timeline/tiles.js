@@ -7,7 +7,7 @@ import { ApiError } from "../core/api.js";
  * @typedef {import("../core/types.js").Tile} Tile
  * @typedef {import("../core/api.js").Api} Api
  * @typedef {{month: string, count: number}} Month `month` is `2024-07`, or `none`.
- * @typedef {{favourites?: boolean, films?: boolean, new_since?: string, day?: string, tag?: string, name?: string}} View Which photos are listed.
+ * @typedef {{favourites?: boolean, films?: boolean, new_since?: string, day?: string, tag?: string, person?: string, name?: string}} View Which photos are listed.
  * @typedef {object} Listing Photos that are not listed as the timeline has them: hits, or another order.
  * @property {number} total
  * @property {Month[] | null} months Null unless they are in the order of the days.

@@ -40,17 +40,18 @@ function summary({ months, total }, isFound) {
  * @param {HTMLElement} root
  * @param {import("../core/types.js").ViewContext} context
  * @param {string} base The timeline's address.
- * @param {{favourites?: boolean}} [options] Whether it has only these.
+ * @param {{favourites?: boolean, person?: string, moreActions?: import("./actions.js").MoreActions}} [options] Whether it has only
+ *   favourites, or photos of some people.
  */
-export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false } = {}) {
+export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, moreActions } = {}) {
   const tiles = new TileList(api);
-  const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor");
+  const mayAdd = me.guest ? me.may_add : isAtLeast(me, "contributor") && !person;
   const add = () => chooseFiles().then(async (files) => (await import("../upload/upload.js")).sendFiles(files, api)).catch(showError);
   const listAnew = () => {
     grid.startAt(0);
     return tiles.reload().catch(showError);
   };
-  const filter = new Filter({ api, me, base, favourites, signal }, tiles, listAnew);
+  const filter = new Filter({ api, me, base, favourites, person, signal }, tiles, listAnew);
   await filter.follow(parts);
   const start = tiles.isFiltered ? 0 : (lastPlaces.get(base) ?? 0);
   await tiles.reload(start);
@@ -59,7 +60,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   signal.throwIfAborted();
 
   const choice = me.guest && !me.may_download ? null : new Choice(tiles, () => showChoice());
-  const bar = choice && new ChoiceBar({ api, me }, choice);
+  const bar = choice && new ChoiceBar({ api, me, moreActions }, choice);
   const head = {
     title: h("h1", { dir: "auto" }, me.album),
     people: h("div", { class: "album-people" }),
@@ -106,6 +107,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     if (tiles.total) return fill(empty);
     const nothingFound = { icon: "search", title: t("Nothing found"), text: filter.nothingText };
     if (filter.narrows) return fill(empty, emptyState(nothingFound, button({ label: t("Show all"), onClick: () => filter.clear() })));
+    if (person) return fill(empty, emptyState({ icon: "person", title: t("Nothing found") }));
     if (favourites) return fill(empty, emptyState({ icon: "heart", title: t("No favourites yet"), text: t("Open a photo and tap its heart.") }));
     const text = mayAdd ? t("Drop photos and films here, or choose them.") : t("What the members add will appear here.");
     const first = mayAdd && button({ label: t("Add photos"), icon: "plus", kind: "primary", onClick: add });
