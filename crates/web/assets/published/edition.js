@@ -11,6 +11,7 @@
  * @property {number} turn
  * @property {string} [taken]
  * @property {string} [caption]
+ * @property {string[]} [people]
  * @property {number} [duration_ms]
  * @property {number} added The serial of the first root that had it.
  * @property {string} [media]

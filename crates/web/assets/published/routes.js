@@ -27,8 +27,8 @@ function tileOf(entry, seen) {
 
 /** @param {Entry} entry */
 function detailsOf(entry) {
-  const { name, width, height, taken = null, caption, media, original } = entry;
-  return { image: { hash: hashOf(entry), name, width, height, taken, caption, media, size: original?.size, tags: [] } };
+  const { name, width, height, taken = null, caption, people, media, original } = entry;
+  return { image: { hash: hashOf(entry), name, width, height, taken, caption, people, media, size: original?.size, tags: [] } };
 }
 
 /** @param {[string, number][]} counts In the timeline's order; a month may come several times. */
