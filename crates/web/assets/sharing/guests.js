@@ -6,7 +6,7 @@ import { change, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
-import { lifeField, linkBox, originalsRight, right } from "./parts.js";
+import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
 import { publicationLine, publish, publishedRow } from "./publish.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -53,10 +53,11 @@ async function makeLink(api, album) {
       right("add", t("They may add photos"), t("Members see them under the name above.")),
       right("comment", t("They may comment and give hearts"), t("Each guest types a name.")),
       originalsRight(),
+      namesRight(),
     ],
     yes: t("Make the link"),
-    submit: ({ label, seconds, add, comment, originals }, options) =>
-      api.post("api/guest-links/make", { label, seconds: Number(seconds), add: Boolean(add), comment: Boolean(comment), originals: Boolean(originals) }, options),
+    submit: ({ label, seconds, add, comment, originals, names }, options) =>
+      api.post("api/guest-links/make", { label, seconds: Number(seconds), add: Boolean(add), comment: Boolean(comment), originals: Boolean(originals), names: Boolean(names) }, options),
   });
   if (link) await showLink(link);
 }

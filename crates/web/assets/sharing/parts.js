@@ -26,3 +26,5 @@ export function lifeField({ endless }) {
   const choices = lives.slice(endless ? 0 : 1).map(([days, label]) => h("option", { value: days * DAY_SECONDS, selected: days === (endless ? 0 : 7) }, label));
   return h("label", { class: "field" }, t("How long it works"), h("select", { name: "seconds" }, choices));
 }
+
+export const namesRight = () => right("names", t("They may see who is in the photos"), t("Otherwise names and keywords are also taken out of originals."));
