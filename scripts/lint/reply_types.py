@@ -20,7 +20,7 @@ ATTRIBUTES = r"(?:#\[(?:[^\]\"]|\"[^\"]*\")*\]\s*)*"
 PUB = r"(?:pub(?:\(\w+\))? )?"
 DEFINITION = re.compile(
     rf"^( *)(#\[derive\([^)]*\bSerialize\b[^)]*\)\]\s*{ATTRIBUTES})({PUB})(struct|enum) (\w+)(<[^>]*>)? ?"
-    r"(\([^;]*\)|\{\}|\{.*?^\1\})",
+    r"(\((?:[^;]|; )*\)|\{\}|\{.*?^\1\})",
     re.MULTILINE | re.DOTALL,
 )
 KNOWN = {"default", "deserialize_with", "flatten", "rename", "rename_all", "skip", "skip_serializing_if", "tag", "transparent"}
