@@ -5,6 +5,7 @@
 
 pub mod content;
 pub mod duplicates;
+pub mod faces;
 pub mod index;
 mod kept;
 pub mod places;
@@ -56,7 +57,7 @@ impl Finding {
 /// Fills the index in spare time, alone and from members, until the node ends.
 pub(crate) async fn run(handle: Handle) {
     duplicates::rescue::on_start(&handle).await;
-    tokio::join!(index::run(handle.clone()), sharing::run(handle));
+    tokio::join!(index::run(handle.clone()), faces::run(handle.clone()), sharing::run(handle));
 }
 
 /// Calls `read` on the node's loop. Fails: `not_found` if the album was quit meanwhile.

@@ -25,6 +25,7 @@ use messages::{Code, Failure};
 use siglip::Vector;
 use store::{CacheTable, Home};
 
+use super::faces::FaceIndex;
 use crate::blobs::blocking;
 use crate::run::{Handle, Node};
 
@@ -33,7 +34,7 @@ pub use filling::{Coverage, retry_failed, until_stopped, update, update_files};
 pub(super) use filling::{FillState, files_of, pull_vectors, update_if_few};
 pub use find::places::Position;
 pub(crate) use making::{compute_vector, from_samples, picture_of, read_cameras_of};
-pub(crate) use spare_time::{run, wake};
+pub(crate) use spare_time::{PERIODS_AFTER_FAILURE, period, run, wake};
 use table::Rows;
 pub use table::{Row, Source, Table, Value};
 
@@ -56,6 +57,8 @@ pub struct Index {
     pub vectors: Table<Vector>,
     /// What the second look at two blobs found, in 3 bytes, by a hash of both. It tells nothing of a picture, so purges leave it.
     pub(super) pairs: CacheTable,
+    /// These are for each album, and are never shared.
+    pub(super) faces: FaceIndex,
 }
 
 impl Index {
@@ -66,6 +69,7 @@ impl Index {
             fingerprints: Table::new(home, "fingerprints"),
             vectors: Table::new(home, &format!("vectors-{model}")),
             pairs: CacheTable::new(home, "pairs", 3),
+            faces: FaceIndex::new(home),
         }
     }
 
@@ -82,7 +86,8 @@ impl Index {
         let tables = Kind::ALL.map(|kind| self.rows(kind).stored());
         CacheTable::remove_all_but(&[&tables[..], &[&self.pairs]].concat())?;
         let hashes: Vec<store::Hash> = files.iter().map(|file| file.0).collect();
-        tables.iter().try_for_each(|table| table.remove(&hashes))
+        tables.iter().try_for_each(|table| table.remove(&hashes))?;
+        self.faces.forget(files)
     }
 }
 
@@ -100,22 +105,25 @@ async fn keep_bytes(handle: &Handle, kind: Kind, rows: Vec<Row<Vec<u8>>>) -> Res
     if rows.is_empty() {
         return Ok(());
     }
-    let mut files: Vec<BlobHash> = rows.iter().map(|row| row.file).collect();
-    // A purge may have come while the rows were made. One that comes after this check finds them.
-    let forget_purged = move |node: &mut Node| {
-        files.retain(|file| crate::purge::has_taken(node, file));
-        node.purging.forget_rows_soon(&files);
-    };
+    let files = rows.iter().map(|row| row.file).collect();
     let handle = handle.clone();
     blocking(move || {
         let result = handle.finding.index.rows(kind).put(rows, &handle.blobs);
-        handle.enqueue(forget_purged);
+        forget_if_purged(&handle, files);
         result.map_err(write_failure)
     })
     .await
 }
 
-fn write_failure(error: io::Error) -> Failure {
+/// For files whose rows were just stored. A purge may have come while they were made. One that comes after this check finds them.
+pub(super) fn forget_if_purged(handle: &Handle, mut files: Vec<BlobHash>) {
+    handle.enqueue(move |node: &mut Node| {
+        files.retain(|file| crate::purge::has_taken(node, file));
+        node.purging.forget_rows_soon(&files);
+    });
+}
+
+pub(super) fn write_failure(error: io::Error) -> Failure {
     if store::is_full(&error) {
         let hint = "free some space and try again; the albums are unharmed";
         return Failure::new(Code::DiskFull, "the disk is too full for the index of the photos", hint);

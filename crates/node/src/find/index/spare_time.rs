@@ -16,7 +16,12 @@ const PERIOD: Duration = Duration::from_secs(30);
 /// Replaces [`PERIOD`] in tests, in milliseconds.
 const TEST_PERIOD_VARIABLE: &str = "CALOTYPE_TEST_INDEX_MS";
 /// After a failure, such as a full disk, the pause is this many periods.
-const PERIODS_AFTER_FAILURE: u32 = 20;
+pub(crate) const PERIODS_AFTER_FAILURE: u32 = 20;
+
+pub(crate) fn period() -> Duration {
+    let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
+    test_ms.map_or(PERIOD, Duration::from_millis)
+}
 
 /// Has the task look now.
 pub(crate) fn wake(handle: &Handle) {
@@ -25,8 +30,7 @@ pub(crate) fn wake(handle: &Handle) {
 
 /// Works until the node ends.
 pub(crate) async fn run(handle: Handle) {
-    let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
-    let period = test_ms.map_or(PERIOD, Duration::from_millis);
+    let period = period();
     let mut has_warned = false;
     loop {
         let _ = tokio::time::timeout(period, handle.finding.caches.filling.wake.notified()).await;

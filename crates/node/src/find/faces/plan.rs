@@ -1,0 +1,77 @@
+//! Which photos of an album the model looks at, and what this machine has of each.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crdt::Album;
+use crdt::id::{AlbumId, BlobHash};
+use engine::Engine;
+use messages::Failure;
+
+use crate::find::index::files_of;
+use crate::find::{Kept, read_album};
+use crate::run::{Handle, Node};
+use crate::stacks::{self, Stacks};
+
+/// Files that one turn of the node's loop looks up.
+pub(super) const FILES_PER_TURN: usize = 1024;
+
+pub(super) type Plan = BTreeMap<BlobHash, Job>;
+pub(super) type KeptPlan = Kept<Stamp, Plan>;
+/// Changes whenever the plan may.
+pub(super) type Stamp = (AlbumId, usize, usize, u64);
+
+#[derive(Clone, Copy)]
+pub(super) struct Job {
+    pub has_original: bool,
+    /// If it is here.
+    pub preview: Option<BlobHash>,
+    pub quarter_turns: u8,
+}
+
+impl Job {
+    /// `None` for a film, and for a RAW or a version whose photo is in the album: its faces would count twice.
+    fn new(engine: &Engine, album: &Album, stacks: &Stacks, file: BlobHash) -> Option<Job> {
+        let (_, image, _) = album.entries_from(&file).next().filter(|(_, image, _)| image.hash == file)?;
+        let is_copy = image.version.is_some_and(|version| album.glances_of(&version.source).next().is_some())
+            || stacks.photo_of_pair(&file).is_some_and(|photo| photo != file);
+        (image.shape?.media.starts_with("image/") && !is_copy).then(|| Job {
+            has_original: engine.is_here(&file),
+            preview: image.preview.map(|preview| preview.hash).filter(|preview| engine.is_here(preview)),
+            quarter_turns: (album.turn(&file) / 90) as u8,
+        })
+    }
+}
+
+pub(super) async fn stamp(handle: &Handle, album: AlbumId) -> Result<Stamp, Failure> {
+    read_album(handle, album, |Node { engine, .. }, album| {
+        (album.id(), album.op_count(), engine.blob_count(), engine.intake().settled)
+    })
+    .await
+}
+
+/// Also deletes the faces of all other files, such as those in the trash.
+pub(super) async fn current(handle: &Handle, album: AlbumId) -> Result<Arc<Plan>, Failure> {
+    let (stamp, kept) = (stamp(handle, album).await?, &handle.finding.index.faces.plans);
+    let plan = match kept.get(&stamp) {
+        Some(plan) => plan,
+        None => Arc::new(make(handle, album).await?),
+    };
+    kept.set(stamp, plan.clone());
+    super::in_table(handle, album, move |table| table.keep_only(&plan).map(|()| plan)).await
+}
+
+async fn make(handle: &Handle, album: AlbumId) -> Result<Plan, Failure> {
+    let (mut plan, stacks) = (Plan::new(), read_album(handle, album, stacks::current).await?);
+    for files in files_of(handle, album).await?.chunks(FILES_PER_TURN) {
+        let (files, stacks) = (files.to_vec(), stacks.clone());
+        let jobs = move |node: &Node, album: &Album| -> Plan {
+            files
+                .into_iter()
+                .filter_map(|file| Some((file, Job::new(&node.engine, album, &stacks, file)?)))
+                .collect()
+        };
+        plan.extend(read_album(handle, album, jobs).await?);
+    }
+    Ok(plan)
+}
