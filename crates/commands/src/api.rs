@@ -7,6 +7,7 @@ pub use messages::*;
 
 // Parts of replies that the node fills in.
 pub use node::diagnose::{Diagnosis, Finding, PassedCheck};
+pub use node::find::faces::{FaceConsent, FaceCounts};
 pub use node::fsck::{HomeReport, UnreadableFile};
 pub use node::import::FailedFile;
 pub use node::reach::Network;

@@ -65,6 +65,7 @@ use copying::{copy_image, move_image};
 use dates::{set_date, timeline};
 pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
+use find::faces::{index_faces, list_faces, name_faces};
 use find::{at_place, duplicates, index, keep_best, places, search, similar};
 use history::{get_or_set, log, restore, seen, trash, undo, why};
 pub use images::show::{load_recipe, turned};

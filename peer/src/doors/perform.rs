@@ -14,7 +14,7 @@ use super::interrupt::Interrupt;
 use super::preview::{self, PreviewOptions};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
-use commands::api::{Code, Failure, Index, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
+use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
 use commands::load_recipe;
@@ -110,7 +110,12 @@ async fn run_door_task(
             ui.print_written_reply(ask(request, control, ui, stop).await?)?;
         }
         DoorTask::Ask(Request::Purge(purge)) => confirm_and_purge(purge, control, ui, stop).await?,
-        DoorTask::Ask(Request::Index(index)) => confirm_and_index(index, control, ui, stop).await?,
+        DoorTask::Ask(Request::Index(index)) => {
+            confirm_and_index(index, Request::from, control, ui, stop).await?
+        }
+        DoorTask::Ask(Request::IndexFaces(IndexFaces { index, off })) => {
+            confirm_and_index(index, |index| IndexFaces { index, off }.into(), control, ui, stop).await?
+        }
         DoorTask::Ask(Request::QuitAlbum(quit)) => confirm_and_quit(quit, control, ui, stop).await?,
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::CutOff { who, request } => {
@@ -242,19 +247,22 @@ async fn confirm_and_quit(
 /// As [`confirm_and_purge`], for the download of the model.
 async fn confirm_and_index(
     index: Index,
+    request: impl Fn(Index) -> Request,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let reply = ask_with_progress(index.clone().into(), control, ui, stop).await?;
-    let Reply::IndexQuestion(_) = &reply else { return Ok(ui.print_reply(&reply)?) };
+    let reply = ask_with_progress(request(index.clone()), control, ui, stop).await?;
+    let (Reply::IndexQuestion(_) | Reply::FacesQuestion(_)) = &reply else {
+        return Ok(ui.print_reply(&reply)?);
+    };
     let text = render_reply(&reply, Paint::Plain, None).out;
     if !run_blocking(move || password::is_confirmed(&text, "Download it? Type yes: ")).await? {
         ui.print_message("nothing was downloaded\n");
         stop.cancel();
         return Ok(());
     }
-    ask_and_print(index.confirmed().into(), control, ui, stop).await
+    ask_and_print(request(index.confirmed()), control, ui, stop).await
 }
 
 fn show_result(reply: Reply, drawing: Option<&str>, ui: &Ui) -> Result<(), CommandError> {

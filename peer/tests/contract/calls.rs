@@ -120,6 +120,8 @@ pub const CALLS: &[Call] = &[
     call("duplicates", &[], &["nowhere.jpg"]),
     call("keep-best", &["--all"], &[]),
     call("index", &["--remove-model"], &[]),
+    call("faces", &[], &["12"]),
+    at("alice", "name-faces", Good::Elsewhere("faces.rs: with made-up faces"), &["Grandma", "12"]),
     call("filter", &["a.bmp", "grayscale", "--as", "gray.png"], &["a.bmp", "blurr:2"]),
     call("filters", &[], &["all"]),
     call("apply", &["a.bmp", "applied.png", "invert"], &["a.bmp", "applied.tif", "invert"]),

@@ -16,6 +16,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "remove-image" | "show" | "open" | "why" | "restore" | "verify" | "compare" => &["a.jpg"],
         "info" | "comments" | "similar" => &["a.jpg"],
         "search" => &["dog", "Rome"],
+        "name-faces" => &["Grandma", "12"],
         "keep-best" => &["--all"],
         "caption" | "comment" | "rename-image" => &["a.jpg", "sunset"],
         "tag" | "untag" => &["beach", "a.jpg"],

@@ -7,8 +7,9 @@ use std::path::Path;
 
 use node::find::content;
 use node::find::index::{self, Coverage, Kind};
-use siglip::Route;
+use runner::{Files, Route};
 
+use crate::api::IndexFaces;
 use crate::prelude::*;
 use crate::progress::report_progress;
 
@@ -18,17 +19,27 @@ use crate::progress::report_progress;
 /// asking. Nothing else leaves this machine. Then it looks at the photos of all albums, or of --album, which takes about
 /// half a second each; what a member who is online has indexed is taken from there. Ctrl-C stops it, and the next time
 /// goes on. From then on new photos are indexed in spare time.
+///
+/// With --faces it fetches YuNet and SFace instead (11 MB; MIT and Apache-2.0), and groups the faces in the current album
+/// for /faces. What they measure never leaves this machine, and only members give names.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype index --yes
+  calotype index --faces
   /index --models ~/Downloads/siglip")]
 pub struct Arguments {
-    /// Take model.safetensors and tokenizer.json from this folder instead of downloading them
+    /// Take the model's files from this folder instead of downloading them
     #[arg(long, value_name = "DIR")]
     pub models: Option<OsString>,
     /// Delete the model from this machine; what is indexed stays, for /similar and for members
     #[arg(long, conflicts_with = "models")]
     pub remove_model: bool,
+    /// Look for faces in this album, now and from now on
+    #[arg(long)]
+    pub faces: bool,
+    /// Stop looking for faces in this album, and delete what was measured; names stay
+    #[arg(long, requires = "faces", conflicts_with_all = ["models", "remove_model"])]
+    pub off: bool,
 }
 
 impl Arguments {
@@ -41,7 +52,7 @@ impl Arguments {
             remove_model: self.remove_model,
             route: Route::own(),
         };
-        Ok(DoorTask::Ask(index.into()))
+        Ok(DoorTask::Ask(if self.faces { IndexFaces { index, off: self.off }.into() } else { index.into() }))
     }
 }
 
@@ -103,8 +114,7 @@ impl Command for Index {
         let model = content::model(node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };
         if self.remove_model {
-            let folder = model.folder().to_owned();
-            report.freed_bytes = blocking(move || remove_folder(&folder)).await?;
+            report.freed_bytes = remove_model(model).await?;
             return Ok(Reply::Indexed(report));
         }
         // Before the download, so that a misspelt album costs none.
@@ -112,16 +122,10 @@ impl Command for Index {
         let albums = node.with(move |node| choose_albums(node, label.as_deref())).await??;
         // Before the question, since places and duplicates need no model.
         index::retry_failed(node).await?;
-        let missing_bytes = model.missing_bytes();
-        if !model.is_installed() && !self.download && self.models.is_none() {
-            let (source, folder) =
-                (model.source_by(&self.route).to_owned(), model.folder().display().to_string());
-            return self.ask(IndexQuestion { bytes: missing_bytes, source, folder });
+        if let Some(question) = self.question(model)? {
+            return Ok(Reply::IndexQuestion(question));
         }
-        index::until_stopped(progress_sender, self.install(node, progress_sender)).await.transpose()?;
-        if self.models.is_none() {
-            report.downloaded_bytes = missing_bytes.saturating_sub(model.missing_bytes());
-        }
+        report.downloaded_bytes = self.install(model, progress_sender).await?;
         report.has_model = model.is_installed();
         if report.has_model {
             for (id, album) in albums {
@@ -139,9 +143,16 @@ impl Index {
         Self { download: true, ..self }
     }
 
-    fn ask(&self, question: IndexQuestion) -> Result<Reply> {
+    /// What the user has to be asked first, if anything.
+    pub(super) fn question(&self, model: &Files) -> Result<Option<IndexQuestion>> {
+        if model.is_installed() || self.download || self.models.is_some() {
+            return Ok(None);
+        }
+        let (source, folder) =
+            (sources_of(model, &self.route).join(" or "), model.folder().display().to_string());
+        let question = IndexQuestion { bytes: model.missing_bytes(), source, folder };
         if self.can_ask {
-            return Ok(Reply::IndexQuestion(question));
+            return Ok(Some(question));
         }
         let message = format!(
             "this downloads {} from {}, and nobody can be asked here",
@@ -155,18 +166,31 @@ impl Index {
         ))
     }
 
-    async fn install(&self, node: &Handle, progress_sender: &ProgressSender) -> Result<()> {
+    /// Returns the bytes that were downloaded.
+    pub(super) async fn install(&self, model: &Files, progress_sender: &ProgressSender) -> Result<u64> {
         let doing = if self.models.is_some() { "copying the model" } else { "downloading the model" };
         let progress = |done, total| _ = report_progress(progress_sender, doing, done, total, "bytes");
         let waiting = |pause: std::time::Duration| {
             let doing = format!("the model's server is busy or away; asking again in {} s", pause.as_secs());
             _ = report_progress(progress_sender, &doing, 0, 0, "bytes");
         };
-        match &self.models {
-            Some(folder) => content::model(node).copy_from(folder, progress).await,
-            None => content::model(node).download_by(&self.route, progress, waiting).await,
+        if let Some(folder) = &self.models {
+            return index::until_stopped(progress_sender, model.copy_from(folder, progress))
+                .await
+                .transpose()
+                .map(|_| 0);
         }
+        let missing_bytes = model.missing_bytes();
+        index::until_stopped(progress_sender, model.download_by(&self.route, progress, waiting))
+            .await
+            .transpose()?;
+        Ok(missing_bytes.saturating_sub(model.missing_bytes()))
     }
+}
+
+/// The servers that a download may ask.
+pub(super) fn sources_of(model: &Files, route: &Route) -> Vec<String> {
+    [model.source_by(route)].into_iter().chain(model.publisher()).map(String::from).collect()
 }
 
 /// The album that is named, or else all; each with its name.
@@ -188,6 +212,11 @@ async fn update_album(node: &Handle, album: AlbumId, progress_sender: &ProgressS
 }
 
 /// Returns the bytes of the files that it had.
+pub(super) async fn remove_model(model: &Files) -> Result<u64> {
+    let folder = model.folder().to_owned();
+    blocking(move || remove_folder(&folder)).await
+}
+
 fn remove_folder(folder: &Path) -> Result<u64> {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let bytes = files.filter_map(|file| file.metadata().ok()).map(|about| about.len()).sum();

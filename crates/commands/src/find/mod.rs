@@ -4,6 +4,7 @@ pub(crate) mod all_albums;
 pub(crate) mod at_place;
 pub(crate) mod camera_facts;
 pub(crate) mod duplicates;
+pub(crate) mod faces;
 pub(crate) mod found;
 pub(crate) mod index;
 pub(crate) mod keep_best;

@@ -25,7 +25,7 @@ impl Command for ForbidFaces {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        write_notes(node, self.album, Field::Faces, move |node, album, plan| {
+        let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {
             rights::require_role(node, album, Role::Owner)?;
             if album.forbids_faces() == self.off {
                 plan.add(
@@ -35,6 +35,8 @@ impl Command for ForbidFaces {
             }
             Ok(())
         })
-        .await
+        .await?;
+        node::find::faces::tidy(node).await;
+        Ok(reply)
     }
 }

@@ -197,6 +197,7 @@ impl Command for Purge {
                 (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
             // What cannot be deleted now expires within a week.
             let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
+            node::find::faces::tidy(node).await;
             purged.devices = delete_and_ask(node, album, command).await?;
         }
         Ok(reply)

@@ -144,6 +144,9 @@ commands! {
     duplicates: typed Duplicates(Duplicates) asks Duplicates answers Duplicates(DuplicateGroups);
     keep_best: typed KeepBest(Arguments) changes KeepBest changes KeepCopies answers KeptBest(KeptBest);
     index: typed Index(Arguments) asks Index answers IndexQuestion(IndexQuestion) answers Indexed(IndexReport);
+    index_faces: asks IndexFaces answers FacesQuestion(FacesQuestion) answers IndexedFaces(IndexedFaces);
+    list_faces: in_album Faces asks Faces answers Faces(FaceList);
+    name_faces: in_album NameFaces changes NameFaces;
 
     // The history of an album.
     undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);

@@ -65,8 +65,11 @@ impl Prompt<'_> {
             Err(failure) => return report_and_continue(&ui, &failure),
         }
         // `/watch 2s /status` takes the whole screen, and some commands ask a question, so news has to wait.
-        let asks =
-            matches!(&task, DoorTask::Ask(Request::Purge(_) | Request::Index(_)) | DoorTask::CutOff { .. });
+        let asks = matches!(
+            &task,
+            DoorTask::Ask(Request::Purge(_) | Request::Index(_) | Request::IndexFaces(_))
+                | DoorTask::CutOff { .. }
+        );
         if asks || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui)) {
             self.news.use_terminal(TerminalUse::Exclusive);
         }

@@ -116,6 +116,9 @@ phone   remove-vault {"name":"stick"}
 phone   trust-vault {"name":"stick","trusted":true}
 phone   invite-link {"role":"viewer"}
 phone   index
+phone   index-faces
+phone   faces
+phone   name-faces {"person":"Grandma","faces":["1"]}
 phone   held {"act":"accept","all":true}
 phone   held {"act":"drop","all":true}
 phone   register {"user":"mia","password":"a long secret"}

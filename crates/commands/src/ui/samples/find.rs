@@ -100,7 +100,27 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         albums: vec![IndexedAlbum { album: evil(), indexed: 1_201, failed: 1, of: 1_204 }],
         ..IndexReport::default()
     };
+    let counts = FaceCounts { faces: 2_310, indexed: 1_201, crowds: 1, failed: 1, of: 1_204 };
+    let face =
+        FaceEntry { id: "9f86d08188-6060".into(), name: evil(), hash: HASH.into(), turn: 0, area: [0.25; 4] };
+    let unnamed = FaceGroup { group: Some(12), images: 41, faces: vec![face], ..FaceGroup::default() };
+    let suggestions = vec![FaceGroup { group: None, person: Some(evil()), ..unnamed.clone() }];
+    let state = FaceConsent::On;
+    let faces =
+        FaceList { album: evil(), state, counts, groups: vec![unnamed], total: 3, ..FaceList::default() };
     vec![
+        (
+            "faces question",
+            Reply::FacesQuestion(FacesQuestion {
+                download: IndexQuestion { bytes: 10_900_441, ..question.clone() },
+            }),
+        ),
+        (
+            "indexed faces",
+            Reply::IndexedFaces(IndexedFaces { album: evil(), state, counts, ..IndexedFaces::default() }),
+        ),
+        ("faces", Reply::Faces(FaceList { suggestions, ..faces.clone() })),
+        ("faces of a group", Reply::Faces(FaceList { is_single: true, ..faces })),
         ("hits", Reply::Hits(HitList::default())),
         ("map-places", Reply::MapPlaces(PlaceOverview::default())),
         ("map-window", Reply::MapWindow(MapMarks::default())),

@@ -162,6 +162,28 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             Tiles { album: page.album()?, view: TimelineView::default(), from, limit: TILES_MAX }.into()
         }
         "index" => Index { album: page.album()?, download: page.get("download")?, ..Index::default() }.into(),
+        "index-faces" => {
+            let index = Index { album: page.album()?, download: page.get("download")?, ..Index::default() };
+            IndexFaces { index, off: page.get("off")? }.into()
+        }
+        "faces" => Faces {
+            album: page.album()?,
+            group: page.get("group")?,
+            person: page.get("person")?,
+            all: page.get("all")?,
+            hide: page.get("hide")?,
+            unhide: page.get("unhide")?,
+            limit: page.get("limit")?,
+        }
+        .into(),
+        "name-faces" => NameFaces {
+            album: page.album()?,
+            person: page.get("person")?,
+            faces: page.get("faces")?,
+            except: page.get("except")?,
+            ..NameFaces::default()
+        }
+        .into(),
         "map-places" => MapPlaces { album: page.album()?, limit: page.limit(100)? }.into(),
         "map-window" => {
             MapWindow { album: page.album()?, level: page.get("level")?, window: page.get("window")? }.into()
