@@ -17,8 +17,8 @@ use crate::world::{Home, Up, World, bitmap, wait_for};
 const RED: [u8; 3] = [220, 30, 30];
 const BLUE: [u8; 3] = [30, 30, 220];
 const TABLES: [&str; 3] = ["cameras", "fingerprints", "vectors-colours"];
-const SOON: (&str, &str) = ("CALOTYPE_TEST_INDEX_MS", "20");
-const NEVER: (&str, &str) = ("CALOTYPE_TEST_INDEX_MS", "3600000");
+pub(super) const SOON: (&str, &str) = ("CALOTYPE_TEST_INDEX_MS", "20");
+pub(super) const NEVER: (&str, &str) = ("CALOTYPE_TEST_INDEX_MS", "3600000");
 
 /// Writes a photo of a colour with a grey patch, whose size is its own for each `seed`. Returns its hash.
 fn photo(world: &World, name: &str, colour: [u8; 3], seed: usize) -> [u8; 32] {
@@ -42,7 +42,7 @@ fn album<'a>(world: &'a World, environment: &[(&str, &str)]) -> (Home<'a>, Up, [
     (alice, up, hashes)
 }
 
-fn failure(home: &Home<'_>, args: &[&str]) -> Value {
+pub(super) fn failure(home: &Home<'_>, args: &[&str]) -> Value {
     let run = home.run(&[args, &["--json"]].concat(), "");
     assert_ne!(run.code, 0, "{run:?}");
     serde_json::from_str::<Value>(&run.out).unwrap()["error"].take()

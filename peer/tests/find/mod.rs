@@ -2,6 +2,7 @@
 
 mod all_albums;
 mod duplicates;
+mod faces;
 #[path = "../../../crates/models/siglip/tests/suite/hub.rs"]
 mod hub;
 mod index;
