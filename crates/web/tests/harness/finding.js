@@ -66,7 +66,8 @@ export async function startWithHub(member) {
   const server = createServer(async ({ url }, response) => {
     requests.push(basename(url));
     await released;
-    response.end(readFileSync(join(folder, basename(url))));
+    // A file of the made-up model for faces holds its own name.
+    response.end(url.endsWith(".onnx") ? basename(url) : readFileSync(join(folder, basename(url))));
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   member.variables = { CALOTYPE_TEST_MODEL: "colours", CALOTYPE_MODEL_CACHE: newFolder(), HF_ENDPOINT: `http://127.0.0.1:${server.address().port}` };

@@ -1,0 +1,65 @@
+// Faces in the People view, with the made-up model: a coloured square is a face.
+import { Album } from "./harness/albums.js";
+import { draw, startWithHub } from "./harness/finding.js";
+import { checkAccessible, expect, shot, test } from "./harness/index.js";
+
+const [ANN, BEN] = ["d080", "30a0"];
+const NAME = "<i>Ann</i>";
+
+/** `NUMBER.png` for each number. @param {string} person red and green, in hex @param {number[]} numbers */
+const portraits = (person, numbers) =>
+  draw(Object.fromEntries(numbers.map((number) => [`${number}.png`, ["-f", "lavfi", "-i", `color=0x${person}${number}0:s=48x48,format=rgb24`]])));
+
+test("faces are found when asked for, a group is named, suggestions are confirmed, and it can be stopped", async ({ page, open, newHome }) => {
+  const member = await newHome();
+  const hub = await startWithHub(member);
+  const album = await Album.make(member, { photos: 0, files: [...portraits(ANN, [0, 1, 2, 3]), ...portraits(BEN, [4, 5, 6])] });
+  const section = page.getByRole("region", { name: "Faces" });
+  const cards = section.getByRole("listitem");
+  const press = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).click();
+  const named = async () => (await album.run(member, "get-images", "--person", NAME)).images.map(({ name }) => name[0]).sort().join("");
+
+  await open(member, `#/album/${album.id}/people`);
+  await expect(section).toContainText("It first downloads");
+  await shot(page, "faces-off");
+  expect(hub.requests).toEqual([]);
+  hub.release();
+  await press("Find faces");
+  await expect(cards).toHaveText(["Who is this?4 photos", "Who is this?3 photos"]);
+  hub.close();
+
+  await cards.first().click();
+  await page.getByRole("checkbox", { name: "3.png" }).uncheck();
+  await checkAccessible(page);
+  await shot(page, "faces-group");
+  await press("Give a name");
+  await page.getByLabel("Name", { exact: true }).fill(NAME);
+  await page.keyboard.press("Enter");
+  await expect(cards).toHaveText(["Who is this?3 photos"]);
+
+  await album.run(member, "add-image", ...portraits(ANN, [7, 8, 9]));
+  await album.run(member, "index", "--faces");
+  await page.reload();
+  await expect(cards).toHaveText([`Is this ${NAME}?3 photos`, "Who is this?3 photos"]);
+  expect(await named()).toBe("012");
+  await checkAccessible(page);
+  await shot(page, "faces-suggestions");
+  await cards.first().click();
+  await page.getByRole("checkbox", { name: "8.png" }).uncheck();
+  await press("Confirm");
+  await expect(cards).toHaveCount(1);
+  expect(await named()).toBe("01279");
+
+  await cards.click();
+  await press("Hide");
+  await expect(section).toContainText("No faces are waiting for a name.");
+  await press("Show rare and hidden faces");
+  await expect(cards).toHaveText(["Who is this?3 photos · Hidden", "Who is this?2 photos"]);
+
+  await press("Stop finding faces");
+  await press("OK");
+  await expect(cards).toHaveCount(0);
+  await press("Forbid finding faces");
+  await press("OK");
+  await expect(section.getByRole("button")).toHaveText(["Allow finding faces"]);
+});
