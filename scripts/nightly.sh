@@ -49,6 +49,8 @@ part connections 15 "skipped|ok:|all held" "cargo build -p calotype && bash scri
 part vaults 20 "skipped|all held" "cargo build -p calotype && python3 scripts/vault/apart.py"
 part library 30 "files came|nothing lost" "cargo build -p calotype && bash scripts/e2e/library.sh 2000"
 part model 30 "real model finds|spare time" "cargo build -p calotype && bash scripts/e2e/find_real_model.sh"
+part faces 30 "not run|purity|later photos|against OpenCV" \
+  "if [ -d \"\${FACES_PHOTOS:-}\" ]; then if [ -z \"\${CALOTYPE:-}\" ]; then cargo build -p calotype; fi && python3 scripts/faces/measure.py purity opencv; else echo 'not run: FACES_PHOTOS names no folder'; fi"
 part lab-api 15 "not run|generated" "bash scripts/e2e/lab_api.sh 1000"
 part spleeter 10 "not run|from Spleeter" \
   "if python3 -c 'import spleeter'; then cargo build -p calotype-lab && python3 scripts/e2e/spleeter_conversion.py target/debug/calotype-lab; else echo 'not run: Spleeter is not installed'; fi"
