@@ -7,6 +7,7 @@ import { t, tn } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { clean } from "../core/text.js";
+import { facesSection } from "../faces/section.js";
 import { personActions } from "./actions.js";
 import { addressOfPeople } from "./address.js";
 import { faceOf } from "./face.js";
@@ -62,6 +63,6 @@ export async function showPeople(root, context) {
   await load();
   signal.throwIfAborted();
   const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("People"))), h("div", { class: "row" }, hiddenSwitch, search));
-  fill(root, h("div", { class: "page people" }, head, none, grid, more));
+  fill(root, h("div", { class: "page people" }, head, none, grid, more, facesSection(context)));
   keepCurrent(load, (notice) => isAbout(notice, context) && /^(noted|image)/.test(notice.kind), signal);
 }

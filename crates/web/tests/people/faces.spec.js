@@ -1,7 +1,7 @@
 // Faces in the People view, with the made-up model: a coloured square is a face.
-import { Album } from "./harness/albums.js";
-import { draw, startWithHub } from "./harness/finding.js";
-import { checkAccessible, expect, shot, test } from "./harness/index.js";
+import { Album } from "../harness/albums.js";
+import { draw, startWithHub } from "../harness/finding.js";
+import { checkAccessible, expect, shot, test } from "../harness/index.js";
 
 const [ANN, BEN] = ["d080", "30a0"];
 const NAME = "<i>Ann</i>";
