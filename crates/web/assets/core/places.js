@@ -26,8 +26,8 @@ export const HOME_PLACES = [
 export const ALBUM_PLACES = [
   { name: "", folder: "timeline", label: t("Photos"), icon: "photo" },
   { name: "map", folder: "map", label: t("Map"), icon: "place" },
-  { name: "people", folder: "people", label: t("People"), icon: "person" },
   { name: "activity", folder: "activity", label: t("Activity"), icon: "comment" },
+  { name: "people", folder: "people", label: t("People"), icon: "person" },
   { name: "members", folder: "members", label: t("Members"), icon: "members" },
   { name: "storage", folder: "storage", label: t("Storage"), icon: "safe" },
   { name: "duplicates", folder: "duplicates", label: t("Duplicates"), icon: "copy" },
