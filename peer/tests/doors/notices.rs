@@ -169,7 +169,8 @@ fn notify_url_gets_the_notices_of_albums_that_are_on_and_is_tried_again() {
     assert_eq!(answer(&server, 200), (head, body));
 
     alice.ok(&["notices", "on", "--album", "trip"]);
+    bob.ok(&["set-name", "Bob Berg"]);
     world.image("b.bmp", 2);
     bob.ok(&["add-image", "b.bmp", "--album", "trip"]);
-    assert_eq!(answer(&server, 200).1, "bob added 1 photo to trip");
+    assert_eq!(answer(&server, 200).1, "Bob Berg added 1 photo to trip");
 }

@@ -1,7 +1,10 @@
 //! The task that looks at the albums and sends notices. It does not watch the node's news, since the node would take that for a
 //! person who has seen its warnings.
 
+use std::cell::LazyCell;
+
 use node::RunningNode;
+use node::called::NamesToShow;
 use platform::desktop;
 use remote::ntfy::Topic;
 use tokio::sync::mpsc::{self, Receiver};
@@ -94,7 +97,8 @@ impl Notifier {
         let look = move |node: &mut Node| {
             let mut texts = Vec::new();
             let Some(me) = node.user() else { return (albums, texts) };
-            let name_of = &|user: &UserId| node.name_of(user);
+            let names = LazyCell::new(|| NamesToShow::of(node.engine.albums(), |user| node.name_of(user)));
+            let name_of = &|user: &UserId| names.get(&node.name_of(user)).to_owned();
             albums.retain(|id, _| node.engine.album(id).is_some());
             for album in node.engine.albums() {
                 let followed = albums.entry(album.id()).or_insert_with(|| Followed::new(0, clock_ms()));
