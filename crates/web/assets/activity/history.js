@@ -45,7 +45,7 @@ export async function history(context) {
     return h(
       "li",
       { class: undone_by || held ? "event void" : "event" },
-      avatar(user),
+      avatar(run[0].guest ?? user),
       h(
         "div",
         { class: "grows" },

@@ -1,7 +1,7 @@
 //! What a notice says.
 
-use crdt::ImageView;
 use crdt::note::Field;
+use crdt::{Element, ImageView};
 use node::stacks::Stacks;
 
 use crate::history::effects::short_name;
@@ -36,13 +36,26 @@ impl Arrivals<'_> {
         }
     }
 
+    /// The new facts of other members and of guests, each with its author's name.
+    fn of_others(&self) -> impl Iterator<Item = (String, Element)> {
+        self.album.live_after(self.op_count_before).filter_map(|(user, element)| {
+            let author = match self.album.guest_of(&element.fact, user) {
+                Some(guest) => guest.signature(),
+                None if user == self.me => return None,
+                None => (self.name_of)(&user),
+            };
+            Some((author, element))
+        })
+    }
+
     fn photos_text(&self) -> Option<String> {
-        let of_others = self.album.live_after(self.op_count_before).filter(|(user, _)| *user != self.me);
         let is_new = |view: &ImageView| {
             view.added_by == view.user && view.image.version.is_none() && view.image.at >= self.since_ms
         };
-        let mut views: Vec<_> =
-            of_others.filter_map(|(_, fact)| self.album.image(&fact.id)).filter(is_new).collect();
+        let (authors, mut views): (Vec<_>, Vec<_>) = self
+            .of_others()
+            .filter_map(|(author, element)| Some((author, self.album.image(&element.id).filter(is_new)?)))
+            .unzip();
         // A Live Photo counts once, as in the timeline.
         let stacks = Stacks::within(self.album, &views);
         views.retain(|view| !stacks.is_beneath(&view.image.hash));
@@ -50,16 +63,16 @@ impl Arrivals<'_> {
         let counted = |count, one, many| (count > 0).then(|| human::count(count, one, many));
         let what = [counted(views.len() as u64 - films, "photo", "photos"), counted(films, "film", "films")];
         let what = what.into_iter().flatten().reduce(|photos, films| format!("{photos} and {films}"))?;
-        let who = list_people(views.iter().map(|view| (self.name_of)(&view.user)));
+        let who = list_people(authors);
         Some(format!("{who} added {what} to {}", short_name(self.album.name())))
     }
 
     fn comments_text(&self) -> Option<String> {
         let is_mine = |file| self.album.images_of_blob(&file).iter().any(|view| view.added_by == self.me);
-        let comments = self.album.live_after(self.op_count_before).filter_map(|(user, element)| {
+        let comments = self.of_others().filter_map(|(author, element)| {
             let Fact::Note(note) = element.fact else { return None };
-            let is_new = note.field == Field::Comment && user != self.me && note.at >= self.since_ms;
-            (is_new && is_mine(note.image?)).then(|| ((self.name_of)(&user), note.value.unwrap_or_default()))
+            let is_new = note.field == Field::Comment && note.at >= self.since_ms;
+            (is_new && is_mine(note.image?)).then(|| (author, note.value.unwrap_or_default()))
         });
         let (authors, texts): (Vec<_>, Vec<_>) = comments.unzip();
         let (who, album) = (list_people(authors), short_name(self.album.name()));
@@ -73,7 +86,7 @@ impl Arrivals<'_> {
     }
 }
 
-fn list_people(names: impl IntoIterator<Item = String>) -> String {
+fn list_people(names: Vec<String>) -> String {
     let names: Vec<String> = BTreeSet::from_iter(names).iter().map(|name| short_name(name)).collect();
     human::list_names(&names, NAMES_SHOWN)
 }
