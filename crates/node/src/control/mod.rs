@@ -146,6 +146,8 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
         let _ = handle.with(|node| node.central.request_update()).await;
         handle.enqueue(|node| crate::file_check::tell_untold(node));
         handle.enqueue(|node| crate::find::sharing::tell_untold(node));
+        // It holds the home's lock, and would keep the news open after the node has ended.
+        drop(handle);
         return send_notices(notices, &mut write_half, &mut reader).await;
     }
     carry_out(request, handle, &mut write_half, &mut reader).await;
