@@ -38,7 +38,7 @@ export function runsOf(entries) {
   const open = new Map();
   for (const entry of entries) {
     const [kind, upload] = [kindOfRun(entry), uploads.get(short(entry.undoes ?? entry.id))];
-    const key = JSON.stringify([kind, upload, entry.user, entry.guest, entry.guest, entry.device, entry.held, !entry.undone_by]);
+    const key = JSON.stringify([kind, upload, entry.user, entry.guest, entry.device, entry.held, !entry.undone_by]);
     const run = kind && open.get(key);
     if (run && (upload || Math.abs(timeOf(run[run.length - 1]) - timeOf(entry)) <= PAUSE_MS)) {
       run.push(entry);

@@ -70,7 +70,7 @@ function ofOthers(who, { text, undoes }) {
 
 /** @param {Entry[]} run */
 export function sentenceOf(run) {
-  const who = h("strong", null, h("bdi", null, run[0].guest ?? run[0].guest ?? nameOf(run[0].user)));
+  const who = h("strong", null, h("bdi", null, run[0].guest ?? nameOf(run[0].user)));
   const effects = run.flatMap((entry) => entry.did);
   const kind = LEADING.find((leading) => effects.some((it) => it.kind === leading)) ?? effects[0]?.kind;
   const [words, detail] = ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);
