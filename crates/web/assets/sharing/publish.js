@@ -8,7 +8,7 @@ import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { bytes, dateTime } from "../core/text.js";
 import { KINDS } from "../storage/add_vault.js";
-import { lifeField, linkBox, originalsRight } from "./parts.js";
+import { lifeField, linkBox, namesRight, originalsRight } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").PublishedLink} Link */
@@ -52,12 +52,13 @@ export async function publish(api, album) {
       field(t("A password for visitors (optional)"), "password", { ...OPTIONAL, autocapitalize: "none", spellcheck: false }),
       lifeField({ endless: true }),
       originalsRight(),
+      namesRight(),
     ],
     yes: t("Publish"),
-    submit: ({ which, seconds, originals, ...values }, options) => {
+    submit: ({ which, seconds, originals, names, ...values }, options) => {
       const given = Object.fromEntries(Object.entries(values).filter(([, value]) => value));
       const place = (kind.value === "s3" && !values.place.includes("://") ? "s3://" : "") + values.place.trim();
-      return api.run("publish", { ...given, ...selections[Number(which)][1], place, seconds: Number(seconds) || null, originals: Boolean(originals) }, null, options);
+      return api.run("publish", { ...given, ...selections[Number(which)][1], place, seconds: Number(seconds) || null, originals: Boolean(originals), names: Boolean(names) }, null, options);
     },
   });
   if (link) await showLink(link);

@@ -203,7 +203,7 @@ pub(super) struct Counts {
     pub added: Vec<(u64, usize)>,
 }
 
-/// All that visitors learn of a photo or film. It has no place, tag, comment, member or person.
+/// All that visitors learn of a photo or film. It has no place, tag, comment or member.
 #[derive(Clone, Default, Serialize)]
 pub(super) struct About {
     pub id: String,
@@ -217,6 +217,8 @@ pub(super) struct About {
     pub taken: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caption: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub people: Vec<String>,
 }
 
 /// An element of a part.

@@ -31,6 +31,7 @@ pub(super) struct Link {
     pub keys: Keys,
     pub select: SelectFlags,
     pub originals: bool,
+    pub names: bool,
     pub made: u64,
     pub until: Option<u64>,
     /// Whether only its deletion is left to do.

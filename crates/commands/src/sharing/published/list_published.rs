@@ -67,6 +67,7 @@ pub struct PublishedLink {
     pub place: String,
     pub has_password: bool,
     pub originals: bool,
+    pub names: bool,
     /// Whether flags choose a part of the album.
     pub is_selection: bool,
     pub made: String,
@@ -206,6 +207,7 @@ impl PublishedLink {
             place: link.place.address.to_string(),
             has_password: link.keys.has_password(),
             originals: link.originals,
+            names: link.names,
             is_selection: link.select.narrows(),
             made: rfc3339(link.made),
             until: link.until.map(rfc3339),
@@ -231,6 +233,7 @@ impl PublishedLink {
         let marks = [
             (self.is_selection, "a selection"),
             (self.originals, "with originals"),
+            (self.names, "with people's names"),
             (self.has_password, "with a password"),
         ];
         terms.extend(marks.iter().filter(|it| it.0).map(|it| it.1.to_owned()));

@@ -1,5 +1,6 @@
 //! Makes and sends the files of an item. Pictures and films are written anew, so none of their metadata gets out.
 
+use std::io::{Read as _, Seek as _, SeekFrom};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Instant;
@@ -7,6 +8,7 @@ use std::time::Instant;
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{Decoding, PictureRows, RowsPiece, Series};
 use filters::{Raster, Recipe, Samples, Shape};
+use metadata::NameMask;
 use tokio::io::AsyncRead;
 use tokio::sync::Mutex;
 
@@ -71,17 +73,37 @@ impl Maker {
                 self.jpegs(path, turn, pixels, &[SMALL_SIDE, LARGE_SIDE]).await
             }
             Step::Preview { turn, .. } => self.jpegs(path, turn, 0, &[SMALL_SIDE]).await,
-            Step::Original { .. } => return self.send_file(&path, PIECE_BYTES, None).await,
+            Step::Original { with_names, .. } => {
+                let source = path.clone();
+                match blocking(move || if with_names { Ok(NameMask::default()) } else { name_mask(&source) })
+                    .await
+                {
+                    Ok(mask) => return self.send_file(&path, PIECE_BYTES, mask, None).await,
+                    Err(error) => {
+                        Err(Failure::new(Code::Damaged, format!("the original may tell names: {error}"), ""))
+                    }
+                }
+            }
             Step::Film { file, format } => match self.playing_copy(file, path, format).await {
                 Ok((copy, duration_ms)) => {
-                    return self.send_file(copy.path(), FILM_PIECE_BYTES, duration_ms).await;
+                    return self
+                        .send_file(copy.path(), FILM_PIECE_BYTES, NameMask::default(), duration_ms)
+                        .await;
                 }
                 Err(failure) => Err(failure),
             },
         };
         let mut made = Vec::new();
         for jpeg in jpegs.as_deref().unwrap_or_default() {
-            made.push(self.send(Sealed::new(jpeg.len() as u64, PIECE_BYTES), jpeg.as_slice(), None).await?);
+            made.push(
+                self.send(
+                    Sealed::new(jpeg.len() as u64, PIECE_BYTES),
+                    jpeg.as_slice(),
+                    NameMask::default(),
+                    None,
+                )
+                .await?,
+            );
         }
         Ok(jpegs.map(|_| made))
     }
@@ -90,11 +112,12 @@ impl Maker {
         &self,
         path: &Path,
         piece: u64,
+        mask: NameMask,
         duration_ms: Option<u64>,
     ) -> Result<Result<Vec<Made>>> {
         let content = tokio::fs::File::open(path).await.map_err(disk_failure)?;
         let size = content.metadata().await.map_err(disk_failure)?.len();
-        match self.send(Sealed::new(size, piece), content, duration_ms).await {
+        match self.send(Sealed::new(size, piece), content, mask, duration_ms).await {
             // A server that takes no files of this size still gets the pictures.
             Err(Failure { code: Code::Usage, message, hint, .. }) => {
                 Ok(Err(Failure::new(Code::TooLarge, format!("{message}; {hint}"), "")))
@@ -107,11 +130,14 @@ impl Maker {
         &self,
         file: Sealed,
         content: impl AsyncRead + Unpin,
+        mask: NameMask,
         duration_ms: Option<u64>,
     ) -> Result<Made> {
-        let may_go_on =
-            || if self.running.is_closed() { Err(Failure::new(Code::Busy, "stopped", "")) } else { Ok(()) };
-        site::send(&self.space, &self.keys, &file, content, may_go_on).await?;
+        let prepare = |start: u64, piece: &mut [u8]| {
+            mask.apply(start, piece);
+            if self.running.is_closed() { Err(Failure::new(Code::Busy, "stopped", "")) } else { Ok(()) }
+        };
+        site::send(&self.space, &self.keys, &file, content, prepare).await?;
         Ok(Made::Sent { file, duration_ms })
     }
 
@@ -188,6 +214,15 @@ impl Maker {
         })
         .await
     }
+}
+
+fn name_mask(path: &Path) -> std::io::Result<NameMask> {
+    let mut file = std::fs::File::open(path)?;
+    NameMask::of(file.metadata()?.len(), |start, len| {
+        let mut piece = vec![0; len];
+        file.seek(SeekFrom::Start(start))?;
+        file.read_exact(&mut piece).map(|()| piece)
+    })
 }
 
 fn shrinking(shape: Shape) -> Option<Recipe> {

@@ -36,18 +36,26 @@ const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
   /publish /var/www/photos --url https://example.org/photos --tag best --password")]
 pub struct Arguments {
     /// A folder, s3://BUCKET/FOLDER, or the address of a share
-    pub place: String,
+    #[arg(value_name = "PLACE")]
+    pub space: String,
     /// The https:// address at which browsers find PLACE
     #[arg(long, value_name = "ADDRESS")]
     pub url: String,
-    #[command(flatten)]
-    pub flags: PlaceFlags,
+    /// The server of an s3:// bucket that is not Amazon's
+    #[arg(long, value_name = "URL")]
+    pub endpoint: Option<String>,
+    /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
+    #[arg(long, value_name = "FILE")]
+    pub secret_file: Option<PathBuf>,
     /// Visitors need a password too: it is asked for, or read by --password-file
     #[arg(long)]
     pub password: bool,
     /// Visitors may download originals, which may tell where they were taken
     #[arg(long)]
     pub originals: bool,
+    /// Visitors see who is named in the photos, and originals keep names and keywords
+    #[arg(long)]
+    pub names: bool,
     /// Delete it after this time, as soon as calotype runs
     #[arg(long = "for", value_name = "TIME", value_parser = when::parse_duration)]
     pub lasts: Option<Duration>,
@@ -60,12 +68,15 @@ pub struct Arguments {
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        // Flattened, they would ask for the `--place` that selects images.
+        let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };
         let request = Publish {
             album: context.album(),
             url: remote::web::secure_address(&self.url)?,
-            place: Box::new(self.flags.place(&self.place, false, context)?),
+            place: Box::new(flags.place(&self.space, false, context)?),
             password: None,
             originals: self.originals,
+            names: self.names,
             seconds: self.lasts.map(|it| it.as_secs()),
             label: self.label,
             select: self.select,
@@ -87,6 +98,7 @@ pub struct Publish {
     pub url: String,
     pub password: Option<Secret>,
     pub originals: bool,
+    pub names: bool,
     pub seconds: Option<u64>,
     pub label: Option<String>,
     pub select: SelectFlags,
@@ -147,7 +159,7 @@ impl Command for Publish {
 impl Publish {
     /// Checks the request. Also returns the album's name.
     async fn into_link(self, node: &Handle) -> Result<(Link, String)> {
-        let Publish { album, place, url, password, originals, seconds, label, select, .. } = self;
+        let Publish { album, place, url, password, originals, names, seconds, label, select, .. } = self;
         let select = SelectFlags { stacks: true, ..select };
         let look = move |node: &mut Node| {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
@@ -175,6 +187,7 @@ impl Publish {
             keys: blocking(move || Keys::new(password.as_ref().map(|it| it.0.as_str()))).await,
             select,
             originals,
+            names,
             made: clock_ms(),
             until: seconds.map(|seconds| clock_ms() + seconds * 1000),
             is_ended: false,

@@ -30,6 +30,7 @@ pub(super) enum Step {
     },
     Original {
         file: BlobHash,
+        with_names: bool,
     },
 }
 
@@ -38,7 +39,7 @@ impl Step {
         let (Step::Pictures { file, .. }
         | Step::Preview { file, .. }
         | Step::Film { file, .. }
-        | Step::Original { file }) = self;
+        | Step::Original { file, .. }) = self;
         file
     }
 
@@ -90,7 +91,7 @@ impl Wanted {
         let Some((id, ops)) = standing(node, link).await? else { return Ok(None) };
         let (mut select, link) = (link.select.clone(), link.clone());
         let placed = select.look_up_place(node, Some(id.hex()), progress_sender).await;
-        let (originals, until) = (link.originals, link.until.map(rfc3339));
+        let (originals, names, until) = (link.originals, link.names, link.until.map(rfc3339));
         let read = move |node: &mut Node| {
             let album = album_here(node, id)?;
             let mut views = match placed.and_then(|()| select.find(node, album)) {
@@ -100,23 +101,28 @@ impl Wanted {
             };
             let (stacks, mut seen) = (node::stacks::current(node, album), BTreeSet::new());
             views.retain(|view| seen.insert(view.image.hash));
-            let entries = views.into_iter().map(|view| (view.image.hash, Entry::new(album, &stacks, view)));
+            let people = |file: &BlobHash| if names { album.names_in(file) } else { Vec::new() };
+            let entries = views
+                .into_iter()
+                .map(|view| (view.image.hash, people(&view.image.hash), Entry::new(album, &stacks, view)));
             let description = album.description().map(str::to_owned);
             let heading = Heading { album: album.name().to_owned(), description, originals, until };
             Ok::<_, Failure>((heading, entries.collect::<Vec<_>>()))
         };
         let (heading, mut entries) = node.with(read).await??;
         let describe = move || {
-            entries.sort_unstable_by(|a, b| (b.1.order(), b.0).cmp(&(a.1.order(), a.0)));
-            let (wishes, steps) =
-                entries.into_iter().map(|(photo, entry)| wish_for(&link, &photo, entry)).unzip();
+            entries.sort_unstable_by(|a, b| (b.2.order(), b.0).cmp(&(a.2.order(), a.0)));
+            let (wishes, steps) = entries
+                .into_iter()
+                .map(|(photo, people, entry)| wish_for(&link, &photo, people, entry))
+                .unzip();
             Wanted { contents: Contents { heading, wishes }, steps, ops }
         };
         Ok(Some(blocking(describe).await))
     }
 }
 
-fn wish_for(link: &Link, photo: &BlobHash, entry: Entry) -> (Wish, Vec<Step>) {
+fn wish_for(link: &Link, photo: &BlobHash, people: Vec<String>, entry: Entry) -> (Wish, Vec<Step>) {
     let (image, turn, kind) = (&entry.view.image, entry.turn, undecoded_kind(&entry.view));
     let (media, width, height) =
         image.shape.clone().map(|it| (it.media, it.width, it.height)).unwrap_or_default();
@@ -129,7 +135,7 @@ fn wish_for(link: &Link, photo: &BlobHash, entry: Entry) -> (Wish, Vec<Step>) {
         }),
         image.preview.map(|preview| Step::Preview { file: preview.hash, turn }),
         film.map(|(file, kind)| Step::Film { file, format: video::format_name(kind) }),
-        link.originals.then_some(Step::Original { file: image.hash }),
+        link.originals.then_some(Step::Original { file: image.hash, with_names: link.names }),
     ];
     let steps: Vec<Step> = steps.into_iter().flatten().collect();
     let (width, height) = if turn % 180 == 90 { (height, width) } else { (width, height) };
@@ -143,6 +149,7 @@ fn wish_for(link: &Link, photo: &BlobHash, entry: Entry) -> (Wish, Vec<Step>) {
         taken: image.taken.clone(),
         name: entry.view.name,
         caption: entry.caption,
+        people,
     };
     (Wish { about, sources: steps.iter().flat_map(|step| step.sources()).collect() }, steps)
 }

@@ -312,6 +312,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             url: page.get("url")?,
             password: page.get("password")?,
             originals: page.get("originals")?,
+            names: page.get("names")?,
             seconds: page.get("seconds")?,
             label: page.get("label")?,
             select: SelectFlags {

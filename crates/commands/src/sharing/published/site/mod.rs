@@ -101,21 +101,21 @@ fn names_of<'a>(files: impl IntoIterator<Item = &'a Sealed>) -> Vec<String> {
     files.into_iter().flat_map(Sealed::pieces).map(|piece| piece.name).collect()
 }
 
-/// Seals and sends content, with one piece in memory.
+/// Seals and sends content, with one piece in memory. `prepare` gets each piece with its position, and may change it or stop the work.
 pub(super) async fn send(
     space: &impl Space,
     keys: &Keys,
     file: &Sealed,
     mut content: impl AsyncRead + Unpin,
-    may_go_on: impl Fn() -> Result<()>,
+    prepare: impl Fn(u64, &mut [u8]) -> Result<()>,
 ) -> Result<()> {
-    for piece in file.pieces() {
-        may_go_on()?;
+    for (number, piece) in file.pieces().into_iter().enumerate() {
         let mut plain = vec![0; piece.plain_bytes as usize];
         let unread = |error| {
             Failure::new(Code::Damaged, format!("cannot read a file of the album: {error}"), "calotype fsck")
         };
         content.read_exact(&mut plain).await.map_err(unread)?;
+        prepare(number as u64 * file.piece, &mut plain)?;
         let sealed = keys.seal(piece.name.as_bytes(), &plain);
         drop(plain);
         space.put(&piece.name, sealed).await?;
@@ -230,7 +230,7 @@ impl<S: Space> Site<S> {
                 Some(file) => file,
                 None => {
                     let file = Sealed::new(part.json.len() as u64, PIECE_BYTES);
-                    send(&self.space, &self.keys, &file, part.json.as_slice(), || Ok(())).await?;
+                    send(&self.space, &self.keys, &file, part.json.as_slice(), |_, _| Ok(())).await?;
                     file
                 }
             };

@@ -91,7 +91,7 @@ impl Memory {
         for (_, source) in contents.wishes.iter().flat_map(|wish| &wish.sources) {
             if site.made(source).is_none() {
                 let file = Sealed::new(source.len() as u64, 3);
-                send(self, &self.1, &file, source.as_bytes(), || Ok(())).await?;
+                send(self, &self.1, &file, source.as_bytes(), |_, _| Ok(())).await?;
                 site.note(source.clone(), Made::Sent { file, duration_ms: None });
             }
         }
