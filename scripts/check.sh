@@ -125,7 +125,8 @@ check_tests() {
   done
   bash scripts/e2e/library.sh 50
   python3 scripts/vault/apart.py folder minio nginx
-  python3 scripts/publish/story.py
+  # The system's Python has the libraries that .ci/run installs.
+  "$(command -v /usr/bin/python3 || echo python3)" scripts/publish/story.py
 }
 
 # side_by_side COUNT 'SCRIPT WORDS'…: runs COUNT at a time, and prints the output of each in one piece.

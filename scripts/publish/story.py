@@ -21,7 +21,19 @@ from urllib.error import HTTPError
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
-from storages import SECRET, USER, Machine, Minio, Nginx, Storage, files_in, free_port, make_photos, running, skip
+from storages import (
+    SECRET,
+    USER,
+    Machine,
+    Minio,
+    Nginx,
+    Storage,
+    files_in,
+    free_port,
+    make_photos,
+    running,
+    skip,
+)
 
 if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not all(map(shutil.which, ("ffmpeg", "curl", "nginx"))):
     skip("no ffmpeg, curl or nginx here, or no cryptography or Pillow for Python")
@@ -76,6 +88,7 @@ class Story:
         self.alice("caption", "lake.jpg", CAPTION)
         self.alice("comment", "lake.jpg", "between us")
         self.alice("set-place", "lake.jpg", "--to", f"{PLACE},7.4474")
+        self.alice("name-person", PERSON, "lake.jpg")
         self.link = self.publish()
         assert self.link["problem"] and (self.link["state"], self.link["images"]) == ("current", 4), self.link
         self.open_to_all()
@@ -85,7 +98,7 @@ class Story:
         """another library decrypts it, and finds no place, comment, member or original"""
         visit = Visit(self.link["url"])
         assert visit.root["album"] == ALBUM and visit.items["lake.jpg"]["caption"] == CAPTION
-        assert not any(secret in str(visit.items) for secret in (PLACE, "between", "alice", "original"))
+        assert not any(secret in str(visit.items) for secret in (PLACE, PERSON, "between", "alice", "original"))
         wide = Image.open(io.BytesIO(visit.read(visit.items["wide.jpg"]["large"])))
         red = wide.getchannel("R").tobytes()
         assert wide.size == (2048, 400) and red[-1100] > 240 and red[-1000] < 15
@@ -101,10 +114,11 @@ class Story:
     def select(self) -> None:
         """a selection with originals opens only with its password"""
         (self.alice.folder / "word").write_text("\ufeffgru\u0308ne Wiese \r\n")
-        url = self.publish("--name", "lake*", "--originals", "--password-file", "word")["url"]
+        url = self.publish("--name", "lake*", "--originals", "--names", "--password-file", "word")["url"]
         with raises(PermissionError):
             Visit(url, "grune Wiese")
         visit = Visit(url, "grüne Wiese")
+        assert visit.items["lake.jpg"]["people"] == [PERSON]
         assert [visit.read(item["original"]) for item in visit.items.values()] == [(self.alice.folder / "lake.jpg").read_bytes()]
 
     def look_at_space(self) -> None:
