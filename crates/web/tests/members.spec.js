@@ -6,7 +6,7 @@ test("the owner sees who is here, gives roles, removes, and ends a code", async 
   const carols = await newPage();
   await open(carol, `#/album/${album.id}/members`, carols);
   await expect(carols.getByText("3 members")).toBeVisible();
-  await expect(carols.getByRole("main").locator("button:visible, select")).toHaveCount(0);
+  await expect(carols.getByRole("main").locator("button:visible, select")).toHaveAccessibleName("Change your name");
 
   await open(alice, `#/album/${album.id}/members`);
   const bobs = page.getByRole("list", { name: "Members" }).getByRole("listitem").filter({ hasText: "bob" });
