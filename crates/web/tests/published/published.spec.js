@@ -246,7 +246,7 @@ test("a changed, swapped or missing file is explained, and never shown @phone", 
 test("a TV's remote control is enough @desktop", async ({ page, newAlbum, publish }) => {
   await page.goto((await publish(await newAlbum({ photos: 3 }))).url);
   const { viewer, control } = viewerOf(page);
-  const pressBack = () => viewer.dispatchEvent("keydown", { key: "Unidentified", keyCode: 461 });
+  const pressBack = () => page.evaluate(() => dispatchEvent(new KeyboardEvent("keydown", { key: "Unidentified", keyCode: 461 })));
   await shows(page, /^photo-3/);
   await page.keyboard.press("ArrowDown");
   await page.keyboard.press("Enter");
