@@ -35,7 +35,6 @@ mod history;
 pub mod host;
 mod images;
 mod keep;
-mod naming;
 mod notes;
 mod people;
 mod prelude;
@@ -78,7 +77,9 @@ use naming::{
     forbid_faces, forget_person, hide_person, list_people, merge_people, name_person, rename_person,
     split_person, unname_person,
 };
-use notes::{caption, comment, comments, info, rename_image, set_place, set_top, tag, tags, turn, untag};
+use notes::{
+    caption, comment, comments, info, naming, rename_image, set_place, set_top, tag, tags, turn, untag,
+};
 use people::{
     add_user, chat, held, invite, invites, join, last_copies, members, remove_user, say, set_role,
     verify_user,
