@@ -4,6 +4,7 @@
 #   scripts/e2e/gallery.sh [WORDS FOR PLAYWRIGHT]     such as: viewer --project phone -g zoom
 #
 #   CALOTYPE=FILE   the program
+#   ENGINE=NAME     firefox or webkit, in place of chromium
 #   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/web/assets
 #   SHOTS=DIR       leaves screenshots there, light and dark
 #   PHOTOS=DIR      shows these JPEGs instead of painted ones
@@ -29,16 +30,26 @@ elif "${namespaces[@]}" ip link add lan type veth peer name router 2>/dev/null; 
   exec "${namespaces[@]}" bash "$0" --inside "$@"
 fi
 
-# The headless shell is the same engine without the browser's own pages, and takes half the processor time.
-for name in "${CHROMIUM:-chromium-headless-shell}" chromium chromium-browser google-chrome; do
-  CHROMIUM="$(command -v "$name")" && break
-done || skip "no chromium here"
+case "${ENGINE:-chromium}" in
+  chromium)
+    # The headless shell is the same engine without the browser's own pages, and takes half the processor time.
+    for name in "${CHROMIUM:-chromium-headless-shell}" chromium chromium-browser google-chrome; do
+      CHROMIUM="$(command -v "$name")" && break
+    done || skip "no chromium here"
+    ;;
+  firefox) FIREFOX="$(command -v "${FIREFOX:-firefox-esr}" || command -v firefox)" || skip "no firefox here" ;;
+  webkit)
+    { hash Xvfb xdotool && /usr/bin/python3 -c 'import gi; gi.require_version("WebKit2", "4.1")'; } 2>/dev/null ||
+      skip "no WebKitGTK for Python, Xvfb or xdotool here"
+    ;;
+  *) echo "ENGINE is chromium, firefox or webkit" >&2; exit 2 ;;
+esac
 for tool in node ffmpeg exiftool; do
   command -v "$tool" >/dev/null || skip "no $tool here"
 done
 playwright="$root/crates/web/tests/node_modules/.bin/playwright"
 [ -x "$playwright" ] || skip "no Playwright here: npm ci --prefix crates/web/tests"
-export CHROMIUM CALOTYPE="${CALOTYPE:-${CARGO_TARGET_DIR:-$root/target}/debug/calotype}"
+export CHROMIUM FIREFOX CALOTYPE="${CALOTYPE:-${CARGO_TARGET_DIR:-$root/target}/debug/calotype}"
 [ -x "$CALOTYPE" ] || { echo "no program at $CALOTYPE: cargo build, or set CALOTYPE" >&2; exit 2; }
 for name in CALOTYPE ASSETS SHOTS PHOTOS; do
   [ -z "${!name:-}" ] || export "$name=$(realpath -m "${!name}")"

@@ -1,6 +1,16 @@
 // The browser tests of the gallery. scripts/e2e/gallery.sh runs them; harness/index.js says what a test can ask for.
 import { defineConfig } from "@playwright/test";
 
+const { ENGINE = "chromium", CHROMIUM = "/usr/bin/chromium", FIREFOX } = process.env;
+// Without a display Firefox believes that there is no mouse; 6 is "fine" and "hover".
+const firefoxUserPrefs = { "media.autoplay.default": 0, "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 };
+// All three are the system's own: Firefox is driven by WebDriver BiDi, and WebKit as harness/webkit says.
+// Playwright 1.65 needs `emulation.setMediaFeaturesOverride`, which Firefox 153 lacks.
+const BROWSERS = {
+  chromium: { launchOptions: { executablePath: CHROMIUM, args: ["--disable-gpu", "--disable-quic"] } },
+  firefox: { channel: "moz-firefox", launchOptions: { executablePath: FIREFOX, firefoxUserPrefs } },
+};
+
 export default defineConfig({
   testDir: ".",
   testMatch: "*.spec.js",
@@ -19,10 +29,8 @@ export default defineConfig({
     // The certificate for phones is the node's own.
     ignoreHTTPSErrors: true,
     screenshot: "only-on-failure",
-    launchOptions: {
-      executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-      args: ["--disable-gpu", "--disable-quic"],
-    },
+    browserName: ENGINE,
+    ...BROWSERS[ENGINE],
   },
   // A test with @desktop or @phone in its title is for that size alone.
   projects: [

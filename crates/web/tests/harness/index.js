@@ -12,6 +12,7 @@ import { test as base } from "@playwright/test";
 import { Album, sampleAlbum } from "./albums.js";
 import { Member } from "./members.js";
 import { ConsoleErrors, pair, serveAssets } from "./pages.js";
+import { testInWebKit } from "./webkit/index.js";
 import { nextNumber } from "./world.js";
 
 export { expect } from "@playwright/test";
@@ -28,7 +29,7 @@ export { makeFilm, makePhotos, newFolder } from "./pictures.js";
  */
 const member = (name) => async ({}, use) => use(await Member.named(name));
 
-export const test = base.extend({
+export const test = (process.env.ENGINE === "webkit" ? testInWebKit : base).extend({
   alice: member("alice"),
   bob: member("bob"),
   carol: member("carol"),

@@ -19,6 +19,7 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
  * @returns {Promise<string>} the address of the member's page
  */
 export async function pair(context, member) {
+  if (process.env.ENGINE === "webkit") return pairByVisit(context.pages()[0], member);
   const file = inWorld(`${member.name}.paired`);
   if (existsSync(file)) {
     const { address, cookies } = JSON.parse(readFileSync(file, "utf8"));
@@ -30,6 +31,16 @@ export async function pair(context, member) {
   const forward = (await answer.text()).match(/url=([^"]+)"/);
   const address = new URL(forward?.[1] ?? answer.url(), url).href.split("#")[0];
   writeFileSync(file, JSON.stringify({ address, cookies: await context.cookies(address) }));
+  return address;
+}
+
+/** WebKit's inspector reaches only the cookies of the open page. */
+async function pairByVisit(page, member) {
+  const { url } = await member.gallery();
+  await page.goto(url, { waitUntil: "commit" });
+  await page.waitForURL((it) => it.href !== url);
+  const [address] = page.url().split("#");
+  await page.goto("about:blank");
   return address;
 }
 

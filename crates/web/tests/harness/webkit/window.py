@@ -1,0 +1,55 @@
+"""A bare window of WebKitGTK for index.js: window.py WIDTH HEIGHT LOCALE FOLDER [USER_AGENT]
+
+It prints a line of JSON for each event that the inspector does not tell of, and reads the paths for a file chooser from its input.
+"""
+
+import json
+import sys
+import tempfile
+
+import gi
+
+gi.require_version("WebKit2", "4.1")
+from gi.repository import GLib, Gtk, WebKit2  # noqa: E402
+
+width, height, locale, folder, *user_agent = sys.argv[1:]
+
+
+def tell(event: str, **details: str) -> None:
+    print(json.dumps({"event": event, **details}), flush=True)
+
+
+def choose_files(_view: WebKit2.WebView, request: WebKit2.FileChooserRequest) -> bool:
+    GLib.io_add_watch(sys.stdin, GLib.IO_IN, lambda *_: request.select_files(json.loads(sys.stdin.readline())))
+    tell("filechooser")
+    return True
+
+
+def save(download: WebKit2.Download, name: str) -> bool:
+    path = f"{tempfile.mkdtemp(dir=folder)}/download"
+    download.set_destination(path)
+    download.connect("finished", lambda _: tell("download", name=name, path=path))
+    return True
+
+
+data = WebKit2.WebsiteDataManager(base_data_directory=folder, base_cache_directory=folder)
+data.set_tls_errors_policy(WebKit2.TLSErrorsPolicy.IGNORE)
+context = WebKit2.WebContext(website_data_manager=data, time_zone_override="UTC")
+context.set_preferred_languages([locale])
+context.connect("download-started", lambda _, download: download.connect("decide-destination", save))
+settings = WebKit2.Settings(
+    enable_developer_extras=True,
+    enable_smooth_scrolling=False,
+    javascript_can_access_clipboard=True,
+    hardware_acceleration_policy=WebKit2.HardwareAccelerationPolicy.NEVER,
+    user_agent="".join(user_agent),
+)
+view = WebKit2.WebView(web_context=context, settings=settings, website_policies=WebKit2.WebsitePolicies(autoplay=WebKit2.AutoplayPolicy.ALLOW))
+view.connect("run-file-chooser", choose_files)
+view.connect("load-changed", lambda _, stage: stage == WebKit2.LoadEvent.FINISHED and tell("loaded"))
+window = Gtk.Window(child=view, default_width=int(width), default_height=int(height))
+window.show_all()
+window.present()
+view.grab_focus()
+view.load_uri("about:blank")
+Gtk.main()
