@@ -1,6 +1,6 @@
 // The viewer: going from photo to photo, zooming, the slideshow, and the words for a photo that is not there.
-import { checkAccessible, expect, makeFilm, makePhotos, shot, swipe, test } from "./harness/index.js";
-import { GONE, photoAt, viewerOf } from "./harness/viewer.js";
+import { checkAccessible, expect, makeFilm, makePhotos, shot, swipe, test } from "../harness/index.js";
+import { GONE, photoAt, viewerOf } from "../harness/viewer.js";
 
 test("keys, mouse and the address lead through the photos @desktop", async ({ page, open, alice, sample }) => {
   const { "lake.jpg": lake, "live.jpg": live, "tower.jpg": tower, "undated.jpg": last } = await sample.hashes();

@@ -2,13 +2,13 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 
-import { checkAccessible, expect, newFolder, shot, swipe, test } from "./harness/index.js";
-import { viewerOf } from "./harness/viewer.js";
+import { checkAccessible, expect, newFolder, shot, swipe, test } from "../harness/index.js";
+import { viewerOf } from "../harness/viewer.js";
 
 /**
  * Opens the editor from the viewer.
  * @param {{page: import("@playwright/test").Page, open: Function}} fixtures
- * @param {import("./harness/albums.js").Album} album
+ * @param {import("../harness/albums.js").Album} album
  * @param {string} name
  */
 async function edit({ page, open }, album, name) {
@@ -26,7 +26,7 @@ async function edit({ page, open }, album, name) {
   };
 }
 
-/** @param {import("./harness/albums.js").Album} album */
+/** @param {import("../harness/albums.js").Album} album */
 const versionsOf = async (album) => (await album.run(album.owner, "get-images")).images.filter((image) => image.version_of);
 
 /** @returns {string} a PNG of 1200 × 800 pixels whose quarters are red and green, and below them blue and black */

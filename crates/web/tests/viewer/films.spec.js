@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { checkAccessible, expect, makeFilm, newFolder, shot, test } from "./harness/index.js";
-import { photoAt, viewerOf } from "./harness/viewer.js";
-import { inWorld } from "./harness/world.js";
+import { checkAccessible, expect, makeFilm, newFolder, shot, test } from "../harness/index.js";
+import { photoAt, viewerOf } from "../harness/viewer.js";
+import { inWorld } from "../harness/world.js";
 
 /** @type {(video: import("@playwright/test").Locator) => Promise<number>} */
 const secondOf = (video) => video.evaluate((it) => it.currentTime);

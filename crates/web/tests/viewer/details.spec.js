@@ -1,6 +1,6 @@
 // The viewer's details: facts, the stack, and what members say about a photo.
-import { MARKUP, checkAccessible, expect, shot, swipe, test } from "./harness/index.js";
-import { photoAt, viewerOf } from "./harness/viewer.js";
+import { MARKUP, checkAccessible, expect, shot, swipe, test } from "../harness/index.js";
+import { photoAt, viewerOf } from "../harness/viewer.js";
 
 test("the details tell of camera, copies, stars and versions", async ({ page, open, alice, sample, isMobile }) => {
   const hashes = await sample.hashes();
