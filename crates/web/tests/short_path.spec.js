@@ -1,0 +1,58 @@
+// What every family does first. The gate runs this in Firefox and WebKit too.
+import { PASSWORD, expect, makeFilm, makePhotos, test } from "./harness/index.js";
+import { viewerOf } from "./harness/viewer.js";
+
+test("begin, add, look, play, comment, edit @desktop", async ({ page, open, newHome }) => {
+  const user = await newHome();
+  const { slide, details, control } = viewerOf(page);
+  const button = (name) => page.getByRole("button", { name, exact: true });
+  const images = async () => (await user.run("--album", "Family", "get-metadata")).images;
+
+  await test.step("begin", async () => {
+    await open(user);
+    await page.getByRole("button", { name: /Start an album/ }).click();
+    await page.keyboard.type("Family");
+    await page.getByLabel("Your name").fill(user.name);
+    await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
+    await page.getByLabel("Password again").fill(PASSWORD);
+    await page.keyboard.press("Enter");
+    const shown = page.getByRole("list", { name: "Recovery words" }).getByRole("listitem");
+    await expect(shown).toHaveCount(24);
+    const words = await shown.allTextContents();
+    await button("I have kept them").click();
+    for (const label of await page.getByText(/^Word \d+$/).all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
+    await page.keyboard.press("Enter");
+    await expect(page.getByRole("heading", { name: "Family" })).toBeVisible();
+  });
+
+  await test.step("add", async () => {
+    const files = [...(await makePhotos(1)), await makeFilm({ taken: "2001-01-01T12:00:00" })];
+    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button("Add").click()]);
+    await chooser.setFiles(files);
+    await expect(page.getByRole("link", { name: /film\.mp4/ })).toBeVisible();
+  });
+
+  await test.step("look and play", async () => {
+    await page.getByRole("link", { name: /^photo-1\.jpg/ }).click();
+    await expect.poll(() => slide.locator("img").last().evaluate((it) => it.naturalWidth)).toBeGreaterThan(0);
+    await page.keyboard.press("ArrowRight");
+    await expect.poll(() => slide.locator("video").evaluate((it) => it.videoWidth && it.currentTime)).toBeGreaterThan(0);
+    await page.keyboard.press("ArrowLeft");
+    await expect(control("Edit")).toBeVisible();
+  });
+
+  await test.step("comment", async () => {
+    await page.keyboard.press("c");
+    await details.getByRole("textbox", { name: "Write a comment" }).fill("What a sky");
+    await page.keyboard.press("Enter");
+    await expect.poll(async () => (await images()).flatMap((it) => it.comments)).toMatchObject([{ text: "What a sky" }]);
+  });
+
+  await test.step("edit", async () => {
+    await control("Edit").click();
+    await button("Black and white").click();
+    await button("Save").click();
+    await expect(page.locator("dialog.editor")).toHaveCount(0);
+    await expect(slide).toHaveAttribute("data-hash", (await images()).find((it) => it.recipe === "grayscale").hash);
+  });
+});
