@@ -114,7 +114,7 @@ impl Command for Index {
         let model = content::model(node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };
         if self.remove_model {
-            report.freed_bytes = remove_model(model).await?;
+            report.freed_bytes = remove_model(model.files()).await?;
             return Ok(Reply::Indexed(report));
         }
         // Before the download, so that a misspelt album costs none.
@@ -122,10 +122,10 @@ impl Command for Index {
         let albums = node.with(move |node| choose_albums(node, label.as_deref())).await??;
         // Before the question, since places and duplicates need no model.
         index::retry_failed(node).await?;
-        if let Some(question) = self.question(model)? {
+        if let Some(question) = self.question(model.files())? {
             return Ok(Reply::IndexQuestion(question));
         }
-        report.downloaded_bytes = self.install(model, progress_sender).await?;
+        report.downloaded_bytes = self.install(model.files(), progress_sender).await?;
         report.has_model = model.is_installed();
         if report.has_model {
             for (id, album) in albums {

@@ -19,7 +19,9 @@ mod network;
 pub mod tiny;
 mod vector;
 
+use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use filters::Raster;
 use messages::{Code, Failure};
@@ -66,6 +68,60 @@ impl Model {
         self.0.test_id.as_deref().unwrap_or(PUBLISHED_ID)
     }
 
+    /// For code that installs any model.
+    pub fn files(&self) -> &Files {
+        &self.0.files
+    }
+
+    /// See [`Files::source`].
+    pub fn source(&self) -> &str {
+        self.files().source()
+    }
+
+    /// See [`Files::source_by`].
+    pub fn source_by<'a>(&'a self, route: &'a Route) -> &'a str {
+        self.files().source_by(route)
+    }
+
+    /// See [`Files::folder`].
+    pub fn folder(&self) -> &Path {
+        self.files().folder()
+    }
+
+    /// See [`Files::is_installed`].
+    pub fn is_installed(&self) -> bool {
+        self.files().is_installed()
+    }
+
+    /// See [`Files::missing_bytes`].
+    pub fn missing_bytes(&self) -> u64 {
+        self.files().missing_bytes()
+    }
+
+    /// See [`Files::download`].
+    pub async fn download(&self, progress: impl FnMut(u64, u64) + Send) -> Result<(), Failure> {
+        self.files().download(progress).await
+    }
+
+    /// See [`Files::download_by`].
+    pub async fn download_by(
+        &self,
+        route: &Route,
+        progress: impl FnMut(u64, u64) + Send,
+        waiting: impl Fn(Duration) + Send + Sync,
+    ) -> Result<(), Failure> {
+        self.files().download_by(route, progress, waiting).await
+    }
+
+    /// See [`Files::copy_from`].
+    pub async fn copy_from(
+        &self,
+        folder: &Path,
+        progress: impl FnMut(u64, u64) + Send,
+    ) -> Result<(), Failure> {
+        self.files().copy_from(folder, progress).await
+    }
+
     /// What an upright picture shows. [`Code::TooLarge`] and [`Code::NotAnImage`] are the picture's fault; after any other failure
     /// it may be tried again.
     pub async fn picture_vector(&self, picture: &Raster) -> Result<Vector, Failure> {
@@ -84,15 +140,6 @@ impl Model {
         }
         let bytes: Option<Vec<u8>> = worker.ask(question).await?;
         Ok(bytes.and_then(|bytes| Vector::from_bytes(&bytes)))
-    }
-}
-
-/// A model is installed by the methods of its files.
-impl std::ops::Deref for Model {
-    type Target = Files;
-
-    fn deref(&self) -> &Files {
-        &self.0.files
     }
 }
 
