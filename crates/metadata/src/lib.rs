@@ -29,7 +29,7 @@ mod xmp;
 pub use apple::{AppleRow, is_apple_list, read_apple};
 pub use embedded::{Embedded, read_embedded};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
-pub use mask::{NameMask, WithoutNames};
+pub use mask::NameMask;
 pub use orientation::Orientation;
 pub use position::read_position;
 use text::decode_text;

@@ -1,7 +1,7 @@
 //! Takes the names of people out of a file while it is passed on. Programs repeat them as keywords, so all keywords go too.
 //! They are overwritten where they stand: the file keeps its length and its pictures, and any range of it can be sent by itself.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io;
 use std::ops::Range;
 
 use containers::blocks::{Block, Container, Reach};
@@ -172,36 +172,4 @@ fn xmp_may_name(packet: &[u8]) -> bool {
 
 fn may_name(Embedded { words, unreadable, .. }: &Embedded) -> bool {
     unreadable.is_some() || !words.people.is_empty() || words.tags.iter().any(|tag| !tag.trim().is_empty())
-}
-
-/// Reads a file through its [`NameMask`].
-pub struct WithoutNames<File> {
-    file: File,
-    mask: NameMask,
-}
-
-impl<File: Read + Seek> WithoutNames<File> {
-    /// Fails as [`NameMask::of`].
-    pub fn new(mut file: File) -> io::Result<Self> {
-        let mask = NameMask::of(file.seek(SeekFrom::End(0))?, |start, len| {
-            let mut piece = vec![0; len];
-            file.seek(SeekFrom::Start(start))?;
-            file.read_exact(&mut piece).map(|()| piece)
-        })?;
-        file.rewind().map(|()| WithoutNames { file, mask })
-    }
-}
-
-impl<File: Read + Seek> Read for WithoutNames<File> {
-    fn read(&mut self, piece: &mut [u8]) -> io::Result<usize> {
-        let (start, len) = (self.file.stream_position()?, self.file.read(piece)?);
-        self.mask.apply(start, &mut piece[..len]);
-        Ok(len)
-    }
-}
-
-impl<File: Seek> Seek for WithoutNames<File> {
-    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
-        self.file.seek(to)
-    }
 }

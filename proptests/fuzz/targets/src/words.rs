@@ -2,14 +2,17 @@
 
 use std::io::Cursor;
 
-use metadata::{Comment, Exported, Words, read_embedded, read_google, read_xmp, write_xmp};
+use metadata::{Comment, Exported, NameMask, Words, read_embedded, read_google, read_xmp, write_xmp};
 
 use crate::{Seed, seed};
 
 pub fn run(data: &[u8]) {
     let embedded = read_embedded(Cursor::new(data)).words;
-    if let Ok(masked) = metadata::WithoutNames::new(Cursor::new(data)) {
-        assert!(read_embedded(masked).words.people.is_empty());
+    if let Ok(mask) = NameMask::of(data.len() as u64, |start, len| Ok(data[start as usize..][..len].to_vec()))
+    {
+        let mut masked = data.to_vec();
+        mask.apply(0, &mut masked);
+        assert!(read_embedded(Cursor::new(masked)).words.people.is_empty());
     }
     assert!(metadata::read_apple(data).is_err() || metadata::is_apple_list(data));
     let typed = metadata::read_position(&String::from_utf8_lossy(data));
