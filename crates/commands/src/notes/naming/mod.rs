@@ -39,7 +39,6 @@ pub(crate) fn all_names(album: &Album) -> Vec<String> {
 }
 
 /// Says of each file whether somebody is in it, as one command. Files that have left the album are passed over.
-#[allow(dead_code, reason = "for the commands of faces")]
 pub(crate) async fn say_of_files(
     node: &Handle,
     album: Option<String>,
