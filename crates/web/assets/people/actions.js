@@ -33,6 +33,7 @@ export async function choosePeople(api, title, people) {
  */
 export function personActions(api, entry, all, onDone) {
   const [person, name, others] = [entry.name, clean(entry.name), all.filter((other) => other.name !== entry.name)];
+  const offered = others.filter(({ hidden }) => entry.hidden || !hidden);
   /** @type {(answer: Promise<object>, text: string, now?: string | null) => Promise<unknown>} */
   const run = async (answer, text, now = person) => (await change(api, answer, text)) && onDone(now);
   /** @type {(names: string[], into: string) => Promise<unknown>} */
@@ -45,7 +46,7 @@ export function personActions(api, entry, all, onDone) {
     else if (await confirm({ title: t("Is {name} the same person as {other}?", { name, other: typed }) })) await merge([person], namesake.name);
   };
   const mergeOthers = async () => {
-    const names = await choosePeople(api, t("Who is the same person as {name}?", { name }), others);
+    const names = await choosePeople(api, t("Who is the same person as {name}?", { name }), offered);
     if (names.length) await merge(names, person);
   };
   const split = (/** @type {string} */ merged) => ({
@@ -62,7 +63,7 @@ export function personActions(api, entry, all, onDone) {
   };
   return [
     { label: t("Rename"), icon: "pencil", onClick: rename },
-    others.length > 0 && { label: t("The same person as…"), icon: "members", onClick: mergeOthers },
+    offered.length > 0 && { label: t("The same person as…"), icon: "members", onClick: mergeOthers },
     ...entry.merged.map(split),
     { label: entry.hidden ? t("Show again") : t("Hide"), icon: "eye", onClick: hide },
     { label: t("Forget"), icon: "trash", danger: true, onClick: forget },
