@@ -128,6 +128,9 @@ fn bad_names_and_boxes_are_refused_and_change_nothing() {
         ("name-person Bo a.bmp --box -0.1,0,0.5,0.5", "inside the picture"),
         ("name-person Bo a.bmp --box NaN,0,1,1", "inside the picture"),
         ("remove-image --person Grandme", "did you mean Grandma"),
+        ("faces --person Grandme", "did you mean Grandma"),
+        ("faces Grandma", "after --person"),
+        ("people grandma", "--person=Grandma"),
         ("split-person Grandma a.bmp --to grandma", "the same person"),
     ] {
         assert!(refusal(&home, line).contains(told), "{line}");

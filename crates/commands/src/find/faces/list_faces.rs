@@ -28,6 +28,7 @@ pub struct Faces {
     #[arg(skip)]
     pub album: Option<String>,
     /// List the faces of the group with this number
+    #[arg(value_parser = parse_group)]
     pub group: Option<u32>,
     /// List the faces that are suggested for this person
     #[arg(long, value_name = "NAME", conflicts_with = "group")]
@@ -44,6 +45,10 @@ pub struct Faces {
     /// Most groups or faces to list, up to 5000 [default: 50]
     #[arg(long, value_name = "N")]
     pub limit: Option<u64>,
+}
+
+fn parse_group(text: &str) -> Result<u32, &'static str> {
+    text.parse().map_err(|_| "a group is a number; a name goes after --person")
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

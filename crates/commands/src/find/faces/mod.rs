@@ -4,6 +4,7 @@ pub(crate) mod index_faces;
 pub(crate) mod list_faces;
 pub(crate) mod name_faces;
 
+use crate::naming::person_named;
 use crate::prelude::*;
 
 /// An album's id and name.
@@ -14,14 +15,7 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, St
 
 /// A person's name as the album writes it.
 async fn known_name(node: &Handle, album: AlbumId, name: String) -> Result<String> {
-    let find = move |node: &mut Node| {
-        let person = album_here(node, album)?.people().named(&name);
-        let message = format!("nobody is called {} in this album", shorten(&name, 64));
-        person
-            .map(|person| person.name.clone())
-            .ok_or_else(|| Failure::new(Code::NotFound, message, "/people lists who is"))
-    };
-    node.with(find).await?
+    node.with(move |node| person_named(album_here(node, album)?, &name).map(|it| it.name.clone())).await?
 }
 
 fn no_such_faces(word: &str) -> Failure {

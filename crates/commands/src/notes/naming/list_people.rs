@@ -77,7 +77,7 @@ impl People {
     fn list(&self, node: &Node) -> Result<PeopleList> {
         let album = node.album(self.album.as_deref())?;
         let stacks = stacks::current(node, album);
-        let asked = self.image.as_deref().map(|name| image_named(album, name)).transpose()?;
+        let asked = self.image.as_deref().map(|name| asked_image(album, name)).transpose()?;
         // Lightroom names people in the RAW, which lies beneath its photo.
         let asked = asked
             .map(|view| [vec![view.image.hash], stacks.others([view.image.hash], Reach::Beneath)].concat());
@@ -106,6 +106,16 @@ impl People {
             faces_forbidden: album.forbids_faces(),
         })
     }
+}
+
+fn asked_image(album: &Album, name: &str) -> Result<crdt::ImageView> {
+    image_named(album, name).map_err(|mut failure| {
+        if let Some(person) = album.people().named(name) {
+            failure.hint =
+                format!("/getImages --person={} lists their photos", quote_if_needed(&person.name));
+        }
+        failure
+    })
 }
 
 fn count_photos(album: &Album, stacks: &Stacks, person: &Person) -> u64 {
