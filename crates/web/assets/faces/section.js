@@ -82,15 +82,17 @@ export function facesSection(context) {
     ];
     fill(text, notes.filter(Boolean).join(" "));
     fillList(cards, groups, card);
-    const plain = (/** @type {string} */ label, /** @type {() => unknown} */ work) => button({ label, kind: "plain", onClick: thenLoad(work) });
-    fill(
-      buttons,
-      needsModel && button({ label: t("Find faces"), kind: "primary", onClick: thenLoad(turnOn) }),
-      list.total > groups.length && button({ label: t("Show more"), onClick: thenLoad(() => (limit += GROUPS_STEP)) }),
-      isOn && !all && plain(t("Show rare and hidden faces"), () => (all = true)),
-      isOn && plain(t("Stop finding faces"), turnOff),
-      isAtLeast(me, "owner") && (state === "forbidden" ? plain(t("Allow finding faces"), allow) : plain(t("Forbid finding faces"), forbid)),
-    );
+    const isOwner = isAtLeast(me, "owner");
+    /** @type {(import("../core/dom.js").ButtonOptions | false)[]} */
+    const offers = [
+      needsModel && { label: t("Find faces"), kind: "primary", onClick: thenLoad(turnOn) },
+      list.total > groups.length && { label: t("Show more"), onClick: thenLoad(() => (limit += GROUPS_STEP)) },
+      isOn && !all && { label: t("Show rare and hidden faces"), onClick: thenLoad(() => (all = true)) },
+      isOn && { label: t("Stop finding faces"), onClick: thenLoad(turnOff) },
+      isOwner && state === "forbidden" && { label: t("Allow finding faces"), onClick: thenLoad(allow) },
+      isOwner && state !== "forbidden" && { label: t("Forbid finding faces"), onClick: thenLoad(forbid) },
+    ];
+    fillList(buttons, offers.filter((offer) => offer !== false), button);
     section.hidden = false;
   }
 

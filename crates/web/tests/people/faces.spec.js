@@ -17,9 +17,12 @@ test("faces are found when asked for, a group is named, suggestions are confirme
   const section = page.getByRole("region", { name: "Faces" });
   const cards = section.getByRole("listitem");
   const press = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).click();
+  // It would cover buttons, from a moment that depends on the machine's speed.
+  const closeReminder = () => page.getByRole("region", { name: "Your recovery words" }).getByRole("button", { name: "Close" }).click();
   const named = async () => (await album.run(member, "get-images", "--person", NAME)).images.map(({ name }) => name[0]).sort().join("");
 
   await open(member, `#/album/${album.id}/people`);
+  await closeReminder();
   await expect(section).toContainText("It first downloads");
   await shot(page, "faces-off");
   expect(hub.requests).toEqual([]);
@@ -40,6 +43,7 @@ test("faces are found when asked for, a group is named, suggestions are confirme
   await album.run(member, "add-image", ...portraits(ANN, [7, 8, 9]));
   await album.run(member, "index", "--faces");
   await page.reload();
+  await closeReminder();
   await expect(cards).toHaveText([`Is this ${NAME}?3 photos`, "Who is this?3 photos"]);
   expect(await named()).toBe("012");
   await checkAccessible(page);
