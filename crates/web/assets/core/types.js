@@ -112,6 +112,7 @@
  *   "api/browsers/pair": {id: string, url: string, phone: NonNullable<Rust.GalleryPage["phone"]>},
  *   "map/countries-50m.json": unknown,
  *   [image: `api/image/${string}`]: Rust.ImageDetails,
+ *   [talk: `api/talk/${string}`]: Rust.GuestLines,
  *   [position: `api/position/${string}`]: Rust.TilePage,
  * }} Routes
  */

@@ -32,7 +32,7 @@ async function askName() {
  * @param {import("../viewer/talk.js").Subject} subject
  */
 export function guestTalkSection(subject) {
-  const route = `api/talk/${subject.image().hash}`;
+  const route = /** @type {const} */ (`api/talk/${subject.image().hash}`);
   const [hearts, list] = [h("p", { class: "grows", dir: "auto" }), h("ol", { class: "viewer-comments" })];
   const input = h("input", { class: "grows", "aria-label": t("Write a comment"), placeholder: t("Write a comment"), maxlength: TEXT_CHARS_MAX, dir: "auto" });
   const heart = button({ label: t("Give a heart"), icon: "heart", onClick: toggleHeart });
