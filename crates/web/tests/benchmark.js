@@ -3,7 +3,7 @@
 import { chromium } from "@playwright/test";
 
 import { serveAssets, swipe } from "./harness/pages.js";
-import { isScreenFull, measureScreen } from "./harness/screen.js";
+import { isScreenFull, measureScreen, withoutShortDays } from "./harness/screen.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
 
@@ -217,8 +217,8 @@ for (const [size, options] of Object.entries({ desktop: DESKTOP, phone: PHONE })
   report(`${size}: share of the window that photos cover, first screen`, shares[0], "%", { least: 75 });
   report(`${size}: the same, the least of the next ${SCREENS - 1} screens`, Math.min(...shares.slice(1)), "%", { least: 75 });
   if (size === "phone") {
-    // Each day begins a row, so a short day has a short one.
-    report("phone: photos in a row (median)", median(screens.flatMap(({ rows }) => rows.map((row) => row.length))), "", { least: 3 });
+    const counts = screens.flatMap(({ rows }) => withoutShortDays(rows).map((row) => row.length));
+    report("phone: fewest photos in a row, of days with three or more", Math.min(...counts), "", { least: 3 });
   }
   const { longest, working, elements } = await scroll(page, size === "phone" ? "touch" : "mouse");
   report(`${size}: longest task while scrolling`, longest, "ms", { most: 50 });

@@ -1,6 +1,6 @@
 // The timeline of an album: what it shows, choosing photos, and what can be done with them.
 import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
-import { isScreenFull, measureScreen } from "./harness/screen.js";
+import { isScreenFull, measureScreen, withoutShortDays } from "./harness/screen.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
 
@@ -35,9 +35,8 @@ test("an album has its head, and full rows under the days and months", async ({ 
   const { rows, width, share } = await measureScreen(page);
   for (const row of rows.slice(0, -1)) {
     expect(Math.abs(row.at(-1).right - row[0].left - width), "a row is full").toBeLessThanOrEqual(1);
-    expect(row.length).toBeGreaterThanOrEqual(2);
+    expect(row.length).toBeGreaterThanOrEqual(isMobile && withoutShortDays(rows).includes(row) ? 3 : 2);
   }
-  if (isMobile) expect(Math.max(...rows.map((row) => row.length))).toBeGreaterThanOrEqual(3);
   expect(share).toBeGreaterThan(0.7);
   await checkAccessible(page);
   await shot(page, "timeline");

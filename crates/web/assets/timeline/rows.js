@@ -22,7 +22,7 @@ const PHONE_WIDTH = 600;
 const COST_OF_MIXED_DAYS = 0.2;
 const COST_OF_MONTH_IN_ROW = 0.06;
 const COST_OF_HOLE = 1;
-const COST_OF_SHORT_ROW = 0.1;
+const COST_OF_SHORT_ROW = 1;
 /** A photo that has a phone's row to itself is this much wider than its tile in other rows. */
 const LONE_STRETCH = 1.5;
 

@@ -1,6 +1,6 @@
 // Measures what a screen of the timeline shows, for its spec and its benchmark.
 
-/** @typedef {{name: string, left: number, right: number, top: number, bottom: number}} Box */
+/** @typedef {{name: string, day: string, left: number, right: number, top: number, bottom: number}} Box */
 
 /**
  * @param {import("@playwright/test").Page} page
@@ -17,7 +17,8 @@ export function measureScreen(page) {
       const height = Math.min(bottom, area.bottom) - Math.max(top, area.top);
       if (height <= 0) continue;
       if (tile.classList.contains("loaded")) covered += height * (right - left);
-      rows.set(top, [...(rows.get(top) ?? []), { name: tile.ariaLabel.split(",")[0], left, right, top, bottom }]);
+      const [name, day] = [tile.ariaLabel.split(",")[0], tile.ariaLabel.match(/\d+ \w+ \d{4}|\w+ \d+, \d{4}/)?.[0]];
+      rows.set(top, [...(rows.get(top) ?? []), { name, day, left, right, top, bottom }]);
     }
     return {
       rows: [...rows.values()],
@@ -27,6 +28,9 @@ export function measureScreen(page) {
     };
   });
 }
+
+/** On a phone each day begins a row, so a day of one or two photos cannot fill one. @param {Box[][]} rows */
+export const withoutShortDays = (rows) => rows.filter(([{ day }]) => rows.flat().filter((box) => box.day === day).length > 2);
 
 /** Runs in the page. @returns {boolean} whether there are tiles in sight, and all of them have their pictures */
 export function isScreenFull() {
