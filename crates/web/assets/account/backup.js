@@ -22,7 +22,8 @@ export const lackingNote = (images) =>
 async function chooseTarget() {
   const submit = async (/** @type {Record<string, string>} */ { folder }) => {
     const [{ devices }] = await Promise.all([home.run("devices"), home.post("api/computer/folders", { folder })]);
-    const name = `calotype-backup-${devices[0].device.slice(0, 6)}`;
+    // Not `calotype-backup-…`: a file of such a name marks the folder that it is in as a backup.
+    const name = `backup-calotype-${devices[0].device.slice(0, 6)}`;
     return lastPart(folder) === name ? { folder } : { folder, name };
   };
   return formDialog({ title: t("Backup"), fields: folderField(), yes: t("Back up now"), submit });
