@@ -250,10 +250,10 @@ fn what_the_documents_show_can_be_typed() {
 #[test]
 fn the_flags_of_the_documents_are_those_of_the_program() {
     let mine = flags();
-    // Those of cargo, tar, systemctl and docker.
+    // Those of cargo, tar, rsync, systemctl and docker.
     let foreign = [
         "--release", "--workspace", "--locked", "--path", "--git", "--strip-components", "--now", "--scale",
-        "--network", "--restart", "--target",
+        "--network", "--restart", "--target", "--delete-after",
     ];
     for page in user_pages().iter().filter(|page| !LAB_PAGES.contains(&page.as_str())) {
         let unknown: Vec<_> = flags_in(&read(page))

@@ -142,9 +142,10 @@ fn flags_of_every_command() {
     // No password comes from a flag's value or the environment.
     let all = commands::shell_parser();
     let args = all.get_arguments().chain(all.get_subcommands().flat_map(clap::Command::get_arguments));
+    let args = args.filter(|arg| arg.get_action().takes_values());
     let secret: BTreeSet<_> =
         args.filter_map(clap::Arg::get_long).filter(|long| long.contains("pass")).collect();
-    assert_eq!(secret, BTreeSet::from(["new-password-file", "password-file", "password-stdin"]));
+    assert_eq!(secret, BTreeSet::from(["new-password-file", "password-file"]));
     let mut command = home.command(&["login", "alice"]);
     let output = command.env("CALOTYPE_PASSWORD", "a password of tests").output().unwrap();
     assert_eq!(output.status.code(), Some(3));

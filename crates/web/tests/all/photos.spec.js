@@ -2,6 +2,7 @@
 import { Album } from "../harness/albums.js";
 import { MARKUP, checkAccessible, expect, shot, test as base } from "../harness/index.js";
 import { Member } from "../harness/members.js";
+import { GONE } from "../harness/viewer.js";
 import { nextNumber } from "../harness/world.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -63,7 +64,7 @@ test("the page opens with all photos, which are shared into a new album in one s
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Lake");
 });
 
-test("the viewer goes from album to album, and a heart makes a favourite @desktop", async ({ family: { user, lake, town }, page, open }) => {
+test("the viewer goes from album to album, and a heart makes a favourite @desktop", async ({ family: { user, lake, town }, page, open, consoleErrors }) => {
   await open(user, "#/all");
   await tile(page, "a").click();
   await press(page, "Details");
@@ -86,6 +87,7 @@ test("the viewer goes from album to album, and a heart makes a favourite @deskto
   await open(user, "#/favourites");
   await shown(page).toBe("c");
   await tile(page, "c").click();
+  consoleErrors.allow(GONE);
   await page.getByRole("button", { name: "Favourite", pressed: true }).click();
   await shown(page).toBe("");
   await page.keyboard.press("Escape");

@@ -201,8 +201,8 @@ fn the_table_has_every_command_and_route() {
     let routes = routers.iter().flat_map(|code| code.split(".route(").skip(1));
     let routes = routes.map(|rest| rest.split('"').nth(1).unwrap().trim_start_matches('/'));
     let without_row: Vec<&str> = commands.chain(routes).filter(|name| !has_row(name)).collect();
-    // `add` is in the row of `api/command`. The news has no end; `guests.rs` asks for it.
-    assert_eq!(without_row, ["add", "api/events"]);
+    // `add` is in the row of `api/command`. The news has no end, and only guests have the talk; `guests.rs` asks for both.
+    assert_eq!(without_row, ["add", "api/events", "api/talk/{hash}"]);
 }
 
 #[test]
