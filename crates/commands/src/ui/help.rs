@@ -10,7 +10,7 @@ use terminal::table::{lay_out_rows, left};
 /// Width of the smallest usual terminal, in columns.
 const COLUMNS: usize = 80;
 /// Width of a group's name in the list, in columns.
-const GROUP_COLUMNS: usize = 10;
+const GROUP_COLUMNS: usize = 9;
 
 /// The groups of commands. Each has its name and its first command, and goes on until the next one begins: the commands are
 /// in the order of `registry/mod.rs`, and the prompt's own come last. A test in `walk.rs` has a snapshot of the result.
@@ -68,8 +68,9 @@ pub fn overview(paint: Paint) -> String {
         out.push_str(&with_bold_group(&line, is_first_line, paint));
     }
     format!(
-        "{out}\n/help images says what those commands do, /help addImage explains one.\n\
-         Any other line is chat, which all members see; /say TEXT sends any text.\n"
+        "{}    (/help images and /help addImage explain more)\n\
+         Any other line is chat, which all members see; /say TEXT sends any text.\n",
+        out.trim_end()
     )
 }
 
