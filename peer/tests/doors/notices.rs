@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::readers::are_installed;
+use crate::world::namespace::is_in_namespace;
 use crate::world::{PATIENCE, Up, World, wait_for};
 
 /// Xvfb, dbus-daemon and dunst. The bus is where all peers of the world would look for it.
@@ -110,6 +111,10 @@ fn answer(server: &TcpListener, status: u16) -> (Vec<String>, String) {
 #[test]
 fn the_desktop_tells_of_a_burst_once_and_of_comments_while_notify_url_hangs() {
     if !are_installed(&["Xvfb", "dbus-daemon", "dbus-send", "dunst"]) {
+        return;
+    }
+    // tokio-dbus 0.2.2 writes the user 0 as "00" in place of "30", so a bus refuses root.
+    if rustix::process::getuid().is_root() && !is_in_namespace(&["--map-user=65534", "--map-group=65534"]) {
         return;
     }
     let world = World::new();

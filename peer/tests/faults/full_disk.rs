@@ -6,29 +6,14 @@ use std::sync::mpsc::{Receiver, channel};
 
 use serde_json::Value;
 
+use crate::world::namespace::is_in_namespace;
 use crate::world::{Home, PATIENCE, Up, World, bitmap, one_digest, wait_for};
-
-/// Set for the test program that runs with mounts of its own.
-const OWN_MOUNTS: &str = "CALOTYPE_TEST_OWN_MOUNTS";
 
 /// Runs `test` in a world in which bob's home has a disk of 12 MiB, too small for the database's own reserve. Mounting takes a
 /// namespace, so the calling test is started once more in one.
 pub(super) fn with_small_disk(test: fn(&World)) {
-    if std::env::var_os(OWN_MOUNTS).is_none() {
-        let unshare = || {
-            let mut command = Command::new("unshare");
-            command.args(["--user", "--map-root-user", "--mount"]);
-            command
-        };
-        if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
-            return crate::skip::skip("there are no namespaces here");
-        }
-        let name = std::thread::current().name().unwrap().to_owned();
-        let mut again = unshare();
-        again.arg(std::env::current_exe().unwrap()).args(["--exact", &name]).env(OWN_MOUNTS, "1");
-        let run = again.output().unwrap();
-        let out = String::from_utf8_lossy(&run.stdout);
-        return assert!(run.status.success() && out.contains(" 1 passed"), "{out}");
+    if !is_in_namespace(&["--map-root-user", "--mount"]) {
+        return;
     }
     let world = World::new();
     let home = world.path("bob");

@@ -16,6 +16,7 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 pub mod central;
+pub mod namespace;
 pub mod terminal;
 
 /// How long anything may take before the test gives up.
