@@ -45,7 +45,7 @@ for (const language of (process.env.LANGUAGES ?? "de").split(" ")) {
   });
 }
 
-test("a guest gets the first known language of the browser, and only its catalog @desktop", async ({ context, alice, sample }) => {
+test("a guest gets the first known language of the browser, and only its catalog @desktop", async ({ newPage, alice, sample }) => {
   await alice.gallery();
   const link = await sample.run(alice, "--no-lan", "guest-link");
   const cases = [
@@ -58,7 +58,7 @@ test("a guest gets the first known language of the browser, and only its catalog
   ];
   expect(cases, "one for each catalog, and English").toHaveLength(readdirSync(CATALOGS).length + 1);
   for (const [wishes, language, count, month] of cases) {
-    const [page, loaded] = [await context.newPage(), []];
+    const [page, loaded] = [await newPage(), []];
     page.on("request", (request) => loaded.push(...(/languages\/(\w\w)\.js/.exec(request.url())?.slice(1) ?? [])));
     await page.addInitScript((value) => Object.defineProperty(navigator, "languages", { value }), wishes);
     await page.goto(link.url);

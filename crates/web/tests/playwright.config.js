@@ -2,14 +2,18 @@
 import { defineConfig } from "@playwright/test";
 
 const { ENGINE = "chromium", CHROMIUM = "/usr/bin/chromium", FIREFOX } = process.env;
-// Without a display Firefox believes that there is no mouse; 6 is "fine" and "hover".
-const firefoxUserPrefs = { "media.autoplay.default": 0, "ui.primaryPointerCapabilities": 6, "ui.allPointerCapabilities": 6 };
-// All three are the system's own: Firefox is driven by WebDriver BiDi, and WebKit as harness/webkit says.
+// All three are the system's own: see harness/firefox.js and harness/webkit.
 // Playwright 1.65 needs `emulation.setMediaFeaturesOverride`, which Firefox 153 lacks.
 const BROWSERS = {
   chromium: { launchOptions: { executablePath: CHROMIUM, args: ["--disable-gpu", "--disable-quic"] } },
-  firefox: { channel: "moz-firefox", launchOptions: { executablePath: FIREFOX, firefoxUserPrefs } },
+  firefox: { channel: "moz-firefox", launchOptions: { executablePath: FIREFOX } },
 };
+const viewport = { width: 390, height: 844 };
+// Only Chromium's driver has fingers. A published album needs none, so the others show that in a narrow window.
+const PHONE =
+  ENGINE === "chromium"
+    ? { use: { viewport, isMobile: true, hasTouch: true, deviceScaleFactor: process.env.SHOTS ? 2 : 1 } }
+    : { use: { viewport }, testMatch: "published.spec.js" };
 
 export default defineConfig({
   testDir: ".",
@@ -35,10 +39,6 @@ export default defineConfig({
   // A test with @desktop or @phone in its title is for that size alone.
   projects: [
     { name: "desktop", grepInvert: /@phone/, use: { viewport: { width: 1280, height: 800 } } },
-    {
-      name: "phone",
-      grepInvert: /@desktop/,
-      use: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: process.env.SHOTS ? 2 : 1 },
-    },
+    { name: "phone", grepInvert: /@desktop/, ...PHONE },
   ],
 });

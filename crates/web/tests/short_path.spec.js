@@ -1,8 +1,10 @@
 // What every family does first. The gate runs this in Firefox and WebKit too.
 import { PASSWORD, expect, makeFilm, makePhotos, test } from "./harness/index.js";
 import { viewerOf } from "./harness/viewer.js";
+import { shownWords, typeAskedWords } from "./harness/words.js";
 
 test("begin, add, look, play, comment, edit @desktop", async ({ page, open, newHome }) => {
+  test.slow();
   const user = await newHome();
   const { slide, details, control } = viewerOf(page);
   const button = (name) => page.getByRole("button", { name, exact: true });
@@ -16,12 +18,9 @@ test("begin, add, look, play, comment, edit @desktop", async ({ page, open, newH
     await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
     await page.getByLabel("Password again").fill(PASSWORD);
     await page.keyboard.press("Enter");
-    const shown = page.getByRole("list", { name: "Recovery words" }).getByRole("listitem");
-    await expect(shown).toHaveCount(24);
-    const words = await shown.allTextContents();
+    const words = await shownWords(page);
     await button("I have kept them").click();
-    for (const label of await page.getByText(/^Word \d+$/).all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
-    await page.keyboard.press("Enter");
+    await typeAskedWords(page, words);
     await expect(page.getByRole("heading", { name: "Family" })).toBeVisible();
   });
 
@@ -29,7 +28,7 @@ test("begin, add, look, play, comment, edit @desktop", async ({ page, open, newH
     const files = [...(await makePhotos(1)), await makeFilm({ taken: "2001-01-01T12:00:00" })];
     const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button("Add").click()]);
     await chooser.setFiles(files);
-    await expect(page.getByRole("link", { name: /film\.mp4/ })).toBeVisible();
+    await expect(page.locator(".tile.loaded")).toHaveCount(2);
   });
 
   await test.step("look and play", async () => {
@@ -53,6 +52,7 @@ test("begin, add, look, play, comment, edit @desktop", async ({ page, open, newH
     await button("Black and white").click();
     await button("Save").click();
     await expect(page.locator("dialog.editor")).toHaveCount(0);
-    await expect(slide).toHaveAttribute("data-hash", (await images()).find((it) => it.recipe === "grayscale").hash);
+    const { hash } = (await images()).find((it) => it.recipe === "grayscale");
+    await expect(slide.locator("img").first()).toHaveAttribute("src", new RegExp(hash));
   });
 });

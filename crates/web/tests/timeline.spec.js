@@ -267,7 +267,7 @@ test("a finger that rests on a photo chooses it @phone", async ({ page, open, al
   await expect(chosen(page)).toBeHidden();
 });
 
-test("what others add moves nothing on the screen, and is new until seen @desktop", async ({ page, open, alice, bob, newAlbum }) => {
+test("what others add moves nothing on the screen, and is new until seen @desktop @tabs", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: 0, members: { bob: "contributor" } });
   const address = await open(alice, `#/album/${album.id}`);
   await expect(page.getByRole("heading", { name: "No photos yet" })).toBeVisible();

@@ -135,7 +135,7 @@ test("an upload goes on after a cut, a crash of the node and a reload @phone", a
   await says("Added 1 file");
 });
 
-test("a dropped folder is added, also without the browser's SHA-256; Undo and Stop @desktop", async ({ page, open, alice, newAlbum }) => {
+test("a dropped folder is added, also without the browser's SHA-256; Undo and Stop @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
   const [album, photos] = [await newAlbum({ photos: 1 }), await makePhotos(3)];
   const folder = dirname(photos[0]);
   writeFileSync(join(folder, "notes.txt"), "no picture");
@@ -162,7 +162,7 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   expect(await names()).toContain("quick.jpg");
 });
 
-test("of a dropped export, what was hidden or deleted is named and never sent @desktop", async ({ page, open, alice, newAlbum }) => {
+test("of a dropped export, what was hidden or deleted is named and never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
   const [album, folder] = [await newAlbum({ photos: 1 }), newFolder()];
   const photos = (await makePhotos(Array(5).fill({ taken: null }))).map((path) => readFileSync(path));
   const list = "\ufeffimgName;favorite;hidden;originalCreationDate\r\nLiked.jpg;yes;no;Friday October 06,2023 12:11 PM GMT\r\nhidden.jpg;no;yes;";

@@ -10,6 +10,8 @@
 import { test as base } from "@playwright/test";
 
 import { Album, sampleAlbum } from "./albums.js";
+import { testInFirefox } from "./firefox.js";
+import { leaveOutIfLacking } from "./left_out.js";
 import { Member } from "./members.js";
 import { ConsoleErrors, pair, serveAssets } from "./pages.js";
 import { testInWebKit } from "./webkit/index.js";
@@ -29,7 +31,9 @@ export { makeFilm, makePhotos, newFolder } from "./pictures.js";
  */
 const member = (name) => async ({}, use) => use(await Member.named(name));
 
-export const test = (process.env.ENGINE === "webkit" ? testInWebKit : base).extend({
+export const test = ({ firefox: testInFirefox, webkit: testInWebKit }[process.env.ENGINE] ?? base).extend({
+  leftOut: [({ browserName }, use, info) => use(leaveOutIfLacking(browserName, info)), { auto: true }],
+
   alice: member("alice"),
   bob: member("bob"),
   carol: member("carol"),

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join } from "node:path";
 
-import { expect, test } from "@playwright/test";
+import { expect, request, test } from "@playwright/test";
 
 import { inWorld } from "./world.js";
 
@@ -19,28 +19,20 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
  * @returns {Promise<string>} the address of the member's page
  */
 export async function pair(context, member) {
-  if (process.env.ENGINE === "webkit") return pairByVisit(context.pages()[0], member);
   const file = inWorld(`${member.name}.paired`);
-  if (existsSync(file)) {
-    const { address, cookies } = JSON.parse(readFileSync(file, "utf8"));
-    await context.addCookies(cookies);
-    if ((await context.request.get(address).catch(() => null))?.ok()) return address;
+  let { address, storageState } = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : {};
+  // Not the context's own client: in WebKit that has only the cookies of the open page.
+  const client = await request.newContext({ storageState });
+  if (!address || !(await client.get(address).catch(() => null))?.ok()) {
+    const { url } = await member.gallery();
+    const answer = await client.get(url);
+    const forward = (await answer.text()).match(/url=([^"]+)"/);
+    [address] = new URL(forward?.[1] ?? answer.url(), url).href.split("#");
+    storageState = await client.storageState();
+    writeFileSync(file, JSON.stringify({ address, storageState }));
   }
-  const { url } = await member.gallery();
-  const answer = await context.request.get(url);
-  const forward = (await answer.text()).match(/url=([^"]+)"/);
-  const address = new URL(forward?.[1] ?? answer.url(), url).href.split("#")[0];
-  writeFileSync(file, JSON.stringify({ address, cookies: await context.cookies(address) }));
-  return address;
-}
-
-/** WebKit's inspector reaches only the cookies of the open page. */
-async function pairByVisit(page, member) {
-  const { url } = await member.gallery();
-  await page.goto(url, { waitUntil: "commit" });
-  await page.waitForURL((it) => it.href !== url);
-  const [address] = page.url().split("#");
-  await page.goto("about:blank");
+  await client.dispose();
+  await context.addCookies(storageState.cookies);
   return address;
 }
 
@@ -77,16 +69,31 @@ export async function serveAssets(context) {
   );
 }
 
+/** Remarks of one engine that tell of no fault. */
+const REMARKS = {
+  // The hash is that of the style `body {}`, which Playwright adds for a screenshot.
+  firefox: [/sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT/],
+  webkit: [
+    /^Unrecognized Content-Security-Policy directive 'manifest-src'/,
+    /^Viewport argument key "interactive-widget" not recognized/,
+    // Said of each request of a page that is being left.
+    /^(Fetch API|EventSource) cannot load \S+ due to access control checks/,
+  ],
+};
+
+/** Tests allow a failed connection by Chromium's mark for it. @param {string} text */
+const withNetMark = (text) => text.replace(/^Failed to load resource: (?!the server responded|net::)/, "$&net::ERR_ ");
+
 /** What stands red on the consoles of a test's browsers. */
 export class ConsoleErrors {
   #seen = [];
   // A picture whose bytes are still on their way is asked for again. For a page of plain text the browser asks for an icon by itself.
-  #allowed = [/status of 404 .*\/small\//, /status of \d+ .*\/favicon\.ico$/];
+  #allowed = [/status of 404 .*\/small\//, /status of \d+ .*\/favicon\.ico$/, ...(REMARKS[process.env.ENGINE] ?? [])];
 
   /** @param {BrowserContext} context */
   watch(context) {
     context.on("weberror", (error) => this.#seen.push(error.error().stack ?? String(error.error())));
-    context.on("console", (message) => message.type() === "error" && this.#seen.push(`${message.text()} ${message.location().url}`));
+    context.on("console", (message) => message.type() === "error" && this.#seen.push(`${withNetMark(message.text())} ${message.location().url}`));
   }
 
   /** @param {...RegExp} patterns errors that this test causes on purpose; each is its text, a space and its address */

@@ -10,6 +10,8 @@ export async function shownWords(page) {
 
 /** @type {(page: import("@playwright/test").Page, words: string[]) => Promise<void>} */
 export async function typeAskedWords(page, words) {
-  for (const label of await page.getByText(/^Word \d+$/).all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
+  const labels = page.getByText(/^Word \d+$/);
+  await labels.first().waitFor();
+  for (const label of await labels.all()) await label.fill(words[Number((await label.textContent()).slice(5)) - 1]);
   await page.keyboard.press("Enter");
 }

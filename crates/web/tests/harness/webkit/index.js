@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
 import { createServer } from "node:http";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 import { test, webkit } from "@playwright/test";
@@ -31,45 +32,68 @@ async function attach(inspector) {
   return whileServing([{ webSocketDebuggerUrl: `ws://${inspector}${socket}` }], (list) => webkit.connectOverCDP(`http://${list}`));
 }
 
-/** Makes the window's file choosers and downloads events of the page. */
-function passOnEvents(page, lines, window) {
-  // Playwright would ask the inspector to intercept choosers, which it cannot.
-  const waitForEvent = page.waitForEvent.bind(page);
-  page.waitForEvent = async (event, ...rest) => (event === "filechooser" ? (await once(lines, event))[0] : waitForEvent(event, ...rest));
-  lines.on("line", (line) => {
-    const { event, name, path } = JSON.parse(line);
-    if (event === "filechooser") lines.emit(event, { setFiles: (paths) => window.stdin.write(`${JSON.stringify([paths].flat())}\n`) });
-    if (event === "download") page.emit(event, { suggestedFilename: () => name, path: () => path, failure: () => null });
+/** Starts window.py. What it tells becomes events of the process, and `order` writes to it. */
+async function openWindow(words, env) {
+  // Only the system's Python has the system's bindings.
+  const window = spawn("/usr/bin/python3", [WINDOW, ...words], { env });
+  const complaints = text(window.stderr);
+  createInterface(window.stdout).on("line", (line) => {
+    const { event, ...details } = JSON.parse(line);
+    window.emit(event, details);
   });
+  await Promise.race([once(window, "loaded"), complaints.then((it) => Promise.reject(new Error(`WebKit did not start: ${it}`)))]);
+  return Object.assign(window, { order: (json) => window.stdin.write(`${JSON.stringify(json)}\n`) });
 }
 
-/** Playwright would wait for a new document also where only the part after `#` changes. */
-function goToFragments(page) {
-  const goto = page.goto.bind(page);
-  page.goto = (url, options) => (url.startsWith(`${page.url().split("#")[0]}#`) ? page.evaluate((it) => location.assign(it), url) : goto(url, options));
+/** Has the window do what the inspector cannot. */
+function useWindow(page, window) {
+  const waitForEvent = page.waitForEvent.bind(page);
+  const chooser = { element: () => page.locator("input[type=file]"), setFiles: (paths) => window.order({ choose: [paths].flat() }) };
+  page.waitForEvent = (event, ...rest) => (event === "filechooser" ? once(window, event).then(() => chooser) : waitForEvent(event, ...rest));
+  window.on("download", ({ name, path }) => page.emit("download", { suggestedFilename: () => name, path: () => path, failure: () => null }));
+  page.context().addCookies = async (cookies) => {
+    for (const cookie of cookies) await Promise.all([once(window, "cookie"), window.order({ cookie })]);
+  };
+  // As a typed address: a script of another site, which Playwright would use, sends no strict cookie.
+  page.goto = async (url, options) => {
+    if (url.startsWith(`${page.url().split("#")[0]}#`)) return page.evaluate((it) => location.assign(it), url);
+    return (await Promise.all([page.waitForNavigation(options), window.order({ visit: url })]))[0];
+  };
+}
+
+/** The inspector hangs up on a long message, so a long script goes in pieces. */
+function evaluateInPieces(page) {
+  const evaluate = page.evaluate.bind(page);
+  page.evaluate = async (script, argument) => {
+    if (typeof script !== "string") return evaluate(script, argument);
+    for (const piece of script.match(/.{1,60000}/gsu)) await evaluate((it) => (window.scriptPieces ??= []).push(it), piece);
+    return evaluate(() => window.eval(window.scriptPieces.splice(0).join("")));
+  };
 }
 
 async function newContext(options) {
   const { viewport, locale, userAgent = "", actionTimeout } = { ...test.info().project.use, ...options };
-  const display = spawn("Xvfb", ["-displayfd", "1", "-screen", "0", `${viewport.width}x${viewport.height}x24`], { stdio: ["ignore", "pipe", "ignore"] });
+  // No key repeats, and no socket in /tmp, which other network namespaces share.
+  const flags = ["-displayfd", "1", "-r", "-nolisten", "unix", "-noreset", "-screen", "0", `${viewport.width}x${viewport.height}x24`];
+  const display = spawn("Xvfb", flags, { stdio: ["ignore", "pipe", "ignore"] });
   const [number] = await once(createInterface(display.stdout), "line");
   const [folder, inspector] = [mkdtempSync(inWorld("webkit-")), await whileServing(null, (free) => free)];
   const env = { PATH: process.env.PATH, HOME: inWorld("user"), LANG: "C.UTF-8", DISPLAY: `:${number}`, NO_AT_BRIDGE: "1", WEBKIT_INSPECTOR_HTTP_SERVER: inspector };
-  // Only the system's Python has the system's bindings.
-  const window = spawn("/usr/bin/python3", [WINDOW, viewport.width, viewport.height, locale, folder, userAgent], { env, stdio: ["pipe", "pipe", "ignore"] });
-  const lines = createInterface(window.stdout);
-  await once(lines, "line");
+  const window = await openWindow([viewport.width, viewport.height, locale, folder, userAgent], env);
 
   const browser = await attach(inspector);
   const [context] = browser.contexts();
   const [page] = context.pages();
   context.setDefaultTimeout(actionTimeout);
+  context.setDefaultNavigationTimeout(0);
   await useRealInput(context, env);
-  passOnEvents(page, lines, window);
-  goToFragments(page);
+  useWindow(page, window);
+  evaluateInPieces(page);
   page.viewportSize = () => viewport;
+  // window.py allows the clipboard.
+  context.grantPermissions = async () => {};
   context.newPage = async () => page;
-  context.close = () => browser.close().finally(() => [window, display].forEach((it) => it.kill()));
+  page.close = context.close = () => browser.close().finally(() => [window, display].forEach((it) => it.kill()));
   return context;
 }
 

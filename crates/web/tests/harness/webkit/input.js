@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
 /** Input that the page never hears of, such as a click on a disabled button, counts as given after this time. */
-const UNHEARD_MS = 1000;
+const UNHEARD_MS = 10_000;
 
 /** Runs in the page. `__pwWebViewInput` is Playwright's, whose version is pinned. */
 function redirect() {
@@ -17,9 +17,9 @@ function redirect() {
       window.xdotool(words.map(String)).then(done);
     });
   const isModifier = ({ key }) => NAMES[key]?.endsWith("_L");
+  const makeUp = window.__pwWebViewInput.mouseEvent.bind(window.__pwWebViewInput);
   let pointer;
   Object.assign(window.__pwWebViewInput, {
-    // A key that stayed down on a busy machine would repeat.
     keydown: (key) => give("keydown", isModifier(key) ? "keydown" : "key", keyOf(key)),
     keyup: (key) => isModifier(key) && give("keyup", "keyup", keyOf(key)),
     mouseMove({ x, y }) {
@@ -27,7 +27,12 @@ function redirect() {
       pointer = String(now);
       return before !== pointer && give("pointermove", "mousemove", ...now);
     },
-    mouseEvent: ({ type, button }) => type.startsWith("mouse") && give(type.replace("mouse", "pointer"), type, button + 1),
+    mouseEvent(event) {
+      const { type, button } = event;
+      // Whether two real clicks are a double one would depend on the machine's load; window.py makes them never so.
+      if (type === "dblclick") return makeUp(event);
+      return type.startsWith("mouse") && give(type.replace("mouse", "pointer"), type, button + 1);
+    },
   });
 }
 
@@ -39,7 +44,7 @@ export async function useRealInput(context, env) {
   let last = Promise.resolve();
   await context.exposeFunction("xdotool", (words) => {
     last = last.then(() => promisify(execFile)("xdotool", words, { env }));
-    return last.then(() => setTimeout(UNHEARD_MS));
+    return last.then(() => setTimeout(UNHEARD_MS, null, { ref: false }));
   });
   await context.addInitScript(redirect);
 }

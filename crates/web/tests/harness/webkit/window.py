@@ -1,6 +1,6 @@
 """A bare window of WebKitGTK for index.js: window.py WIDTH HEIGHT LOCALE FOLDER [USER_AGENT]
 
-It prints a line of JSON for each event that the inspector does not tell of, and reads the paths for a file chooser from its input.
+It prints a line of JSON for each event that the inspector does not tell of, and reads one for each order that it does not take.
 """
 
 import json
@@ -10,9 +10,10 @@ import tempfile
 import gi
 
 gi.require_version("WebKit2", "4.1")
-from gi.repository import GLib, Gtk, WebKit2  # noqa: E402
+from gi.repository import GLib, Gtk, Soup, WebKit2  # noqa: E402
 
 width, height, locale, folder, *user_agent = sys.argv[1:]
+choosers: list[WebKit2.FileChooserRequest] = []
 
 
 def tell(event: str, **details: str) -> None:
@@ -20,7 +21,7 @@ def tell(event: str, **details: str) -> None:
 
 
 def choose_files(_view: WebKit2.WebView, request: WebKit2.FileChooserRequest) -> bool:
-    GLib.io_add_watch(sys.stdin, GLib.IO_IN, lambda *_: request.select_files(json.loads(sys.stdin.readline())))
+    choosers.append(request)
     tell("filechooser")
     return True
 
@@ -32,6 +33,22 @@ def save(download: WebKit2.Download, name: str) -> bool:
     return True
 
 
+def obey(orders: GLib.IOChannel, _condition: GLib.IOCondition) -> bool:
+    match json.loads(orders.readline() or "null"):
+        case {"visit": address}:
+            view.load_uri(address)
+        case {"choose": paths}:
+            choosers.pop().select_files(paths)
+        case {"cookie": wish}:
+            cookie = Soup.Cookie.new(wish["name"], wish["value"], wish["domain"], wish["path"], -1)
+            cookie.set_http_only(wish["httpOnly"])
+            cookie.set_same_site_policy(getattr(Soup.SameSitePolicy, wish["sameSite"].upper()))
+            data.get_cookie_manager().add_cookie(cookie, None, lambda *_: tell("cookie"))
+        case _:
+            Gtk.main_quit()
+    return True
+
+
 data = WebKit2.WebsiteDataManager(base_data_directory=folder, base_cache_directory=folder)
 data.set_tls_errors_policy(WebKit2.TLSErrorsPolicy.IGNORE)
 context = WebKit2.WebContext(website_data_manager=data, time_zone_override="UTC")
@@ -39,17 +56,25 @@ context.set_preferred_languages([locale])
 context.connect("download-started", lambda _, download: download.connect("decide-destination", save))
 settings = WebKit2.Settings(
     enable_developer_extras=True,
+    enable_page_cache=False,
     enable_smooth_scrolling=False,
     javascript_can_access_clipboard=True,
     hardware_acceleration_policy=WebKit2.HardwareAccelerationPolicy.NEVER,
     user_agent="".join(user_agent),
 )
+# With this policy a page moves to another process while it loads, which Playwright takes for a failure.
+features = WebKit2.Settings.get_all_features()
+for feature in map(features.get, range(features.get_length())):
+    if feature.get_identifier() == "CrossOriginOpenerPolicy":
+        settings.set_feature_enabled(feature, False)
 view = WebKit2.WebView(web_context=context, settings=settings, website_policies=WebKit2.WebsitePolicies(autoplay=WebKit2.AutoplayPolicy.ALLOW))
 view.connect("run-file-chooser", choose_files)
 view.connect("load-changed", lambda _, stage: stage == WebKit2.LoadEvent.FINISHED and tell("loaded"))
 window = Gtk.Window(child=view, default_width=int(width), default_height=int(height))
+window.get_settings().props.gtk_double_click_time = 0
 window.show_all()
 window.present()
 view.grab_focus()
 view.load_uri("about:blank")
+GLib.io_add_watch(GLib.IOChannel(sys.stdin.fileno()), GLib.PRIORITY_DEFAULT, GLib.IO_IN | GLib.IO_HUP, obey)
 Gtk.main()

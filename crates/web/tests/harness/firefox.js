@@ -1,0 +1,36 @@
+// Playwright's fixtures with the system's Firefox, which is driven by WebDriver BiDi.
+import { test } from "@playwright/test";
+
+import { inWorld } from "./world.js";
+
+const firefoxUserPrefs = {
+  "media.autoplay.default": 0,
+  "dom.events.testing.asyncClipboard": true,
+  // Without a display Firefox believes that there is no mouse; 6 is "fine" and "hover".
+  "ui.primaryPointerCapabilities": 6,
+  "ui.allPointerCapabilities": 6,
+  // Processes that are started in advance only take processor time.
+  "dom.ipc.processPrelaunch.enabled": false,
+  "browser.newtab.preload": false,
+};
+
+/** Firefox gives no id to the download of an `<a download>`, and Playwright, whose version is pinned, drops those without one. */
+function nameDownloads(page) {
+  const session = page._connection.toImpl(page).delegate._session;
+  for (const stage of ["downloadWillBegin", "downloadEnd"]) {
+    session.prependListener(`browsingContext.${stage}`, (event) => (event.download ??= event.navigation ?? event.url));
+  }
+}
+
+export const testInFirefox = test.extend({
+  launchOptions: [
+    // As root, Firefox does not start in another user's home.
+    ({ launchOptions }, use) => use({ ...launchOptions, firefoxUserPrefs, env: { PATH: process.env.PATH, HOME: inWorld("user"), LANG: "C.UTF-8" } }),
+    { scope: "worker" },
+  ],
+  context: ({ context }, use) => {
+    // BiDi has no permission for the clipboard; a preference allows it.
+    context.grantPermissions = async () => {};
+    return use(context.on("page", nameDownloads));
+  },
+});
