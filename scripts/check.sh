@@ -142,6 +142,11 @@ check_browser() {
     "scripts/e2e/gallery.sh --project desktop --output target-browser/desktop" \
     "scripts/e2e/gallery.sh --project phone --output target-browser/phone" \
     scripts/e2e/lab_browser.sh
+
+  step "a short path in Firefox and WebKit"
+  for engine in firefox webkit; do
+    ENGINE="$engine" bash scripts/e2e/gallery.sh short_path --output "target-browser/$engine"
+  done
 }
 
 check_networks() {

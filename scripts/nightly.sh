@@ -46,6 +46,8 @@ part read-back 40 "not run" \
   "READ_BACK_TIMES=50 cargo test --workspace --test suite read_back -- $SHOW"
 part phones 15 "not run|byte for byte" "bash scripts/e2e/phone_folder.sh"
 part connections 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts/phone/connections.sh"
+part firefox 60 "^skipped|^ +[0-9]+ (passed|skipped)" "cargo build -p calotype && ENGINE=firefox bash scripts/e2e/gallery.sh"
+part webkit 60 "^skipped|^ +[0-9]+ (passed|skipped)" "cargo build -p calotype && ENGINE=webkit bash scripts/e2e/gallery.sh"
 part vaults 20 "skipped|all held" "cargo build -p calotype && python3 scripts/vault/apart.py"
 part library 30 "files came|nothing lost" "cargo build -p calotype && bash scripts/e2e/library.sh 2000"
 part model 30 "real model finds|spare time" "cargo build -p calotype && bash scripts/e2e/find_real_model.sh"

@@ -25,6 +25,8 @@ jobs:
     env:
       # The runner's Chromium plays no H.264, and apt's is a snap, which does not start in a user namespace.
       CHROMIUM: google-chrome
+      # Ubuntu has no firefox-esr.
+      FIREFOX: firefox
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
