@@ -21,7 +21,8 @@ function onKey(event) {
   // OK on a control presses that control.
   if (!viewer || !meaning || (event.key === "Enter" && event.target !== viewer)) return;
   event.preventDefault();
-  viewer.dispatchEvent(new KeyboardEvent("keydown", { key: meaning.key, shiftKey: meaning.shiftKey, repeat: event.repeat }));
+  // WebKit closes a dialog even for a made-up Escape, unless that is cancelled.
+  viewer.dispatchEvent(new KeyboardEvent("keydown", { key: meaning.key, shiftKey: meaning.shiftKey, repeat: event.repeat, cancelable: true }));
 }
 
 /** @param {AbortSignal} signal */
