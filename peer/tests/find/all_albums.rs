@@ -51,7 +51,7 @@ fn lists_have_each_file_once_with_its_albums() {
     let all = over_all(&home, "get-images");
     assert_eq!(json!([all["total"], all["in_album"]]), json!([3, 3]));
     assert_eq!(names(&all["images"][1]["albums"]), ["trip", "best"]);
-    assert!(home.ok(&["get-images", "--all-albums"]).contains("in trip, best"));
+    assert!(home.ok(&["get-images", "--all-albums"]).contains("in trip and best"));
     assert_eq!(home.json(&["get-images", "--album", "best"])["images"][0].get("albums"), None);
     for (line, expected) in [
         ("get-images", "1.bmp 2.bmp 3.bmp"),

@@ -195,6 +195,7 @@ fn every_command_that_selects_looks_up_the_place() {
         "copy-image" | "move-image" => "--to trip",
         "caption" | "comment" | "tag" | "untag" | "search" | "rename-image" => "word",
         "name-person" | "unname-person" | "split-person" => "Anna",
+        "publish" => "space --url http://localhost",
         "similar" => "a.jpg",
         "set-place" => "--clear",
         "set-date" => "--to 2020",
