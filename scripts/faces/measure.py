@@ -117,7 +117,8 @@ def find(model: Popen[bytes], picture: numpy.ndarray) -> dict:
 def opencv(model: Popen[bytes], files: Path, pictures: list[numpy.ndarray]) -> bool:
     recogniser = cv2.FaceRecognizerSF.create(str(files / RECOGNISER), "")
     distances, cosines, unequal = [], [], 0
-    for picture in pictures:
+    # Half are tinted: some copies of LFW are grey, and would hide a swap of red and blue.
+    for picture in pictures[::2] + [(it * (0.7, 0.8, 1.0)).astype(numpy.uint8) for it in pictures[1::2]]:
         size = picture.shape[1::-1]
         found = cv2.FaceDetectorYN.create(str(files / DETECTOR), "", size, 0.7, 0.3).detect(picture)[1]
         theirs = sorted((it for it in ([] if found is None else found) if it[2] >= 24), key=lambda it: -it[2])

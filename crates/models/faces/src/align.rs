@@ -9,7 +9,7 @@ const SIDE: usize = 112;
 const EXPECTED: Points =
     [[38.2946, 51.6963], [73.5318, 51.5014], [56.0252, 71.7366], [41.5493, 92.3655], [70.7299, 92.2041]];
 
-/// Red, green and blue from 0 to 255.
+/// Red, green and blue from 0 to 255, in whole numbers as OpenCV has them.
 pub(crate) fn align(picture: &Picture, points: &Points) -> Tensor {
     let (source_of, mut face) = (fit(points), Tensor::zeros(SIDE, SIDE, 3));
     for (index, pixel) in face.numbers.as_chunks_mut().0.iter_mut().enumerate() {
@@ -47,7 +47,7 @@ fn interpolate(picture: &Picture, [x, y]: [f32; 2]) -> [f32; 3] {
             }
         }
     }
-    colour
+    colour.map(f32::round)
 }
 
 #[cfg(test)]
