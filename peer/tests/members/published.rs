@@ -43,7 +43,7 @@ fn members_see_a_link_fill_it_and_end_it() {
     let id = publish(&bob, &["--tag", "best"]);
     (1..=2).for_each(|seed| world.image(&format!("{seed}.bmp"), seed));
     alice.ok(&["add-image", "1.bmp", "2.bmp"]);
-    alice.ok(&["tag", "1.bmp", "best"]);
+    alice.ok(&["tag", "best", "1.bmp"]);
     wait_for_images(&bob, 1);
     assert_eq!(alice.json(&["members"])["published"][0]["by"], "bob");
     alice.ok(&["purge", "1.bmp", "--yes"]);
