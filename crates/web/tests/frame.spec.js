@@ -24,7 +24,7 @@ test("an album's places are reached by keys", async ({ page, open, alice, sample
 });
 
 test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, consoleErrors }) => {
-  consoleErrors.allow(/net::ERR_/, /status of 503/, /dynamically imported module/);
+  consoleErrors.allow(/net::ERR_/, /status of 503/, /dynamically imported module|Importing a module script failed/);
   const album = await newAlbum({ photos: 1 });
   await open(alice, `#/album/${album.id}/activity`);
   const message = page.getByRole("textbox", { name: "Message" });

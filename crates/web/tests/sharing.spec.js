@@ -89,7 +89,8 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
   await page.getByRole("button", { name: "End Grandma" }).click();
   await page.getByRole("button", { name: "End the link" }).click();
   await expect(rows).toHaveCount(1);
-  consoleErrors.allow(/status of 410/, /net::ERR_/);
+  // The stylesheet is the one that WebKit gives to a page of plain text.
+  consoleErrors.allow(/status of 410/, /net::ERR_/, /^Refused to apply a stylesheet.*\/guest\//);
   await guest.reload();
   await expect(guest.getByText("This link has ended")).toBeVisible();
   await album.run(alice, "guest-links", "--end", "all");

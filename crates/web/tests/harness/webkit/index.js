@@ -72,7 +72,7 @@ function evaluateInPieces(page) {
 }
 
 async function newContext(options) {
-  const { viewport, locale, userAgent = "", actionTimeout } = { ...test.info().project.use, ...options };
+  const { viewport, locale, userAgent = "", actionTimeout, ignoreHTTPSErrors } = { ...test.info().project.use, ...options };
   // No key repeats, and no socket in /tmp, which other network namespaces share.
   const flags = ["-displayfd", "1", "-r", "-nolisten", "unix", "-noreset", "-screen", "0", `${viewport.width}x${viewport.height}x24`];
   const display = spawn("Xvfb", flags, { stdio: ["ignore", "pipe", "ignore"] });
@@ -86,6 +86,8 @@ async function newContext(options) {
   const [page] = context.pages();
   context.setDefaultTimeout(actionTimeout);
   context.setDefaultNavigationTimeout(0);
+  // For `page.request`. A context that was attached to takes no options.
+  Object.assign(context._connection.toImpl(context)._options, { ignoreHTTPSErrors });
   await useRealInput(context, env);
   useWindow(page, window);
   evaluateInPieces(page);

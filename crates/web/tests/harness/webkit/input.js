@@ -17,10 +17,11 @@ function redirect() {
       window.xdotool(words.map(String)).then(done);
     });
   const isModifier = ({ key }) => NAMES[key]?.endsWith("_L");
-  const makeUp = window.__pwWebViewInput.mouseEvent.bind(window.__pwWebViewInput);
+  const input = window.__pwWebViewInput;
+  const makeUp = { key: input.keydown.bind(input), mouse: input.mouseEvent.bind(input) };
   let pointer;
-  Object.assign(window.__pwWebViewInput, {
-    keydown: (key) => give("keydown", isModifier(key) ? "keydown" : "key", keyOf(key)),
+  Object.assign(input, {
+    keydown: (key) => (key.repeat ? makeUp.key(key) : give("keydown", isModifier(key) ? "keydown" : "key", keyOf(key))),
     keyup: (key) => isModifier(key) && give("keyup", "keyup", keyOf(key)),
     mouseMove({ x, y }) {
       const [before, now] = [pointer, [x, y].map((it) => Math.max(0, Math.round(it)))];
@@ -30,7 +31,7 @@ function redirect() {
     mouseEvent(event) {
       const { type, button } = event;
       // Whether two real clicks are a double one would depend on the machine's load; window.py makes them never so.
-      if (type === "dblclick") return makeUp(event);
+      if (type === "dblclick") return makeUp.mouse(event);
       return type.startsWith("mouse") && give(type.replace("mouse", "pointer"), type, button + 1);
     },
   });
