@@ -67,11 +67,7 @@ pub fn overview(paint: Paint) -> String {
         }
         out.push_str(&with_bold_group(&line, is_first_line, paint));
     }
-    format!(
-        "{}    (/help images and /help addImage explain more)\n\
-         Any other line is chat, which all members see; /say TEXT sends any text.\n",
-        out.trim_end()
-    )
+    format!("{}   (Try /help images. Other lines are chat for all.)\n", out.trim_end())
 }
 
 /// The commands of the shell by group, for `calotype --help`. `shell_commands` has those that the prompt lacks too.
