@@ -133,7 +133,7 @@ pub struct Details {
     pub album: Option<String>,
     pub hash: String,
     /// Leaves out people, and the tags that are their names.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_names: bool,
 }
 
