@@ -126,7 +126,7 @@ impl Guest<'_> {
             0 => "waiting for a member who can let you in: none is online",
             _ => "waiting for a member to let you in",
         };
-        let mut step = ExchangeStep::Knocked;
+        let (mut step, earlier_offer) = (ExchangeStep::Knocked, self.join_try.offer.clone());
         while !client.is_closed() {
             if Instant::now() >= deadline {
                 return Err(nobody_answered(opening.online));
@@ -135,6 +135,11 @@ impl Guest<'_> {
             let check_time = deadline.min(Instant::now() + CONNECTION_CHECK_INTERVAL);
             let Some((body, end)) = codes::next_message(&mut self.mail, opening.exchange, check_time).await
             else {
+                // The claim of an earlier try may be granted after this knock, which then gets no answer.
+                let earlier_offer = earlier_offer.as_ref().filter(|_| opening.online > 0);
+                if let Ok(Some(offer)) = already_let_in(node, earlier_offer).await {
+                    return Ok(Some(offer));
+                }
                 continue;
             };
             // After the claim, the message should be the answer.
