@@ -10,7 +10,7 @@ import tempfile
 import gi
 
 gi.require_version("WebKit2", "4.1")
-from gi.repository import GLib, Gtk, Soup, WebKit2  # noqa: E402
+from gi.repository import GLib, Gtk, Soup, WebKit2
 
 width, height, locale, folder, *user_agent = sys.argv[1:]
 choosers: list[WebKit2.FileChooserRequest] = []
