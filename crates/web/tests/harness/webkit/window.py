@@ -20,6 +20,11 @@ def tell(event: str, **details: str) -> None:
     print(json.dumps({"event": event, **details}), flush=True)
 
 
+def follow_loading(_view: WebKit2.WebView, stage: WebKit2.LoadEvent) -> None:
+    if stage == WebKit2.LoadEvent.FINISHED:
+        tell("loaded")
+
+
 def choose_files(_view: WebKit2.WebView, request: WebKit2.FileChooserRequest) -> bool:
     choosers.append(request)
     tell("filechooser")
@@ -69,7 +74,7 @@ for feature in map(features.get, range(features.get_length())):
         settings.set_feature_enabled(feature, False)
 view = WebKit2.WebView(web_context=context, settings=settings, website_policies=WebKit2.WebsitePolicies(autoplay=WebKit2.AutoplayPolicy.ALLOW))
 view.connect("run-file-chooser", choose_files)
-view.connect("load-changed", lambda _, stage: stage == WebKit2.LoadEvent.FINISHED and tell("loaded"))
+view.connect("load-changed", follow_loading)
 window = Gtk.Window(child=view, default_width=int(width), default_height=int(height))
 window.get_settings().props.gtk_double_click_time = 0
 window.show_all()
