@@ -77,7 +77,7 @@ const REMARKS = {
     /^Unrecognized Content-Security-Policy directive 'manifest-src'/,
     /^Viewport argument key "interactive-widget" not recognized/,
     // Said of each request of a page that is being left.
-    /^(Fetch API|EventSource) cannot load \S+ due to access control checks/,
+    /^(Fetch API cannot|EventSource cannot|Cannot) load .* due to access control checks/,
   ],
 };
 
@@ -92,7 +92,7 @@ export class ConsoleErrors {
 
   /** @param {BrowserContext} context */
   watch(context) {
-    context.on("weberror", (error) => this.#seen.push(error.error().stack ?? String(error.error())));
+    context.on("weberror", (error) => this.#seen.push(error.error().stack || String(error.error())));
     context.on("console", (message) => message.type() === "error" && this.#seen.push(`${withNetMark(message.text())} ${message.location().url}`));
   }
 
