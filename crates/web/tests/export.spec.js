@@ -41,7 +41,7 @@ test("an exported album has a timeline, a viewer and films", async ({ page, samp
   await expect.poll(() => viewer.locator("video").evaluate((video) => video.currentTime)).toBeGreaterThan(0);
   await page.keyboard.press("Escape");
   await expect(tile("live.jpg, Live")).toBeFocused();
-  expect(page.url()).toBe(address);
+  await expect(page).toHaveURL(address);
 
   await tile("waves.mp4, Film").click();
   await page.reload();

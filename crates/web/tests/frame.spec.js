@@ -25,6 +25,8 @@ test("an album's places are reached by keys", async ({ page, open, alice, sample
 
 test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   consoleErrors.allow(/net::ERR_/, /status of 503/, /dynamically imported module|Importing a module script failed/);
+  // Firefox's driver passes on no words of that error.
+  if (process.env.ENGINE === "firefox") consoleErrors.allow(/^Error \S+main\.js$/);
   const album = await newAlbum({ photos: 1 });
   await open(alice, `#/album/${album.id}/activity`);
   const message = page.getByRole("textbox", { name: "Message" });

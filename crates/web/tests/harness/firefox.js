@@ -6,6 +6,8 @@ import { inWorld } from "./world.js";
 const firefoxUserPrefs = {
   "media.autoplay.default": 0,
   "dom.events.testing.asyncClipboard": true,
+  // The panel would take the focus from the page.
+  "browser.download.alwaysOpenPanel": false,
   // Without a display Firefox believes that there is no mouse; 6 is "fine" and "hover".
   "ui.primaryPointerCapabilities": 6,
   "ui.allPointerCapabilities": 6,
