@@ -25,6 +25,8 @@ const COST_OF_HOLE = 1;
 const COST_OF_SHORT_ROW = 1;
 /** A photo that has a phone's row to itself is this much wider than its tile in other rows. */
 const LONE_STRETCH = 1.5;
+/** Four or five photos in such a row may be this much narrower, or it would be low beside its heading. */
+const CROWDED_STRETCH = 0.8;
 
 /** @param {number} width @returns {Shape} */
 export function shapeFor(width) {
@@ -88,7 +90,8 @@ export function justify(items, shape) {
       left += ratio * height + shape.gap;
       return cell;
     });
-    const stretch = keepsDaysApart && inRow.length === 1 ? LONE_STRETCH : 1;
+    const crowded = Math.min(1, Math.max(CROWDED_STRETCH, height / shape.rowHeight));
+    const stretch = !keepsDaysApart ? 1 : inRow.length === 1 ? LONE_STRETCH : crowded;
     const row = { top, heading: inRow.some((item) => item.begins) ? shape.headingHeight : 0, height: Math.round(height / stretch), cells };
     top += row.heading + row.height + shape.gap;
     return row;
