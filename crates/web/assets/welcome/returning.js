@@ -12,7 +12,7 @@ import { t, tn } from "../core/language.js";
 import { KINDS } from "../storage/add_vault.js";
 import { noteWordsKept } from "./words.js";
 
-/** @typedef {(values: Record<string, string>, options: import("../core/api.js").PostOptions) => Promise<unknown>} Submit */
+/** @typedef {(values: Record<string, string>, options: import("../core/api.js").PostOptions) => Promise<object | void>} Submit */
 /** @typedef {{title: string, text: string, icon: string, fields: () => import("../core/dom.js").Child, submit: Submit}} WayBack */
 
 /** @param {import("../core/dom.js").Child} body */
