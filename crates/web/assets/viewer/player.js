@@ -42,7 +42,7 @@ export function playerControls(video) {
     [time.textContent, length.textContent] = [duration(now * 1000), duration(total * 1000)];
     position.max = String(total);
     position.value = String(now);
-    position.setAttribute("aria-valuetext", `${time.textContent} / ${length.textContent}`);
+    position.setAttribute("aria-valuetext", t("{done} of {total}", { done: time.textContent, total: length.textContent }));
     position.style.setProperty("--played", `${(100 * now) / (total || 1)}%`);
     position.style.setProperty("--loaded", `${(100 * loadedUntil(video)) / (total || 1)}%`);
   }
