@@ -2,6 +2,11 @@
 import { readdir } from "node:fs/promises";
 import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 
+async function share(page, isMobile) {
+  if (isMobile) await page.getByRole("button", { name: "More" }).click();
+  await page.getByRole(isMobile ? "menuitem" : "button", { name: "Share" }).click();
+}
+
 /** @param {import("@playwright/test").Locator} dialog */
 async function linkOfCode(dialog) {
   const code = dialog.getByRole("img", { name: "QR code of the link" });
@@ -54,11 +59,7 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
 test("a guest link is made, opened, shown again and ended", async ({ page, open, newPage, newAlbum, alice, isMobile, consoleErrors }) => {
   const album = await newAlbum({ name: "Wedding", photos: 2 });
   await open(alice, `#/album/${album.id}`);
-  const share = async () => {
-    if (isMobile) await page.getByRole("button", { name: "More" }).click();
-    await page.getByRole(isMobile ? "menuitem" : "button", { name: "Share" }).click();
-  };
-  await share();
+  await share(page, isMobile);
   await page.getByRole("button", { name: "New link" }).click();
   await page.getByLabel("For whom").fill("Grandma");
   await page.getByLabel("How long it works").selectOption("A month");
@@ -169,10 +170,10 @@ test("guests comment, give a heart and add, and the link's maker is told who it 
   await album.run(alice, "guest-links", "--end", "all");
 });
 
-test("an album is published from Share, shows among its members, and is ended", async ({ page, open, newAlbum, alice }, info) => {
+test("an album is published from Share, shows among its members, and is ended", async ({ page, open, newAlbum, alice, isMobile }, info) => {
   const [album, folder] = [await newAlbum({ name: "Lake", photos: 2 }), info.outputPath("space")];
   await open(alice, `#/album/${album.id}`);
-  await page.getByRole("button", { name: "Share" }).click();
+  await share(page, isMobile);
   await page.getByRole("button", { name: "Publish" }).click();
   const form = page.getByRole("dialog", { name: "Publish Lake" });
   await form.getByLabel("Kind of storage").selectOption("folder");
@@ -193,7 +194,7 @@ test("an album is published from Share, shows among its members, and is ended", 
   await open(alice, `#/album/${album.id}/members`);
   await expect(page.getByText("alice has published this album at 127.0.0.1")).toBeVisible();
   await open(alice, `#/album/${album.id}`);
-  await page.getByRole("button", { name: "Share" }).click();
+  await share(page, isMobile);
   await page.getByRole("button", { name: "End Grandma" }).click();
   await page.getByRole("button", { name: "End the link" }).click();
   await expect(page.getByText("The link works no more")).toBeVisible();
