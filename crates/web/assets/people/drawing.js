@@ -49,10 +49,10 @@ export async function nameWithBox({ api, image, reload }, turn) {
   const known = people.map(({ name, face }) => face.box && place(h("span", { class: "face-box" }, h("bdi", null, clean(name))), turned(face.box, turn)));
   const drawn = h("span", { class: "face-box drawn", hidden: true });
   const picture = h("img", { alt: name, src: api.picture("large", { hash, turn }) });
-  // A phone's keyboard would cover the photo, so it comes only once the box is drawn.
+  // A phone's keyboard would cover the photo, so it comes only once the box is drawn. WebKit gives no click if the drag ends outside.
   const click = () => frame.closest("form")?.querySelector("input")?.focus();
   /** @type {HTMLElement} */
-  const frame = h("div", { class: "face-frame", tabindex: -1, on: { click } }, picture, known, drawn);
+  const frame = h("div", { class: "face-frame", tabindex: -1, on: { click, mouseup: click } }, picture, known, drawn);
   /** @type {Box | null} */
   let box = null;
   listenToDrags(frame, (shown) => {
