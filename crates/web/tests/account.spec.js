@@ -80,7 +80,7 @@ test("the password is changed, by the old one or the words, and notices are swit
   await expect.poll(async () => (await owner.run("notices")).albums).toMatchObject([{ album: "Ours", on: false }]);
 });
 
-test("a second computer comes by a code and is shut out, and a third by the words @desktop", async ({ page, open, newPage, owner, newComputer, consoleErrors }) => {
+test("a second computer comes by a code and is shut out, and a third by the words @desktop @bodies", async ({ page, open, newPage, owner, newComputer, consoleErrors }) => {
   consoleErrors.allow(/status of 4\d\d/);
   const [second, other] = [await newComputer(), await newPage()];
   await open(owner, "#/account");

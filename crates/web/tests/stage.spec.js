@@ -38,7 +38,7 @@ async function putOnStage(page) {
   await page.getByRole("menuitem", { name: "Edit together" }).click();
 }
 
-test("two members vote, the vote ends when both have, and the winner is kept when asked", async ({ page, open, newPage, alice, bob, newAlbum }) => {
+test("two members vote, the vote ends when both have, and the winner is kept when asked @bodies", async ({ page, open, newPage, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: [{ name: "lake.jpg" }], members: { bob: "viewer" } });
   const bobs = await newPage();
   await open(bob, `#/album/${album.id}`, bobs);

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 
 import { Member } from "./members.js";
 import { makeFilm, makePhotos } from "./pictures.js";
-import { nextNumber, once } from "./world.js";
+import { nextNumber, once, until } from "./world.js";
 
 /** In a name, a caption, a comment and a chat line of the sample. A page that took it for HTML would have an element `img[src=x]`. */
 export const MARKUP = "<img src=x onerror=alert(1)> &amp; \"so\"";
@@ -31,7 +31,8 @@ export class Album {
     for (const [user, role] of Object.entries(members)) {
       const member = await Member.named(user);
       await album.run(owner, "--no-sync", "add-user", user, "--role", role);
-      await member.run("enter-album", id);
+      // A node that was turned away after an earlier album dials again only within a minute.
+      await until(`${user} has entered`, async () => (await member.attempt("enter-album", id)).code === 0);
       album.members.push(member);
     }
     await album.sync();

@@ -24,6 +24,11 @@ function nameDownloads(page) {
   }
 }
 
+/** Playwright would wait for a new document also where only the part after `#` changes. */
+function goBackByHistory(page) {
+  page.goBack = () => page.evaluate(() => new Promise((done) => (addEventListener("popstate", () => done(), { once: true }), history.back())));
+}
+
 export const testInFirefox = test.extend({
   launchOptions: [
     // As root, Firefox does not start in another user's home.
@@ -33,6 +38,6 @@ export const testInFirefox = test.extend({
   context: ({ context }, use) => {
     // BiDi has no permission for the clipboard; a preference allows it.
     context.grantPermissions = async () => {};
-    return use(context.on("page", nameDownloads));
+    return use(context.on("page", nameDownloads).on("page", goBackByHistory));
   },
 });

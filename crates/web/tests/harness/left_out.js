@@ -1,6 +1,7 @@
 // A test that needs what an engine's driver cannot give has one of these tags in its title. Chromium runs all tests.
 
 const LACKS = {
+  "@bodies": { engines: ["firefox"], reason: "BiDi does not give the body of a request" },
   "@devtools": { engines: ["firefox", "webkit"], reason: "it uses Chromium's DevTools protocol" },
   "@tabs": { engines: ["webkit"], reason: "a context has one page" },
 };

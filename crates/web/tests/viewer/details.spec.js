@@ -97,7 +97,7 @@ test("members talk about a photo, live, and nothing typed is lost", async ({ pag
   await expect.poll(() => atBob("hill.jpg")).toMatchObject({ hash: first });
 });
 
-test("a double click removes one comment @desktop", async ({ page, open, alice, newAlbum }) => {
+test("a double click removes one comment @desktop @bodies", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   for (const text of ["one", "two", "three", "four"]) await album.run(alice, "comment", "photo-1.jpg", text);
   const { details, control } = viewerOf(page);
