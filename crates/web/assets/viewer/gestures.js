@@ -73,9 +73,10 @@ export function followGestures(surface, zoom, { onTap, onHold, onDrag, onDrop })
     return way < 0 ? "up" : "down";
   }
 
+  const isOnControl = (/** @type {Event} */ { target }) => target instanceof Element && target.closest("button, a, input");
   let isMouse = false;
   surface.addEventListener("pointerdown", (event) => {
-    if (event.button !== 0 || (event.target instanceof Element && event.target.closest("button, a, input"))) return;
+    if (event.button !== 0 || isOnControl(event)) return;
     isMouse = event.pointerType === "mouse";
     surface.setPointerCapture(event.pointerId);
     pointers.set(event.pointerId, pointOf(event));
@@ -118,7 +119,7 @@ export function followGestures(surface, zoom, { onTap, onHold, onDrag, onDrop })
   }
 
   // The system knows how quickly this user clicks twice.
-  surface.addEventListener("dblclick", (event) => isMouse && event.target === surface && zoom.toggle(pointOf(event)));
+  surface.addEventListener("dblclick", (event) => isMouse && !isOnControl(event) && zoom.toggle(pointOf(event)));
   // A finger that rests plays a Live Photo.
   surface.addEventListener("contextmenu", (event) => pointers.size && !isMouse && event.preventDefault());
   surface.addEventListener(
