@@ -202,7 +202,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
  */
 function tabList(panels, onShow) {
   const names = [...panels.keys()];
-  const panel = h("div", { id: "editor-tab-panel", class: "editor-tab-panel", role: "tabpanel" });
+  const panel = h("div", { id: "editor-tab-panel", class: "editor-tab-panel", role: "tabpanel", tabindex: -1 });
   const tabs = names.map((name, index) => {
     /** @param {KeyboardEvent} event */
     const keydown = (event) => {
