@@ -97,5 +97,5 @@ test("a name may have spaces, and words that were not kept are asked for until t
   await page.getByRole("button", { name: "I have kept them" }).click();
   await typeAskedWords(page, words);
   await expect(page.getByText(`Zoë ${user.name}`)).toBeVisible();
-  expect(await (await page.request.get(`${address}api/home`)).json()).toMatchObject({ user: `Zoë-${user.name}`, asks_for_words: false });
+  expect(await page.evaluate(async () => (await fetch("api/home")).json())).toMatchObject({ user: `Zoë-${user.name}`, asks_for_words: false });
 });

@@ -3,7 +3,7 @@ import { expect, makeFilm, shot, test } from "./harness/index.js";
 import { viewerOf } from "./harness/viewer.js";
 import { inWorld } from "./harness/world.js";
 
-test("a guest's film gets its picture and plays; of another the page says what is missing @desktop", async ({ page, newHome, consoleErrors }) => {
+test("a guest's film gets its picture and plays; of another the page says what is missing @desktop @codecs", async ({ page, newHome, consoleErrors }) => {
   const dora = await newHome();
   dora.variables = { PATH: "/nowhere" };
   await dora.start("--register", "--user", dora.name, "--password-file", inWorld("password"));

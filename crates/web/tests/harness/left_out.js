@@ -2,6 +2,7 @@
 
 const LACKS = {
   "@bodies": { engines: ["firefox"], reason: "BiDi does not give the body of a request" },
+  "@codecs": { engines: ["webkit"], reason: "GStreamer plays the films that are meant to fail" },
   "@devtools": { engines: ["firefox", "webkit"], reason: "it uses Chromium's DevTools protocol" },
   "@tabs": { engines: ["webkit"], reason: "a context has one page" },
 };

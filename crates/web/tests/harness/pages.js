@@ -88,7 +88,7 @@ const withNetMark = (text) => text.replace(/^Failed to load resource: (?!the ser
 export class ConsoleErrors {
   #seen = [];
   // A picture whose bytes are still on their way is asked for again. For a page of plain text the browser asks for an icon by itself.
-  #allowed = [/status of 404 .*\/small\//, /status of \d+ .*\/favicon\.ico$/, ...(REMARKS[process.env.ENGINE] ?? [])];
+  #allowed = [/status of 404 .*\/small\//, /status of \d+ .*\/favicon\.ico$/, /\(img-src\) at \S+\/favicon\.ico /, ...(REMARKS[process.env.ENGINE] ?? [])];
 
   /** @param {BrowserContext} context */
   watch(context) {

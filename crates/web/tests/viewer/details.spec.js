@@ -67,12 +67,13 @@ test("members talk about a photo, live, and nothing typed is lost", async ({ pag
   await comment.press("Enter");
   await expect(details.getByRole("listitem").filter({ hasText: "Is this 3 years ago?" })).toBeVisible();
 
-  await caption.fill("Our <b>hill</b>");
+  await caption.selectText();
+  await page.keyboard.type("Our <b>hill</b>");
   await album.run(bob, "caption", "photo-2.jpg", "From bob again");
   await album.run(bob, "tag", "sky", "photo-2.jpg");
   await expect(control("Remove the tag sky")).toBeVisible();
   await expect(caption).toHaveValue("Our <b>hill</b>");
-  await details.getByLabel("Add a tag").fill("hills");
+  await details.getByLabel("Add a tag").pressSequentially("hills");
   await page.keyboard.press("Enter");
   await expect(control("Remove the tag hills")).toBeVisible();
   await control("Remove the tag sky").press("Enter");

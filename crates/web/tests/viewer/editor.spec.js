@@ -185,6 +185,7 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await checkAccessible(page);
   await shot(page, "viewer-edited");
 
+  await page.bringToFront();
   await control("Edit").press("Enter");
   await expect(button("Save")).toBeDisabled();
   await button("Remove Warmth").press("Enter");

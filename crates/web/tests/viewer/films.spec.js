@@ -72,7 +72,7 @@ test("a film is wound while it is still arriving @desktop", async ({ page, open,
   expect((await album.run(dora, "info", "long.mp4")).image).toMatchObject({ local: false, size: expect.any(Number) });
 });
 
-test("a clip moves; a film that the browser cannot play is converted, or offered @desktop", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+test("a clip moves; a film that the browser cannot play is converted, or offered @desktop @codecs", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   const clip = join(newFolder(), "clip.gif");
   execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc=s=160x120:r=10:d=2", clip]);
   // Chromium plays the sound of the first and shows nothing; it refuses the second.

@@ -74,6 +74,8 @@ for feature in map(features.get, range(features.get_length())):
         settings.set_feature_enabled(feature, False)
 view = WebKit2.WebView(web_context=context, settings=settings, website_policies=WebKit2.WebsitePolicies(autoplay=WebKit2.AutoplayPolicy.ALLOW))
 view.connect("run-file-chooser", choose_files)
+# The page asks only whether it may be left.
+view.connect("script-dialog", lambda _, dialog: dialog.confirm_set_confirmed(True) or True)
 view.connect("load-changed", follow_loading)
 window = Gtk.Window(child=view, default_width=int(width), default_height=int(height))
 window.get_settings().props.gtk_double_click_time = 0
