@@ -130,7 +130,8 @@ class Viewer {
     }, signal);
 
     // A phone's back button closes a dialog without a key.
-    this.#dialog.addEventListener("close", () => this.#leave());
+    this.#dialog.addEventListener("close", () => this.#dialog.open || this.#leave());
+    document.addEventListener("fullscreenchange", () => this.#stayOnTop(), { signal });
     document.body.append(this.#dialog);
     this.#dialog.showModal();
     this.#dialog.focus();
@@ -157,6 +158,14 @@ class Viewer {
     if (document.fullscreenElement) toggleFullScreen();
     this.#dialog.close();
     this.#dialog.remove();
+  }
+
+  /** WebKit puts a page that fills the screen above its dialogs. */
+  #stayOnTop() {
+    if (!this.#dialog.open || !document.elementFromPoint(innerWidth / 2, innerHeight / 2)?.closest("main")) return;
+    this.#dialog.close();
+    this.#dialog.showModal();
+    this.#dialog.focus();
   }
 
   #leave() {
