@@ -108,9 +108,10 @@ impl LinkFiles {
     }
 
     pub async fn ledger(&self) -> Result<Ledger> {
-        match self.with(|files| files.read::<Ledger>("ledger")).await {
-            Err(failure) if failure.code == Code::Damaged => Ok(Ledger::default()),
-            read => read.map(Option::unwrap_or_default),
+        // Not parsed among the blocking threads, for each of which glibc would keep that much memory.
+        match tokio::fs::read(self.folder.path(&self.name("ledger"))).await {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(self.folder.failure(&error)),
+            json => Ok(json.ok().and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()),
         }
     }
 

@@ -11,6 +11,9 @@ use crate::export_web::entry::{Entry, undecoded_kind};
 use crate::prelude::*;
 use crate::sharing::admit_guest::shared_album;
 
+/// An entry is large, and the node waits while it is read.
+const ENTRIES_AT_ONCE: usize = 500;
+
 /// Work that gives one or two files of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
@@ -99,26 +102,34 @@ impl Wanted {
                 Err(failure) if matches!(failure.code, Code::NotFound | Code::Ambiguous) => Vec::new(),
                 found => found?.views,
             };
-            let (stacks, mut seen) = (node::stacks::current(node, album), BTreeSet::new());
+            let mut seen = BTreeSet::new();
             views.retain(|view| seen.insert(view.image.hash));
-            let people = |file: &BlobHash| if names { album.names_in(file) } else { Vec::new() };
-            let entries = views
-                .into_iter()
-                .map(|view| (view.image.hash, people(&view.image.hash), Entry::new(album, &stacks, view)));
             let description = album.description().map(str::to_owned);
             let heading = Heading { album: album.name().to_owned(), description, originals, until };
-            Ok::<_, Failure>((heading, entries.collect::<Vec<_>>()))
+            Ok::<_, Failure>((heading, views, node::stacks::current(node, album)))
         };
-        let (heading, mut entries) = node.with(read).await??;
-        let describe = move || {
-            entries.sort_unstable_by(|a, b| (b.2.order(), b.0).cmp(&(a.2.order(), a.0)));
-            let (wishes, steps) = entries
-                .into_iter()
-                .map(|(photo, people, entry)| wish_for(&link, &photo, people, entry))
-                .unzip();
-            Wanted { contents: Contents { heading, wishes }, steps, ops }
-        };
-        Ok(Some(blocking(describe).await))
+        let (heading, mut views, stacks) = node.with(read).await??;
+        views.sort_unstable_by(|a, b| {
+            (&a.image.taken, &a.name, a.image.hash).cmp(&(&b.image.taken, &b.name, b.image.hash))
+        });
+        let mut lists = (Vec::with_capacity(views.len()), Vec::with_capacity(views.len()));
+        while !views.is_empty() {
+            let newest = views.split_off(views.len().saturating_sub(ENTRIES_AT_ONCE));
+            views.shrink_to_fit();
+            let stacks = stacks.clone();
+            let read = move |node: &mut Node| {
+                let album = album_here(node, id)?;
+                let people = |file: &BlobHash| if names { album.names_in(file) } else { Vec::new() };
+                let entries = newest.into_iter().map(|view| {
+                    (view.image.hash, people(&view.image.hash), Entry::new(album, &stacks, view))
+                });
+                Ok::<_, Failure>(entries.rev().collect::<Vec<_>>())
+            };
+            let entries = node.with(read).await??.into_iter();
+            lists.extend(entries.map(|(photo, people, entry)| wish_for(&link, &photo, people, entry)));
+        }
+        let (wishes, steps) = lists;
+        Ok(Some(Wanted { contents: Contents { heading, wishes }, steps, ops }))
     }
 }
 
@@ -137,7 +148,8 @@ fn wish_for(link: &Link, photo: &BlobHash, people: Vec<String>, entry: Entry) ->
         film.map(|(file, kind)| Step::Film { file, format: video::format_name(kind) }),
         link.originals.then_some(Step::Original { file: image.hash, with_names: link.names }),
     ];
-    let steps: Vec<Step> = steps.into_iter().flatten().collect();
+    let mut steps: Vec<Step> = steps.into_iter().flatten().collect();
+    steps.shrink_to_fit();
     let (width, height) = if turn % 180 == 90 { (height, width) } else { (width, height) };
     let about = About {
         id: link.keys.item_id(photo),

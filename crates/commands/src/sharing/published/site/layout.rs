@@ -37,10 +37,16 @@ impl<'a> Layout<'a> {
     pub fn of(contents: &'a Contents, ledger: &Ledger) -> Self {
         let mut layout =
             Layout { parts: Vec::new(), items: BTreeMap::new(), sources: BTreeSet::new(), digest: 0 };
-        let lines: Vec<Line<'_>> =
-            contents.wishes.iter().filter_map(|wish| layout.line(wish, ledger)).collect();
         let firsts: BTreeSet<&str> = ledger.parts.iter().skip(1).map(|part| &*part.first_id).collect();
-        lines.chunk_by(|_, next| !firsts.contains(next.id)).for_each(|run| layout.add_parts(run));
+        let mut run = Vec::new();
+        for wish in &contents.wishes {
+            let Some(line) = layout.line(wish, ledger) else { continue };
+            if firsts.contains(line.id) {
+                layout.add_parts(&std::mem::take(&mut run));
+            }
+            run.push(line);
+        }
+        layout.add_parts(&run);
         let parts: Vec<Digest> = layout.parts.iter().map(|part| part.digest).collect();
         Layout { digest: digest(&to_json(&(&contents.heading, parts))), ..layout }
     }
