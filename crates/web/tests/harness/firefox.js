@@ -29,6 +29,16 @@ function goBackByHistory(page) {
   page.goBack = () => page.evaluate(() => new Promise((done) => (addEventListener("popstate", () => done(), { once: true }), history.back())));
 }
 
+/** Firefox counts clicks only within one command, and Playwright sends several. */
+function doubleClickAtOnce(page) {
+  const session = page._connection.toImpl(page).delegate._session;
+  const click = ["pointerDown", "pointerUp"].map((type) => ({ type, button: 0 }));
+  page.mouse.dblclick = async (x, y) => {
+    await page.mouse.move(x, y);
+    await session.send("input.performActions", { context: session.sessionId, actions: [{ type: "pointer", id: "pw_mouse", actions: [...click, ...click] }] });
+  };
+}
+
 export const testInFirefox = test.extend({
   launchOptions: [
     // As root, Firefox does not start in another user's home.
@@ -38,6 +48,6 @@ export const testInFirefox = test.extend({
   context: ({ context }, use) => {
     // BiDi has no permission for the clipboard; a preference allows it.
     context.grantPermissions = async () => {};
-    return use(context.on("page", nameDownloads).on("page", goBackByHistory));
+    return use(context.on("page", nameDownloads).on("page", goBackByHistory).on("page", doubleClickAtOnce));
   },
 });
