@@ -49,6 +49,12 @@ def iptc(caption: str, tag: str) -> bytes:
     return segment(0xED, b"Photoshop 3.0\x008BIM\x04\x04\0\0" + struct.pack(">I", len(records)) + records)
 
 
+def taken_at(time: datetime, sample: pathlib.Path) -> bytes:
+    """With another date than its JPEG, a RAW file or a film is another shot."""
+    content = sample.read_bytes().replace(b"2024:07:14 18:30:05", f"{time:%Y:%m:%d %T}".encode())
+    return content.replace(b"2024-07-14T18:30:05", f"{time:%FT%T}".encode())
+
+
 def make(root: pathlib.Path, count: int, samples: pathlib.Path) -> dict[str, Image]:
     """Each ten files are eight shots: four JPEGs with their words in four places, two pairs, a film, and a scan without a date."""
     with tempfile.TemporaryDirectory() as scratch:
@@ -82,9 +88,9 @@ def make(root: pathlib.Path, count: int, samples: pathlib.Path) -> dict[str, Ima
         elif kind in (4, 6):
             stem.with_suffix(".XMP").write_bytes(packet)
         elif kind == 5:
-            ending, content = ".NEF", (samples / "like-a.nef").read_bytes() + mark
+            ending, content = ".NEF", taken_at(time, samples / "like-a.nef") + mark
         elif kind == 7:
-            ending, content = ".MOV", (samples / "hevc-rotated.mov").read_bytes() + mark
+            ending, content = ".MOV", taken_at(time, samples / "hevc-rotated.mov") + mark
         elif kind == 8:
             ending, content = ".mp4", (samples / "h264-rotated.mp4").read_bytes() + mark
             stem.with_suffix(".mp4.xmp").write_bytes(packet)
