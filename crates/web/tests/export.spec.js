@@ -73,6 +73,7 @@ test("an exported page of 10,000 photos has few elements, and its name stays tex
   await page.getByLabel("Go to a month").selectOption("March 2022");
   await expect(page.getByRole("heading", { name: "March 2022" })).toBeInViewport();
   await page.locator(".tile").nth(12).click();
+  await expect(page.getByRole("dialog")).toBeVisible();
   await page.keyboard.press("End");
   await page.keyboard.press("Escape");
   await expect(page.getByRole("link", { name: "n9999" })).toBeInViewport();

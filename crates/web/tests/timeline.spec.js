@@ -70,8 +70,8 @@ test("the list is narrowed to this day, a name or a tag, and put in another orde
   await page.keyboard.press("/");
   await page.keyboard.type("TOWER");
   await expect.poll(() => names(page)).toEqual(["tower.jpg"]);
-  await page.keyboard.type("s");
-  await expect(page.getByText("No photo here matches “TOWERs”.")).toBeVisible();
+  await page.keyboard.type("z");
+  await expect(page.getByText("No photo here matches “TOWERz”.")).toBeVisible();
   await checkAccessible(page);
   await shot(page, "timeline-nothing");
   await page.getByRole("searchbox").fill("");
