@@ -33,9 +33,8 @@ impl RunningCommands {
         loop {
             // It can fail only when all senders are gone, and `self` is one.
             let _ = count.wait_for(|count| *count == 0).await;
-            let is_long_pause = tokio::time::timeout(PAUSE_MIN, count.changed()).await.is_err();
             let has_waited_long = began.elapsed() > WAIT_FOR_PAUSE_MAX;
-            if is_long_pause || (has_waited_long && !self.has_any()) {
+            if has_waited_long || tokio::time::timeout(PAUSE_MIN, count.changed()).await.is_err() {
                 return;
             }
         }
