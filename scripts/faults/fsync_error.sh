@@ -42,6 +42,8 @@ held "$said lines were acknowledged, then: $(grep -o 'cannot write the home.*' "
 say "the disk as it is, with room under it"
 umount "$WORLD/alice"
 cp --sparse=always "$WORLD/small/disk" "$WORLD/disk"
+# A file system without a journal needs this after lost writes, as at a boot. 1: it mended something.
+e2fsck -fy "$WORLD/disk" >"$WORLD/e2fsck.log" 2>&1 || [ $? = 1 ] || fail "e2fsck: $(tail -n 5 "$WORLD/e2fsck.log")"
 mount -o loop "$WORLD/disk" "$WORLD/alice"
 up alice
 last="$(as alice chat --limit 1 | grep -o '"text":"n[0-9]*-' | grep -o '[0-9]*')"
