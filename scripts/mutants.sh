@@ -74,7 +74,8 @@ case "$mode" in
     shares=$((all / $1 + 1))
     share=$((${2:-$(date +%s) / 86400} * 7919 % shares))
     echo "share $share of $shares of $all generated mutants"
-    generated --shard "$share/$shares" || [ $? -le 3 ]
+    # 2: a mutant was missed; 3: one did not end. 1 is an error of cargo-mutants itself.
+    generated --shard "$share/$shares" || [[ $? == [23] ]]
     ;;
   -h | --help) usage 0 ;;
   *) usage 2 ;;

@@ -12,7 +12,10 @@ world="$(mktemp -d)"
 "${CALOTYPE_LAB:-target/debug/calotype-lab}" serve --http 127.0.0.1:0 --data "$world/data" --ready-file "$world/ready" 2>"$world/log" &
 service=$!
 trap 'kill $service; wait $service || true; rm -rf "$world"' EXIT
-until [ -s "$world/ready" ]; do sleep 0.1; done
+until [ -s "$world/ready" ]; do
+  kill -0 "$service" 2>/dev/null || { cat "$world/log" >&2; exit 1; }
+  sleep 0.1
+done
 at="http://$(sed -E 's/.*"http":"([^"]*)".*/\1/' "$world/ready")"
 token="$(curl -fsS -u ann:secret "$at/login" | sed -E 's/.*"token":"([^"]*)".*/\1/')"
 # A logout would end the token, and wrong logins are slowed down.
