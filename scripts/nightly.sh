@@ -3,83 +3,148 @@
 #
 #   scripts/nightly.sh            all of them
 #   scripts/nightly.sh PART…      these
+#   scripts/nightly.sh PART=SIZE  with another number than the one in braces, such as sim=500
 #   scripts/nightly.sh --list     their names, times and commands
 #
-# Date and figures go into docs/internals/reliability.md; the rows of parts that were not run stay. Not 0 if one failed. The output
-# of each is kept in NIGHTLY_LOGS (target/nightly). NIGHTLY_PATIENCE=4 allows four times the time, for a busy machine.
+# Command, figures and date go into docs/internals/reliability.md. Not 0 if a part failed or could not run. The output of each is kept
+# in NIGHTLY_LOGS (target/nightly). NIGHTLY_PATIENCE=4 allows four times the time, for a busy machine. Several calls may run side by side.
+# shellcheck disable=SC2016 # commands are expanded when they run
 set -euo pipefail
 cd "$(dirname "$0")/.."
 REPORT=docs/internals/reliability.md
 LOGS="${NIGHTLY_LOGS:-${CARGO_TARGET_DIR:-target}/nightly}"
-export CALOTYPE_NO_DESKTOP=1
-export CARGO_TERM_COLOR=never
-# Each test's own words hold its figures.
-SHOW="--nocapture --test-threads=1"
+export CALOTYPE_NO_DESKTOP=1 CARGO_TERM_COLOR=never
+BUILT="${CARGO_TARGET_DIR:-target}/debug"
+TESTS=scripts/lib/tests.sh
+PASSED="tests? run: "
 
 declare -a names
-declare -A minutes figure command
+declare -A minutes figure command has_own_build
 
-# part NAME MINUTES FIGURE COMMAND: FIGURE is a pattern (grep -E) for the lines of the output that are its figures.
+# part NAME MINUTES FIGURE COMMAND: uses the gate's build. FIGURE is a pattern (grep -E) for the lines of the output that are its
+# figures. Without such a line it fails.
 part() {
   names+=("$1")
   minutes[$1]=$(($2 * ${NIGHTLY_PATIENCE:-1})) figure[$1]="$3" command[$1]="$4"
 }
 
-part sim 30 "seeds, .* converged|^SEED" \
-  "cargo run --release -p proptests --bin sim -- --peers 7 --seeds 10000 --jobs 2"
-part crowd 30 "members|links|reach all|converged" \
-  "cargo run --release -p proptests --bin sim -- --crowd 1000"
-part sim-200 30 "seeds, .* converged|^SEED" \
-  "cargo run --release -p proptests --bin sim -- --peers 200 --seeds 5"
-part losses 30 "counts checked" "LOSSES_SEEDS=2000 cargo test -p proptests --test suite losses:: -- $SHOW"
-part vault-days 20 "test result" "VAULT_SEEDS=500 cargo test -p vault --test vault late_files"
-part stage 20 "equal screens|longest takeover|^SEEDS" \
-  "STAGE_SEEDS=20000 cargo test --release -p proptests --test suite stage:: -- $SHOW"
-part exhaustive 120 "parts, .* beginnings" \
-  "CRDT_EXHAUSTIVE=5 CRDT_EXHAUSTIVE_PARTS=22 CRDT_EXHAUSTIVE_MINUTES=110 cargo test --release -p crdt --test suite exhaustive -- $SHOW"
-part notes 20 "test result" "PROPTEST_CASES=20000 cargo test -p crdt --test suite notes::"
-part kills 30 "kills in" "STORE_KILLS=1000 cargo test -p store --test suite calls:: -- $SHOW"
-part cuts 30 "images, .* cut" "STORE_CUTS=500 cargo test -p store --test suite torn:: -- $SHOW"
-part flips 15 "found, .* in free space" "STORE_FLIPS=1000 cargo test -p store --test suite db::a_flipped -- $SHOW"
-part heal 15 "flips, .* healed" "HEAL_FLIPS=100 cargo test -p calotype --test suite heal:: -- $SHOW"
-part read-back 40 "not run" \
-  "READ_BACK_TIMES=50 cargo test --workspace --test suite read_back -- $SHOW"
-part phones 15 "not run|byte for byte" "bash scripts/e2e/phone_folder.sh"
-part connections 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts/phone/connections.sh"
-part firefox 60 "^skipped|^ +[0-9]+ (passed|skipped)" "cargo build -p calotype && ENGINE=firefox bash scripts/e2e/gallery.sh"
-part webkit 60 "^skipped|^ +[0-9]+ (passed|skipped)" "cargo build -p calotype && ENGINE=webkit bash scripts/e2e/gallery.sh"
-part vaults 20 "skipped|all held" "cargo build -p calotype && python3 scripts/vault/apart.py"
-part library 30 "files came|nothing lost" "cargo build -p calotype && bash scripts/e2e/library.sh 2000"
-part model 30 "real model finds|spare time" "cargo build -p calotype && bash scripts/e2e/find_real_model.sh"
-part faces 30 "not run|purity|later photos|against OpenCV" \
-  "if [ -d \"\${FACES_PHOTOS:-}\" ]; then if [ -z \"\${CALOTYPE:-}\" ]; then cargo build -p calotype; fi && python3 scripts/faces/measure.py purity opencv; else echo 'not run: FACES_PHOTOS names no folder'; fi"
-part lab-api 15 "not run|generated" "bash scripts/e2e/lab_api.sh 1000"
-part spleeter 10 "not run|from Spleeter" \
-  "if python3 -c 'import spleeter'; then cargo build -p calotype-lab && python3 scripts/e2e/spleeter_conversion.py target/debug/calotype-lab; else echo 'not run: Spleeter is not installed'; fi"
-part old-cpu 20 "not run|the same pixels" "bash scripts/e2e/old_cpu.sh"
-part disk-full 15 "skipped|acknowledged is there" "bash scripts/faults/disk_full.sh"
-part fsync 15 "skipped|acknowledged" "bash scripts/faults/fsync_error.sh"
-part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS=500 cargo test -p calotype --test suite faults::kills -- $SHOW"
-part frozen 10 "skipped" "PEER_FROZEN_S=60 cargo test -p calotype --test suite frozen -- $SHOW"
-part peer-floods 15 "(replays|do not read): .*KiB" "PEER_FLOOD=3000000 cargo test -p calotype --test suite faults::floods -- $SHOW"
-part floods 15 "p99|messages in|KiB more" \
-  "NET_FLOOD_SECONDS=30 cargo test --release -p net --lib tests::processes -- $SHOW"
-part sessions 15 "sessions|p99" \
-  "cargo run --release -p central --example sessions -- 10000 30"
-part machines 15 "skipped|ok:|all held" "cargo build -p calotype && bash scripts/net/three_machines.sh"
-part narrow 40 "skipped|kB were|whole" \
-  "cargo build -p calotype && bash scripts/net/narrow_lines.sh 12 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
-part released 60 "ok:|all held" "cargo build -p calotype && bash scripts/e2e/with_release.sh"
-part last-copy 60 "seeds, .* failed|^SEED" \
-  'cargo build -p calotype && python3 scripts/faults/last_copy target/debug/calotype "$(bash scripts/lib/build_release.sh)" --seeds 30'
-part ports 120 "not run|all held|^ports:" "bash scripts/ports.sh"
-part fuzz 130 "^[a-z_]+ +[0-9]" "bash scripts/fuzz.sh 600"
-part mutants 120 "mutants, .* caught|^SURVIVED" "bash scripts/mutants.sh kept"
-part generated 240 "^share|^MISSED|mutants tested" "bash scripts/mutants.sh share 20"
-part benches 60 "^\\|.*[0-9]" "bash scripts/bench/bench_crdt.sh"
+# The same for one that measures speed or needs other compiler flags. Its minutes include its build.
+part_with_build() {
+  part "$@"
+  has_own_build[$1]=yes
+}
 
-usage() {
-  sed -n '2,9s/^# \{0,1\}//p' "$0"
+part sim 30 "seeds, .* converged" "$BUILT/sim --peers 7 --seeds {10000} --jobs 2"
+part crowd 30 "members|links|reach all|converged" "$BUILT/sim --crowd {1000}"
+part sim-200 30 "seeds, .* converged" "$BUILT/sim --peers 200 --seeds {5}"
+part losses 30 "counts checked" "LOSSES_SEEDS={2000} $TESTS proptests losses::"
+part vault-days 20 "$PASSED" "VAULT_SEEDS={500} $TESTS vault late_files"
+part stage 20 "equal screens|longest takeover" "STAGE_SEEDS={20000} $TESTS proptests stage::"
+part exhaustive 120 "parts, .* beginnings" \
+  "CRDT_EXHAUSTIVE=5 CRDT_EXHAUSTIVE_PARTS=22 CRDT_EXHAUSTIVE_MINUTES={110} $TESTS crdt exhaustive::"
+part notes 20 "$PASSED" "PROPTEST_CASES={20000} $TESTS crdt notes::"
+part kills 30 "kills in" "STORE_KILLS={1000} $TESTS store calls::"
+part cuts 30 "images, .* cut" "STORE_CUTS={500} $TESTS store torn::"
+part flips 15 "found, .* in free space" "STORE_FLIPS={1000} $TESTS store db::a_flipped"
+part heal 15 "flips, .* healed" "HEAL_FLIPS={100} $TESTS calotype heal::"
+part read-back 40 "$PASSED" "READ_BACK_TIMES={50} $TESTS '*' read_back"
+part phones 15 "byte for byte" "FILES={1500} bash scripts/e2e/phone_folder.sh"
+part connections 15 "ok:" "bash scripts/phone/connections.sh"
+part firefox 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=firefox bash scripts/e2e/gallery.sh --output target-browser/firefox"
+part webkit 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=webkit bash scripts/e2e/gallery.sh --output target-browser/webkit"
+part vaults 20 "all held" "python3 scripts/vault/apart.py"
+part library 30 "files came|nothing lost" "bash scripts/e2e/library.sh {2000}"
+part model 30 "real model finds|spare time" "bash scripts/e2e/find_real_model.sh"
+part faces 30 "purity|later photos|against OpenCV" \
+  'if [ -d "${FACES_PHOTOS:-}" ]; then python3 scripts/faces/measure.py purity opencv; else echo "not run: FACES_PHOTOS names no folder"; fi'
+part lab-api 15 "[0-9] generated" "bash scripts/e2e/lab_api.sh {1000}"
+part spleeter 10 "from Spleeter" \
+  'if python3 -c "import spleeter"; then python3 scripts/e2e/spleeter_conversion.py "$CALOTYPE_LAB"; else echo "not run: needs Spleeter"; fi'
+part old-cpu 20 "the same pixels" "bash scripts/e2e/old_cpu.sh"
+part disk-full 15 "acknowledged is there" "bash scripts/faults/disk_full.sh"
+part fsync 15 "last acknowledged" "bash scripts/faults/fsync_error.sh"
+part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS={500} $TESTS calotype faults::kills"
+part frozen 10 "$PASSED" "PEER_FROZEN_S={60} $TESTS calotype a_frozen_peer"
+part peer-floods 15 "(replays|do not read): .*KiB" "PEER_FLOOD={3000000} $TESTS calotype faults::floods"
+part machines 15 "alice grew|all held" "bash scripts/net/three_machines.sh"
+part narrow 40 "kB were|whole" "bash scripts/net/narrow_lines.sh {12} 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
+part released 60 "all held" "bash scripts/e2e/with_release.sh"
+part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'
+part_with_build floods 15 "p99|messages in|KiB more" \
+  "NET_FLOOD_SECONDS={30} cargo test --release -p net --lib tests::processes -- --nocapture --test-threads=1"
+part_with_build sessions 15 "^[0-9]+ .*sessions|p99" "cargo run --release -p central --example sessions -- {10000} 30"
+part_with_build ports 120 "all held|^ports:" "bash scripts/ports.sh"
+fuzz_targets=(proptests/fuzz/fuzz_targets/*.rs)
+part_with_build fuzz $((60 + 11 * ${#fuzz_targets[@]})) "targets, .* executions" "bash scripts/fuzz.sh {600}"
+part_with_build mutants 120 "mutants, .* caught" "bash scripts/mutants.sh kept"
+part_with_build generated 240 "^share|^MISSED|mutants? tested" "bash scripts/mutants.sh share {20}"
+part_with_build benches 60 "^\\|.*[0-9]" "bash scripts/bench/bench_crdt.sh {5}"
+
+refuse() {
+  echo "$1; --list names parts and sizes" >&2
+  exit 2
+}
+
+# sized PART[=SIZE]: its command with that size, or with its own.
+sized() {
+  local text="${command[${1%%=*}]}" size='\1'
+  [[ $1 != *=* ]] || size="${1#*=}"
+  sed -E "s/\{([0-9]+)\}/$size/" <<<"$text"
+}
+
+# lines PATTERN LOG: the last lines that match, as one cell of a table.
+lines() {
+  { grep -aE "$1" "$2" || true; } | tail -n 8 | tr '|\t' '/ ' |
+    sed -E 's/^test [^ ]* \.\.\. //; s/^ *Summary .* ([0-9]+ tests?) run.*/\1 passed/; s/ +/ /g; s/^ //; s/^ok: //; $!s/$/;/' | paste -sd ' '
+}
+
+# verdict NAME EXIT_CODE: its figures, or why there are none.
+verdict() {
+  local figures missing
+  figures="$(lines "${figure[$1]}" "$LOGS/$1.log")"
+  missing="$(lines '(skipped|not run): ' "$LOGS/$1.log")"
+  case "$2,${figures:+figures},${missing:+missing}" in
+    0,figures,*) echo "$figures${missing:+; $missing}" ;;
+    0,,missing | 77,*) echo "not run: ${missing#not run: }" ;;
+    0,,) echo "FAILED: it printed no figure" ;;
+    124,*) echo "FAILED: not done after ${minutes[$1]} min" ;;
+    *) echo "FAILED (exit $2)" ;;
+  esac
+}
+
+# record NAME ROW: replaces that row of the report.
+record() (
+  exec 9<"$REPORT"
+  flock 9
+  rows="$(sed -n '/^<!-- nightly:begin -->$/,/^<!-- nightly:end -->$/p' "$REPORT")"
+  {
+    sed '/^<!-- nightly:begin -->$/q' "$REPORT"
+    printf '| part | command | figures | took | date |\n|---|---|---|---|---|\n'
+    for other in "${names[@]}"; do
+      if [ "$other" = "$1" ]; then echo "$2"; else grep "^| $other |" <<<"$rows" || true; fi
+    done
+    sed -n '/^<!-- nightly:end -->$/,$p' "$REPORT"
+  } >"$LOGS/report.md"
+  cat "$LOGS/report.md" >"$REPORT"
+)
+
+# run PART[=SIZE]
+run() {
+  local name="${1%%=*}" began=$SECONDS code=0 text result note=""
+  text="$(sized "$1")"
+  [ "$text" = "$(sized "$name")" ] || note=" (usually $(grep -oE '\{[0-9]+\}' <<<"${command[$name]}" | tr -d '{}'))"
+  # timeout makes a process group of its own, and ends all of it.
+  timeout -k 10 "${minutes[$name]}m" bash -c "$text" </dev/null >"$LOGS/$name.log" 2>&1 &
+  child=$!
+  wait "$child" || code=$?
+  child=""
+  result="$(verdict "$name" "$code")"
+  echo "$name: $result ($((SECONDS - began)) s)"
+  case "$result" in
+    "not run"*) failed=1; return ;;
+    FAILED*) failed=1; tail -n 20 "$LOGS/$name.log" >&2 ;;
+  esac
+  record "$name" "| $name | \`$text\`$note | $result | $((SECONDS - began)) s | $(date -u +%F) |"
 }
 
 case "${1:-}" in
@@ -88,58 +153,27 @@ case "${1:-}" in
     exit 0
     ;;
   -h | --help)
-    usage
+    sed -n '2,10s/^# \{0,1\}//p' "$0"
     exit 0
     ;;
 esac
-chosen=("$@")
-[ "${#chosen[@]}" -gt 0 ] || chosen=("${names[@]}")
-for name in "${chosen[@]}"; do
-  [ -n "${command[$name]:-}" ] || { printf 'there is no part %s; --list names them\n' "$name" >&2; exit 2; }
+
+[ $# -gt 0 ] || set -- "${names[@]}"
+needs_build=""
+for choice in "$@"; do
+  name="${choice%%=*}"
+  [[ $name && ${command[$name]:-} ]] || refuse "there is no part $name"
+  [[ $choice != *=* || (${choice#*=} =~ ^[1-9][0-9]*$ && ${command[$name]} =~ \{[0-9]+\}) ]] || refuse "$name cannot have the size ${choice#*=}"
+  [ -n "${has_own_build[$name]:-}" ] || needs_build=yes
 done
+if [ -n "$needs_build" ]; then
+  cargo build --workspace --locked --tests --example dht_nodes
+  export CALOTYPE="${CALOTYPE:-$BUILT/calotype}" CALOTYPE_LAB="${CALOTYPE_LAB:-$BUILT/calotype-lab}"
+fi
 
 mkdir -p "$LOGS"
-declare -A row
 child="" failed=0
 trap '[ -z "$child" ] || kill -- "-$child" 2>/dev/null || true' EXIT
 trap 'exit 130' INT TERM
-day="$(date -u +%F)"
-for name in "${chosen[@]}"; do
-  began=$SECONDS code=0
-  log="$LOGS/$name.log"
-  # A group of its own, so that nothing of it outlives its time.
-  setsid timeout -k 10 "${minutes[$name]}m" bash -c "${command[$name]}" >"$log" 2>&1 &
-  child=$!
-  wait "$child" || code=$?
-  child=""
-  took=$((SECONDS - began))
-  said="$(grep -E "${figure[$name]}" "$log" | sed 's/^test [^ ]* \.\.\. //' | tail -n 6 | tr '|\t' '/ ' | sed 's/  */ /g; s/^ //' | paste -sd ';' | sed 's/;/; /g' || true)"
-  case "$code" in
-    0) result="${said:-passed}" ;;
-    124 | 137) result="FAILED: not done after ${minutes[$name]} min" ;;
-    *) result="FAILED (exit $code)" ;;
-  esac
-  [ "$code" -eq 0 ] || { failed=1; tail -n 20 "$log" >&2; }
-  printf '%s: %s (%s s)\n' "$name" "$result" "$took"
-  # shellcheck disable=SC2016 # Markdown's
-  row[$name]="$(printf '| %s | `%s` | %s | %s s | %s |' "$name" "${command[$name]}" "$result" "$took" "$day")"
-done
-
-table="$LOGS/table.md"
-{
-  printf '| part | command | figures | took | date |\n|---|---|---|---|---|\n'
-  for name in "${names[@]}"; do
-    if [ -n "${row[$name]:-}" ]; then
-      printf '%s\n' "${row[$name]}"
-    else
-      sed -n '/^<!-- nightly:begin -->$/,/^<!-- nightly:end -->$/p' "$REPORT" | grep -F "| $name | \`" || true
-    fi
-  done
-} >"$table"
-awk -v table="$table" '
-  /^<!-- nightly:begin -->$/ { print; while ((getline line < table) > 0) print line; skip = 1 }
-  /^<!-- nightly:end -->$/ { skip = 0 }
-  !skip { print }
-' "$REPORT" >"$LOGS/report.md"
-cat "$LOGS/report.md" >"$REPORT"
+for choice in "$@"; do run "$choice"; done
 exit "$failed"

@@ -11,9 +11,7 @@ fi
 for cpu in qemu64 Nehalem Haswell; do
   # The first has SSE2 alone, the second SSE4.2, the third AVX2.
   export CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER="qemu-x86_64 -cpu $cpu"
-  cargo test -p filters --test suite
-  cargo test -p filters --lib golden::
-  cargo test -p painting
-  cargo test -p codec --test suite -- files:: kinds::
+  scripts/lib/tests.sh painting -E 'binary_id(filters::suite) | binary_id(filters) & test(golden::)'
+  scripts/lib/tests.sh codec files:: kinds::
   echo "$cpu: the same pixels and files"
 done

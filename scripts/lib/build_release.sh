@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # build_release.sh [COMMIT]: builds the calotype of a release, by default the newest, in target/released, and prints its path.
+# CALOTYPE_RELEASED names the newest, if it is built already.
 set -euo pipefail
+[[ ${1:-} || ! ${CALOTYPE_RELEASED:-} ]] || exec realpath -e "$CALOTYPE_RELEASED"
 cd "$(dirname "$0")/../.."
 commit="${1:-0cc12e71}"
 tree="${CARGO_TARGET_DIR:-target}/released/$commit"
