@@ -54,12 +54,7 @@ pub fn album_files(album: &Album) -> Vec<AlbumFile> {
 
 /// The files that these purges cover, and that no other entry of the album names.
 pub fn purged_blobs(album: &Album, purges: &[Purge]) -> BTreeSet<BlobHash> {
-    let images = album.purged_by(purges).into_iter().map(|entry| entry.image);
-    let mut blobs = images
-        .flat_map(|image| {
-            album.late_previews_of(&image.hash).chain(image.preview).map(|it| it.hash).chain([image.hash])
-        })
-        .collect();
+    let mut blobs = album.blobs_purged_by(purges);
     album.keep_named(&mut blobs, purges);
     blobs
 }

@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
 use crate::id::BlobHash;
+use crate::index::{Index, key_prefix};
+use crate::live::image_keys;
 use crate::rights::Standing;
 
 /// Who purges a file, and what they had seen.
@@ -27,32 +29,49 @@ impl Claim {
 }
 
 /// All received entries, also removed and held ones.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) struct Entries {
-    by_file: BTreeSet<(BlobHash, FactPosition)>,
+    /// By file, then in the order of receipt.
+    by_file: Index,
     /// A file, and the file of a version of it.
     versions: BTreeSet<(BlobHash, BlobHash)>,
 }
 
+impl PartialEq for Entries {
+    fn eq(&self, other: &Entries) -> bool {
+        self.by_file.iter().eq(other.by_file.iter()) && self.versions == other.versions
+    }
+}
+
+impl Eq for Entries {}
+
 impl Entries {
     pub(super) fn of(graph: &Graph) -> Entries {
-        let mut entries = Entries::default();
-        graph.numbers().flat_map(|op| graph.facts_of(op)).for_each(|fact| entries.insert(graph, fact));
-        entries
+        let (mut slots, mut versions) = (Vec::new(), Vec::new());
+        for fact in graph.numbers().flat_map(|op| graph.facts_of(op)) {
+            let Some(keys) = graph.packed(fact).image_keys() else { continue };
+            slots.push((key_prefix(&keys.hash.0), fact));
+            versions.extend(source_of(graph, fact).map(|source| (source, keys.hash)));
+        }
+        slots.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| key(graph, a.1).cmp(&key(graph, b.1))));
+        Entries { by_file: Index::from_sorted(slots.into_iter()), versions: versions.into_iter().collect() }
     }
 
     /// Facts other than images are passed over.
     pub(super) fn insert(&mut self, graph: &Graph, fact: FactPosition) {
         if let Some(keys) = graph.packed(fact).image_keys() {
-            self.by_file.insert((keys.hash, fact));
+            let order = |other| key(graph, other).cmp(&(keys.hash, fact));
+            self.by_file.insert(key_prefix(&keys.hash.0), fact, order);
             self.versions.extend(source_of(graph, fact).map(|source| (source, keys.hash)));
         }
     }
 
     /// In the order of receipt, so that none stands before one that it sees.
-    pub(super) fn of_file(&self, file: &BlobHash) -> Vec<FactPosition> {
-        let from_file = self.by_file.range((*file, FactPosition { op: 0, index: 0 })..);
-        from_file.take_while(|(other, _)| other == file).map(|(_, entry)| *entry).collect()
+    pub(super) fn of_file(&self, graph: &Graph, file: &BlobHash) -> Vec<FactPosition> {
+        let first = (*file, FactPosition { op: 0, index: 0 });
+        let from_file =
+            self.by_file.range_of_prefix(key_prefix(&file.0), &|other| key(graph, other).cmp(&first));
+        from_file.take_while(|entry| image_keys(graph, *entry).hash == *file).collect()
     }
 
     /// Brings `covered` up to date for these files and for their versions. Returns the entries that came into it or left it.
@@ -67,7 +86,7 @@ impl Entries {
     ) -> Vec<FactPosition> {
         let mut changed = Vec::new();
         while let Some(file) = files.pop_first() {
-            let (entries, count_before) = (self.of_file(&file), changed.len());
+            let (entries, count_before) = (self.of_file(graph, &file), changed.len());
             let claimed = claimed(graph, &entries, &claims(&file));
             for entry in entries {
                 let is_covered = claimed.contains(&entry) || self.has_covered_source(graph, entry, covered);
@@ -91,10 +110,14 @@ impl Entries {
         covered: &BTreeSet<FactPosition>,
     ) -> bool {
         let Some(source) = source_of(graph, entry) else { return false };
-        let mut sources = self.of_file(&source);
+        let mut sources = self.of_file(graph, &source);
         sources.retain(|it| graph.sees(entry.op, it.op) || (it.op == entry.op && it.index < entry.index));
         !sources.is_empty() && sources.iter().all(|it| covered.contains(it))
     }
+}
+
+fn key(graph: &Graph, entry: FactPosition) -> (BlobHash, FactPosition) {
+    (image_keys(graph, entry).hash, entry)
 }
 
 pub(super) fn source_of(graph: &Graph, entry: FactPosition) -> Option<BlobHash> {
@@ -136,11 +159,14 @@ pub(super) fn claimed(graph: &Graph, entries: &[FactPosition], claims: &[Claim])
         // restored it without knowing of the purge: an add wins over what it has not seen.
         let (later, concurrent): (Vec<FactPosition>, Vec<FactPosition>) =
             unseen.iter().partition(|entry| claim.op.is_some_and(|op| graph.sees(entry.op, op)));
+        claimed.extend(&seen);
+        if later.is_empty() {
+            continue;
+        }
         let mut texts: BTreeSet<_> = seen.iter().map(|entry| graph.fact_hash(*entry)).collect();
         for entry in concurrent.iter().filter(|entry| graph.node(entry.op).valid) {
             texts.remove(&graph.fact_hash(*entry));
         }
-        claimed.extend(seen);
         claimed.extend(later.into_iter().filter(|entry| texts.contains(&graph.fact_hash(*entry))));
     }
     claimed

@@ -4,9 +4,11 @@
 //! Older programs take a purge for a fact of an unknown kind, which any contributor may write. So all of this is a matter of the
 //! view: verdicts, live facts and digests are the same with and without it.
 //!
-//! `cover` has the rules, `tables` applies them as ops arrive, and this file answers questions and plans edits.
+//! `cover` has the rules, `tables` applies them as ops arrive, `mark` tells whether they have changed anything, and this file
+//! answers questions and plans edits.
 
 mod cover;
+mod mark;
 mod tables;
 
 use std::borrow::Cow;
@@ -20,6 +22,7 @@ use crate::history::{FirstOps, Mark, first_op_of};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live::image_keys;
 use cover::{Claim, Entries};
+pub use mark::PurgeMark;
 pub(crate) use tables::Purges;
 
 /// A purge that is in force: it is live, and its author had the say over an entry of the file.
@@ -74,7 +77,7 @@ impl Album {
         let purge = |fact: FactPosition| {
             let Fact::Purge { image: file, at, expired } = self.graph.read_fact(fact) else { return None };
             let claim = Claim::of(&self.graph, fact);
-            if cover::claimed(&self.graph, &entries.of_file(&file), &[claim]).is_empty() {
+            if cover::claimed(&self.graph, &entries.of_file(&self.graph, &file), &[claim]).is_empty() {
                 return None;
             }
             Some(Purge {
@@ -100,6 +103,12 @@ impl Album {
         self.covered_by(purges).into_iter().filter_map(|entry| self.purged_entry(entry)).collect()
     }
 
+    /// The files and all previews of those entries.
+    pub fn blobs_purged_by(&self, purges: &[Purge]) -> BTreeSet<BlobHash> {
+        let keys = self.covered_by(purges).into_iter().map(|entry| image_keys(&self.graph, entry));
+        keys.flat_map(|keys| self.with_previews(keys.hash, keys.preview)).collect()
+    }
+
     /// Whether a purge in force covers this entry.
     pub fn is_purged(&self, entry: &FactId) -> bool {
         self.find_fact(entry).is_some_and(|entry| self.purges.covers(entry))
@@ -111,11 +120,10 @@ impl Album {
         if blobs.is_empty() {
             return;
         }
-        let covered = self.covered_by(purges);
-        for entry in self.all_facts().filter(|fact| !covered.contains(fact)) {
+        let mut covered = self.covered_by(purges).into_iter().peekable();
+        for entry in self.all_facts().filter(|fact| covered.next_if_eq(fact).is_none()) {
             let Some(keys) = self.graph.packed(entry).image_keys() else { continue };
-            let late = self.late_previews_of(&keys.hash).map(|preview| preview.hash);
-            for blob in keys.preview.into_iter().chain([keys.hash]).chain(late) {
+            for blob in self.with_previews(keys.hash, keys.preview) {
                 blobs.remove(&blob);
             }
         }
@@ -132,7 +140,7 @@ impl Album {
                 |of: &BlobHash| self.claims(of).into_iter().chain((of == file).then_some(next)).collect();
             let mut covered = BTreeSet::new();
             entries.cover(graph, &claims, [*file].into(), &mut covered);
-            let mut own = entries.of_file(file);
+            let mut own = entries.of_file(graph, file);
             let first_adders = cover::firsts(graph, &own).into_iter().map(|op| graph.author(op)).collect();
             own.retain(|entry| graph.node(entry.op).valid && !self.purges.covers(*entry));
             let new = covered.iter().filter(|entry| !self.purges.covers(**entry));
@@ -199,7 +207,20 @@ impl Album {
         facts.into_iter().filter_map(expiry).collect()
     }
 
+    fn with_previews(&self, file: BlobHash, preview: Option<BlobHash>) -> impl Iterator<Item = BlobHash> {
+        self.late_previews_of(&file).map(|late| late.hash).chain(preview).chain([file])
+    }
+
     fn covered_by(&self, purges: &[Purge]) -> BTreeSet<FactPosition> {
+        // Mostly these are all, and the table has the answer.
+        let live = self.purges.facts.values().flatten().filter(|fact| self.is_live(**fact));
+        match live.map(|fact| self.fact_id(*fact)).eq(purges.iter().map(|purge| purge.id)) {
+            true => self.purges.covered().collect(),
+            false => self.cover_anew(purges),
+        }
+    }
+
+    fn cover_anew(&self, purges: &[Purge]) -> BTreeSet<FactPosition> {
         let mut claims: BTreeMap<BlobHash, Vec<Claim>> = BTreeMap::new();
         for purge in purges {
             let claim = self.find_fact(&purge.id).map(|fact| Claim::of(&self.graph, fact));

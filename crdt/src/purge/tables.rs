@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cover::{Claim, Entries, source_of};
+use super::mark::Era;
 use crate::album::Album;
 use crate::change::Change;
 use crate::fact::Fact;
@@ -17,7 +18,7 @@ use crate::packed::Class;
 pub(crate) struct Purges {
     /// All received purges, by their files.
     pub(super) facts: BTreeMap<BlobHash, Vec<FactPosition>>,
-    /// All received facts that let the trash expire.
+    /// All received facts that let the trash expire, in the order of receipt.
     pub(super) expiries: Vec<FactPosition>,
     /// All received vaults and invitation links, which the same look finds.
     pub(crate) vault_facts: Vec<FactPosition>,
@@ -26,6 +27,10 @@ pub(crate) struct Purges {
     covered: BTreeSet<FactPosition>,
     /// The covered entries that are live. They count in the digest, but are not in the indices of images.
     hidden: BTreeSet<FactPosition>,
+    /// Ends when a purge, what it covers, or an expiry may have changed.
+    pub(super) era: Era,
+    /// Ends when an entry is removed, or it or its removal is judged anew.
+    pub(super) trash_era: Era,
 }
 
 impl Purges {
@@ -72,6 +77,12 @@ impl Album {
     pub(crate) fn update_purges(&mut self, new_op: OpNumber, touched: &[FactPosition], first_change: usize) {
         let graph = &self.graph;
         self.purges.receive(graph, graph.facts_of(new_op));
+        if touched.iter().any(|fact| fact.op != new_op && graph.packed(*fact).class() == Class::Image) {
+            self.purges.trash_era.end();
+        }
+        if touched.iter().any(|fact| self.purges.expiries.binary_search(fact).is_ok()) {
+            self.purges.era.end();
+        }
         if self.purges.facts.is_empty() {
             return;
         }
@@ -88,7 +99,11 @@ impl Album {
         if graph.node(new_op).member_facts().iter().any(|(_, fact)| !matches!(fact, Fact::Grant { .. })) {
             files.extend(self.purges.facts.keys());
         }
+        let has_purged_file = files.iter().any(|file| self.purges.facts.contains_key(file));
         let mut to_check = self.cover_files(files);
+        if has_purged_file || !to_check.is_empty() {
+            self.purges.era.end();
+        }
         to_check.extend(touched);
         let changes = self.hide_covered(to_check);
         // An entry that is hidden as it arrives is no news.
@@ -129,7 +144,7 @@ impl Album {
 
     /// For the self-check: compares the covered entries with those that follow from all purges at once.
     pub(crate) fn check_purges(&self) -> Result<(), String> {
-        let covered = self.covered_by(&self.purges());
+        let covered = self.cover_anew(&self.purges());
         let hidden: BTreeSet<_> = covered.iter().copied().filter(|entry| self.is_live(*entry)).collect();
         let is_same = covered == self.purges.covered && hidden == self.purges.hidden;
         is_same.then_some(()).ok_or_else(|| format!("purged: found {:?}, expected {covered:?}", self.purges))
