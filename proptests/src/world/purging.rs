@@ -142,6 +142,7 @@ impl Purging {
             machine.purger.get_or_insert_with(|| (life, Purger::new(now, machine.stored.clone())));
         purger.set_delay(DELAY_MS);
         let sweep = purger.step(engine, now, Some(key), clock);
+        purger.check_plan(engine, Some(key));
         witnesses
             .into_iter()
             .for_each(|(witness, their_clock)| purger.meet(now, witness, clock, their_clock));

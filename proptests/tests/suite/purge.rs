@@ -4,6 +4,7 @@
 
 use crdt::fact::{Fact, Image, Preview, Role};
 use crdt::id::{AlbumId, HeaderHash};
+use crdt::purge::PurgeMark;
 use crdt::{Album, FactId};
 use engine::Strategy;
 use engine::purge::Progress;
@@ -81,6 +82,31 @@ fn a_purge_deletes_here_at_once_and_elsewhere_after_the_delay() {
     assert_eq!((holders(&it, &PHOTO), it.progress(3, op)), (vec![], Progress::Deleted));
     assert!(it.holds(OLDER, &PHOTO));
     finish(&mut it, album);
+}
+
+#[test]
+fn purges_are_worked_out_again_only_after_an_edit_that_concerns_them() {
+    let (mut it, album) = start(1);
+    it.purge(2, album, &PHOTO);
+    it.expiring = blobs_of(&["a2.jpg"]);
+    let mut kept_after = |facts: Vec<Fact>, removed: Option<&str>| {
+        let mark = PurgeMark::of(it.world.album(2, album));
+        let removes = removed.map(|name| entry(&it.world, 2, album, name));
+        it.world.edit(2, album, facts, removes.into_iter().collect()).unwrap();
+        it.run(1_000);
+        let here = it.world.album(2, album);
+        (mark.has_same_purges(here), mark.has_same_removals(here))
+    };
+    assert_eq!(
+        kept_after(vec![people::image("b.jpg"), people::version("b2.jpg", blob("b.jpg"))], None),
+        (true, true)
+    );
+    assert_eq!(kept_after(vec![Fact::Rating { image: blob("b.jpg"), stars: 3, at: AT }], None), (true, true));
+    assert_eq!(kept_after(vec![], Some("b.jpg")), (true, false));
+    // The purged version's file as a photo of its own. The plan, which each turn checks, must let it stay.
+    assert_eq!(kept_after(vec![people::image(PHOTO[1])], None), (true, true));
+    assert_eq!(kept_after(vec![people::version("a2.jpg", blob(PHOTO[0]))], None), (false, false));
+    assert_eq!(kept_after(vec![people::dated(people::image(PHOTO[0]), AT + 1)], None), (false, false));
 }
 
 #[test]

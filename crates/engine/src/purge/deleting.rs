@@ -12,8 +12,7 @@ use crate::{Engine, Event, Permit};
 impl Purger {
     /// The permit for those of the blobs that the last step has named. It is empty if an album has changed since.
     pub fn permit<'a>(&self, engine: &'a Engine, blobs: &[BlobHash]) -> Permit<'a> {
-        let op_counts = engine.albums().map(|album| (album.id(), album.op_count()));
-        let is_current = op_counts.eq(self.planned_for.0.iter().copied());
+        let is_current = self.is_current(engine);
         let blobs = blobs.iter().filter(|blob| is_current && self.doomed.contains(blob)).copied().collect();
         Permit { blobs, takes_copies: true, engine: PhantomData }
     }
@@ -38,10 +37,8 @@ impl Purger {
     pub fn tell_gone(&self, engine: &mut Engine, now: u64, blobs: &[BlobHash]) {
         blobs.iter().for_each(|blob| engine.on_blob_gone(*blob));
         for (id, album) in &self.albums {
-            for purged in album.by_op.keys().filter_map(|op| self.blobs_by_op.get(op)) {
-                for blob in blobs.iter().filter(|blob| purged.contains(blob)) {
-                    engine.transfer.tell_of(*id, *blob);
-                }
+            for blob in blobs.iter().filter(|blob| album.purged.contains(blob)) {
+                engine.transfer.tell_of(*id, *blob);
             }
         }
         engine.handle(now, Event::Tick);

@@ -10,18 +10,19 @@
 //!    once more, a day at most.
 //! 4. A blob stays while any entry of any album here names it that is not due for deletion itself.
 //!
-//! The shell calls [`Purger::step`] when an album has changed and now and then, and does what the [`Sweep`] says. Nothing but the
-//! [`Timers`] needs to be stored: after a crash the same blobs are due again.
+//! The shell calls [`Purger::step`] when it [is behind](Purger::is_behind) and now and then, and does what the [`Sweep`] says.
+//! Nothing but the [`Timers`] needs to be stored: after a crash the same blobs are due again.
 
 mod deleting;
 mod edits;
 mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, Digest, HeaderHash, PublicKey};
-use crdt::purge::Purge;
+use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey};
+use crdt::purge::{Purge, PurgeMark};
 use serde::{Deserialize, Serialize};
 
 use crate::{Engine, Standing};
@@ -55,18 +56,47 @@ pub struct Sweep {
     pub has_new_timers: bool,
 }
 
-/// What an album says about purges. It is read again when the album has changed.
+/// What an album says about purges. Each part is read again when an op has concerned it.
 #[derive(Default)]
 struct AlbumPurges {
-    /// Number of ops and digest when it was read.
-    read_at: Option<(usize, Digest)>,
+    read_at: PurgeMark,
     by_op: BTreeMap<HeaderHash, Vec<Purge>>,
     /// If the trash expires: the op that says so, and after how many milliseconds.
     expiry: Option<(HeaderHash, u64)>,
-    /// Then also each file in the trash, with its removal.
-    trash: Vec<(BlobHash, HeaderHash)>,
+    /// Then also each file in the trash, with its removals.
+    trash: BTreeMap<BlobHash, Vec<HeaderHash>>,
     /// The expired files when the trash was last emptied. Some may have had to stay.
     expired: BTreeSet<BlobHash>,
+    /// The blobs of the entries that the due purges cover.
+    purged: BTreeSet<BlobHash>,
+}
+
+impl AlbumPurges {
+    /// Returns whether purges or trash may have changed.
+    fn read(&mut self, album: &Album) -> bool {
+        let mark = std::mem::replace(&mut self.read_at, PurgeMark::of(album));
+        if !mark.is_past(album) {
+            return false;
+        }
+        self.expired.clear();
+        if !mark.has_same_purges(album) {
+            self.by_op.clear();
+            for purge in album.purges() {
+                self.by_op.entry(purge.id.header).or_default().push(purge);
+            }
+            self.expiry = album.expiries().pop().map(|(id, after_ms)| (id.header, after_ms));
+        } else if self.expiry.is_none()
+            || mark.has_same_removals(album)
+                && !mark.named_since(album).any(|it| self.trash.contains_key(&it))
+        {
+            return false;
+        }
+        self.trash.clear();
+        for gone in self.expiry.iter().flat_map(|_| album.gone()) {
+            self.trash.entry(gone.image.hash).or_default().push(gone.removal);
+        }
+        true
+    }
 }
 
 /// The purges of all albums on this device.
@@ -80,14 +110,14 @@ pub struct Purger {
     albums: BTreeMap<AlbumId, AlbumPurges>,
     /// For purges whose delay has passed: since when they wait for a comparison.
     overdue_since: BTreeMap<HeaderHash, u64>,
-    /// What `doomed` and `blobs_by_op` were worked out from: each album's number of ops, and the purges that were due.
-    planned_for: (Vec<(AlbumId, usize)>, BTreeSet<HeaderHash>),
+    /// The moment of each album for which `doomed` and `blobs_by_op` hold.
+    planned_at: Vec<PurgeMark>,
     /// The blobs that must not be here.
     doomed: BTreeSet<BlobHash>,
     /// Those of them that the shell has deleted since the start.
     swept: BTreeSet<BlobHash>,
-    /// For each purge that is due: the blobs of the entries that it covers.
-    blobs_by_op: BTreeMap<HeaderHash, BTreeSet<BlobHash>>,
+    /// For each purge that is due: the blobs of the entries that it covers, once somebody has asked.
+    blobs_by_op: BTreeMap<HeaderHash, OnceLock<BTreeSet<BlobHash>>>,
 }
 
 impl Purger {
@@ -130,10 +160,10 @@ impl Purger {
 
     /// How far this device is with the purge in an op.
     pub fn progress(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> Progress {
-        if !self.albums.get(album).is_some_and(|it| it.by_op.contains_key(op)) {
-            return Progress::Unknown;
-        }
+        let purges = self.albums.get(album).and_then(|it| it.by_op.get(op));
+        let Some((purges, album)) = purges.zip(engine.album(album)) else { return Progress::Unknown };
         let Some(blobs) = self.blobs_by_op.get(op) else { return Progress::Hidden };
+        let blobs = blobs.get_or_init(|| album.blobs_purged_by(purges));
         let is_pending = |blob| self.doomed.contains(blob) && !self.is_swept(engine, blob);
         if blobs.iter().any(is_pending) {
             Progress::Hidden
@@ -154,6 +184,14 @@ impl Purger {
         self.swept.contains(blob)
     }
 
+    /// Whether the changes of an album call for a step now. For others the next of the regular steps is soon enough.
+    pub fn is_behind(&self, album: &Album) -> bool {
+        self.albums.get(&album.id()).map_or(album.knows_purges(), |known| match known.expiry {
+            Some(_) => !known.read_at.has_same_removals(album),
+            None => !known.read_at.has_same_purges(album),
+        })
+    }
+
     /// Takes in the albums as they are now. It may leave actions in the engine. `device` is this device's key, and `at_ms` the
     /// wall clock, for people to read in the purges of an expired trash.
     pub fn step(&mut self, engine: &mut Engine, now: u64, device: Option<PublicKey>, at_ms: u64) -> Sweep {
@@ -165,10 +203,29 @@ impl Purger {
         }
         let has_changed = self.read_albums(engine);
         let has_new_timers = (has_changed && self.update_timers(engine)) | self.end_delays(engine, now);
-        self.plan(engine, device, has_changed);
+        self.plan(engine, device);
         self.expire_trash(engine, now, at_ms);
         let blobs = self.doomed.iter().filter(|blob| !self.is_swept(engine, blob)).copied().collect();
         Sweep { blobs, has_new_timers }
+    }
+
+    /// For tests, right after a step: panics if what was kept from earlier steps is not what follows from the albums.
+    pub fn check_plan(&self, engine: &Engine, device: Option<PublicKey>) {
+        if !self.is_current(engine) {
+            return;
+        }
+        let mut anew = Purger::new(0, self.timers.clone());
+        anew.read_albums(engine);
+        anew.plan(engine, device);
+        assert_eq!((&self.doomed, self.albums.len()), (&anew.doomed, anew.albums.len()));
+        for (kept, read) in self.albums.values().zip(anew.albums.values()) {
+            assert_eq!((&kept.by_op, kept.expiry, &kept.trash), (&read.by_op, read.expiry, &read.trash));
+        }
+    }
+
+    /// Whether no album has changed since the last plan.
+    fn is_current(&self, engine: &Engine) -> bool {
+        self.all_marks(engine, |mark, album| !mark.is_past(album))
     }
 
     /// A download that was under way may bring a blob again.
@@ -180,26 +237,13 @@ impl Purger {
         self.timers.advance(now.saturating_sub(std::mem::replace(&mut self.stepped_at, now)));
     }
 
-    /// Returns whether an album with purges has changed.
+    /// Returns whether purges or an expiring trash may have changed.
     fn read_albums(&mut self, engine: &Engine) -> bool {
         let count_before = self.albums.len();
         self.albums.retain(|id, _| engine.album(id).is_some_and(Album::knows_purges));
         let mut has_changed = self.albums.len() != count_before;
         for album in engine.albums().filter(|album| album.knows_purges()) {
-            let known = self.albums.entry(album.id()).or_default();
-            let read_at = Some((album.op_count(), album.digest()));
-            if known.read_at == read_at {
-                continue;
-            }
-            has_changed = true;
-            *known = AlbumPurges { read_at, ..AlbumPurges::default() };
-            for purge in album.purges() {
-                known.by_op.entry(purge.id.header).or_default().push(purge);
-            }
-            known.expiry = album.expiries().pop().map(|(id, after_ms)| (id.header, after_ms));
-            if known.expiry.is_some() {
-                known.trash = album.gone().into_iter().map(|gone| (gone.image.hash, gone.removal)).collect();
-            }
+            has_changed |= self.albums.entry(album.id()).or_default().read(album);
         }
         has_changed
     }
@@ -214,7 +258,7 @@ impl Purger {
             }
         }
         let purges = self.albums.values().flat_map(|it| it.by_op.keys().copied()).collect();
-        let removals = self.albums.values().flat_map(|it| it.trash.iter().map(|(_, removal)| *removal));
+        let removals = self.albums.values().flat_map(|it| it.trash.values().flatten().copied());
         let expiries = self.albums.values().filter_map(|it| Some(it.expiry?.0));
         has_changed |= self.timers.keep(&purges, &removals.chain(expiries).collect());
         self.overdue_since.retain(|op, _| purges.contains(op));
@@ -246,7 +290,7 @@ impl Purger {
     }
 
     /// Steps 1 and 4.
-    fn plan(&mut self, engine: &Engine, device: Option<PublicKey>, has_changed: bool) {
+    fn plan(&mut self, engine: &Engine, device: Option<PublicKey>) {
         let ops = self.albums.values().flat_map(|it| &it.by_op);
         let is_own =
             |purges: &[Purge]| purges.iter().any(|purge| Some(purge.device) == device && !purge.is_expiry);
@@ -255,35 +299,44 @@ impl Purger {
                 self.timers.is_over(op) || (is_own(purges) && !self.timers.is_received(op))
             })
             .map(|(op, _)| *op);
-        let op_counts = engine.albums().map(|album| (album.id(), album.op_count()));
-        let state = (op_counts.collect(), due_ops.collect());
-        if !has_changed && state == self.planned_for {
+        let due_ops: BTreeSet<HeaderHash> = due_ops.collect();
+        let holds = self.blobs_by_op.keys().eq(&due_ops) && self.does_plan_hold(engine);
+        self.planned_at = engine.albums().map(PurgeMark::of).collect();
+        if holds {
             return;
         }
-        let blobs_of = |album: &Album, purges: &[Purge]| -> BTreeSet<BlobHash> {
-            let images = album.purged_by(purges).into_iter().map(|entry| entry.image);
-            let blobs = images.flat_map(|image| {
-                let previews = album.late_previews_of(&image.hash).chain(image.preview);
-                previews.map(|preview| preview.hash).chain([image.hash])
-            });
-            blobs.collect()
-        };
-        (self.planned_for, self.doomed, self.blobs_by_op) = (state, BTreeSet::new(), BTreeMap::new());
+        self.blobs_by_op = due_ops.iter().map(|op| (*op, OnceLock::new())).collect();
         let mut due_by_album = Vec::new();
         for album in engine.albums() {
             let mut due: Vec<Purge> = Vec::new();
-            let ops = self.albums.get(&album.id()).into_iter().flat_map(|it| &it.by_op);
-            for (op, purges) in ops.filter(|(op, _)| self.planned_for.1.contains(op)) {
-                self.blobs_by_op.insert(*op, blobs_of(album, purges));
-                due.extend(purges.iter().cloned());
+            if let Some(known) = self.albums.get_mut(&album.id()) {
+                due.extend(
+                    known.by_op.iter().filter(|(op, _)| due_ops.contains(op)).flat_map(|(_, it)| it).cloned(),
+                );
+                // In the album's own order it can tell that they are all.
+                due.sort_by_key(|purge| purge.file);
+                known.purged = album.blobs_purged_by(&due);
             }
-            self.doomed.extend(blobs_of(album, &due));
             due_by_album.push((album, due));
         }
+        self.doomed = self.albums.values().flat_map(|it| &it.purged).copied().collect();
         for (album, due) in due_by_album {
             album.keep_named(&mut self.doomed, &due);
         }
         self.swept.retain(|blob| self.doomed.contains(blob));
+    }
+
+    /// Whether no op since the last step has concerned a purge, or named a purged blob.
+    fn does_plan_hold(&self, engine: &Engine) -> bool {
+        let is_purged = |blob| self.albums.values().any(|it| it.purged.contains(&blob));
+        self.all_marks(engine, |mark, album| {
+            mark.has_same_purges(album) && !mark.named_since(album).any(is_purged)
+        })
+    }
+
+    fn all_marks(&self, engine: &Engine, holds: impl Fn(&PurgeMark, &Album) -> bool) -> bool {
+        self.planned_at.len() == engine.albums().count()
+            && self.planned_at.iter().zip(engine.albums()).all(|(mark, album)| holds(mark, album))
     }
 
     /// As the owner, purges what has been in the trash for longer than its expiry, and since the expiry was set.
@@ -295,10 +348,8 @@ impl Purger {
             let Some(album) = engine.album(id).filter(is_tended) else { continue };
             let Some((op, after_ms)) = known.expiry else { continue };
             let is_old = |op: &HeaderHash| self.timers.trash_age(op) >= after_ms;
-            let mut expired: BTreeSet<BlobHash> = known.trash.iter().map(|(file, _)| *file).collect();
-            for (file, _) in known.trash.iter().filter(|(_, removal)| !is_old(removal)) {
-                expired.remove(file);
-            }
+            let expired = known.trash.iter().filter(|(_, removals)| removals.iter().all(is_old));
+            let expired: BTreeSet<BlobHash> = expired.map(|(file, _)| *file).collect();
             if !is_old(&op) || expired == known.expired {
                 continue;
             }
