@@ -205,6 +205,27 @@ fn the_delay_is_a_time_with_a_unit() {
 }
 
 #[test]
+fn a_start_deletes_whatever_is_left_of_purged_files() {
+    let world = World::new();
+    let alice = world.home("alice");
+    alice.ok(&["register", "alice", "--password-file", "pw"]);
+    alice.ok(&["create-album", "trip"]);
+    let hashes = ["aa", "bb", "cc", "dd"].map(|digits| digits.repeat(32));
+    let script =
+        String::from_iter(hashes.iter().map(|hash| format!("/addImage {}.jpg {hash} 1\n", &hash[..2])));
+    assert_eq!(alice.run(&[], &(script + "/purge *.jpg --yes\n")).code, 0);
+    let [a, b, c, d] = hashes;
+    let left = [format!("blobs/aa/{a}"), format!("parts/{b}.part"), format!("bad/{c}"), format!("lists/{d}")];
+    let paths = left.map(|name| world.path("alice").join(name));
+    for path in &paths {
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, "x").unwrap();
+    }
+    assert_eq!(states(&alice), ["deleted"]);
+    assert_eq!(paths.map(|path| path.exists()), [false; 4]);
+}
+
+#[test]
 fn broken_off_uploads_go_with_a_purge() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);

@@ -1,6 +1,6 @@
 //! Takes purged files out of the index. That reads all its tables, so it happens off the loop, after the files are deleted.
 //!
-//! Each start deletes all purged files anew. A stored *mark* of those that have left the index spares it the pass.
+//! At a start all purged files are due again. A stored *mark* of those that have left the index spares it the pass.
 
 use std::collections::BTreeSet;
 

@@ -4,6 +4,7 @@
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
 mod index_rows;
+mod removed_files;
 mod reports;
 
 use std::collections::BTreeSet;
@@ -22,6 +23,7 @@ use tokio::sync::Notify;
 use crate::news;
 use crate::run::{Handle, Node, clock_ms};
 
+pub use removed_files::removed_files;
 pub(crate) use reports::is_request;
 pub use reports::{Report, ask_members, report_of};
 
@@ -29,6 +31,8 @@ pub use reports::{Report, ask_members, report_of};
 const TIMERS_KEY: &[u8] = b"purge-timers";
 /// Shortest and longest time between two turns, in milliseconds. In between it is a twentieth of the delay.
 const TURN_MS: (u64, u64) = (200, 30_000);
+/// Longest time for which running timers are not stored, in milliseconds.
+const UNSTORED_MS_MAX: u64 = 6 * 60 * 60 * 1000;
 /// Most blobs that one turn deletes, as the node's loop waits for it.
 const BLOBS_PER_TURN: usize = 256;
 
@@ -38,10 +42,14 @@ pub(crate) struct Purging {
     purger: Purger,
     reports: reports::Reports,
     index_rows: index_rows::IndexRows,
+    removed_files: removed_files::RemovedFiles,
+    has_had_turn: bool,
     /// Asks for a turn.
     wake: Arc<Notify>,
     /// When the timers were last stored, in the node's time.
     stored_at: u64,
+    /// When one of them last began or ended.
+    timers_changed_at: u64,
     /// Whether the user was told that a file cannot be deleted.
     has_warned: bool,
     effects: Effects,
@@ -116,7 +124,9 @@ impl Purging {
         if !album.knows_purges() {
             return None;
         }
-        self.wake.notify_one();
+        if self.purger.is_behind(album) {
+            self.wake.notify_one();
+        }
         if by_me { None } else { news_of_purges(album, changes, name_of) }
     }
 
@@ -129,8 +139,14 @@ impl Purging {
 
     /// Returns whether more is to be deleted at once.
     fn turn(&mut self, engine: &mut Engine, handle: &Handle, now: u64, device: Option<PublicKey>) -> bool {
-        let sweep = self.purger.step(engine, now, device, clock_ms());
+        let mut sweep = self.purger.step(engine, now, device, clock_ms());
+        if !std::mem::replace(&mut self.has_had_turn, true) && !sweep.blobs.is_empty() {
+            sweep.blobs = self.still_on_disk(engine, &handle.blobs, sweep.blobs);
+        }
         let is_stale = self.purger.timers().is_any_running() && now >= self.stored_at + self.turn_ms();
+        if sweep.has_new_timers {
+            self.timers_changed_at = now;
+        }
         if sweep.has_new_timers || is_stale {
             self.store_timers(now);
         }
@@ -140,6 +156,22 @@ impl Purging {
         result.is_ok() && blobs.len() < sweep.blobs.len()
     }
 
+    /// Passes over what earlier runs have deleted, without asking the disk for each. That works only at the start, when the engine
+    /// knows of every blob in the store.
+    fn still_on_disk(
+        &mut self,
+        engine: &Engine,
+        store: &store::Blobs,
+        blobs: Vec<BlobHash>,
+    ) -> Vec<BlobHash> {
+        let has_leftovers = store.leftovers();
+        let (left, gone): (Vec<_>, Vec<_>) =
+            blobs.into_iter().partition(|blob| engine.is_here(blob) || has_leftovers(&blob.0));
+        self.index_rows.add(&gone);
+        gone.into_iter().for_each(|blob| self.purger.note_deleted(blob));
+        left
+    }
+
     fn warn_once(&mut self, error: &dyn std::fmt::Display) {
         if !std::mem::replace(&mut self.has_warned, true) {
             self.effects.warning =
@@ -147,7 +179,13 @@ impl Purging {
         }
     }
 
+    /// While only time passes, it stores less and less often, so that the disk of an idle node can rest. A stop then loses at most
+    /// a tenth of the time since the last change, which makes waits longer.
     fn store_timers(&mut self, now: u64) {
+        let pause_ms = (now.saturating_sub(self.timers_changed_at) / 10).min(UNSTORED_MS_MAX);
+        if pause_ms > TURN_MS.1 && now < self.stored_at + pause_ms {
+            return;
+        }
         self.stored_at = now;
         self.effects.store("node", TIMERS_KEY, self.purger.timers());
     }
@@ -250,4 +288,22 @@ pub async fn sweep(handle: &Handle) {
     let turn = move |it: &mut Purging, engine: &mut Engine, now| it.turn(engine, &own_handle, now, device);
     while with(handle, turn.clone()).await.unwrap_or(false) {}
     index_rows::forget(handle).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timers_that_only_run_are_stored_seldom_and_lose_little() {
+        let (mut purging, day_ms) = (Purging::default(), 24 * 60 * 60 * 1000);
+        for now in (0..=7 * day_ms).step_by(TURN_MS.1 as usize) {
+            purging.store_timers(now);
+            assert!(now - purging.stored_at <= now / 10);
+            if now == 6 * day_ms {
+                purging.effects.writes.clear();
+            }
+        }
+        assert_eq!(purging.effects.writes.len(), 4);
+    }
 }

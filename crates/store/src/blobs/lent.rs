@@ -62,7 +62,27 @@ impl Blobs {
 
     /// Where a copy of a film for playing may be kept. Its folder holds only such copies, and is emptied at each start.
     pub fn playing_copy_path(&self, hash: &Hash) -> PathBuf {
-        self.paths.tmp().join("playing").join(hex(hash))
+        self.playing_folder().join(hex(hash))
+    }
+
+    fn playing_folder(&self) -> PathBuf {
+        self.paths.tmp().join("playing")
+    }
+
+    /// Returns a test for blobs that are not here: whether the home still has a copy, a download or the list of chunks. It reads
+    /// the disk once, however many are tested.
+    pub fn leftovers(&self) -> impl Fn(&Hash) -> bool + use<> {
+        let folders =
+            [self.playing_folder(), self.paths.bad_folder(), self.paths.parts(), self.paths.lists()];
+        let files = folders.iter().flat_map(|folder| entries(folder));
+        let hashes: BTreeSet<Hash> =
+            files.filter_map(|file| unhex(file.path().file_stem()?.to_str()?)).collect();
+        let copies: Vec<PathBuf> = self.unchanged_copies().collect();
+        move |hash| hashes.contains(hash) || copies.iter().any(|copy| is_copy_of(copy, hash))
+    }
+
+    fn unchanged_copies(&self) -> impl Iterator<Item = PathBuf> {
+        entries(&self.paths.opened()).filter_map(|folder| unchanged_copy(&folder.path()))
     }
 
     /// Removes what the home has of these blobs besides the blobs themselves and their downloads: copies for other programs and
@@ -70,14 +90,8 @@ impl Blobs {
     /// stays. Call this before the blobs are removed, as uploads are compared with them.
     pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
-        let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
-        for folder in entries(&self.paths.opened()) {
-            let Some(copy) = unchanged_copy(&folder.path()) else { continue };
-            let (folder_name, name) = (folder.file_name(), copy.file_name().unwrap_or_default());
-            let (folder_name, name) = (folder_name.to_string_lossy(), name.to_string_lossy());
-            if hashes.iter().any(|hash| folder_name.starts_with(&copy_key(hash, &name))) {
-                disk::remove_folder(folder.path())?;
-            }
+        for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {
+            copy.parent().map_or(Ok(()), disk::remove_folder)?;
         }
         for hash in hashes {
             files::remove_if_there(&self.playing_copy_path(hash))?;
@@ -89,6 +103,15 @@ impl Blobs {
         }
         self.remove_uploads_of(hashes)
     }
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
+    fs::read_dir(folder).into_iter().flatten().flatten()
+}
+
+fn is_copy_of(copy: &Path, hash: &Hash) -> bool {
+    let mut names = copy.iter().rev().map(|name| name.to_string_lossy());
+    names.next().zip(names.next()).is_some_and(|(name, folder)| folder.starts_with(&copy_key(hash, &name)))
 }
 
 /// Removes unchanged copies that were not handed out for this long. Returns their number.

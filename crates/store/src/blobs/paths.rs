@@ -69,18 +69,22 @@ impl BlobPaths {
 
     /// The stored chunk list of a film.
     pub fn list(&self, hash: &Hash) -> PathBuf {
-        self.home.path().join("lists").join(hex(hash))
+        self.lists().join(hex(hash))
     }
 
     /// Makes a file the stored chunk list of a film. It is not synced, since a lost list is made again from the film.
     pub fn move_to_list_path(&self, from: &Path, hash: &Hash) -> io::Result<()> {
-        private_dir(&self.home.path().join("lists"))?;
+        private_dir(&self.lists())?;
         disk::rename(from, self.list(hash))
     }
 
     /// Where a damaged blob is moved to.
     pub fn bad(&self, hash: &Hash) -> PathBuf {
         self.bad_folder().join(hex(hash))
+    }
+
+    pub fn lists(&self) -> PathBuf {
+        self.home.path().join("lists")
     }
 
     pub fn bad_folder(&self) -> PathBuf {

@@ -47,8 +47,7 @@ pub(super) async fn unwanted_files(
         FoundBy::FolderSearch | FoundBy::Guest { .. } => (Undos::Ignore, BTreeSet::new()),
         FoundBy::Watcher | FoundBy::Phone(_) => (Undos::Count, BTreeSet::new()),
     };
-    node.with(move |node| Ok(UnwantedFiles { hashes: album_here(node, album)?.removed_files(undos), except }))
-        .await?
+    Ok(UnwantedFiles { hashes: node::purge::removed_files(node, album, undos).await?, except })
 }
 
 /// Looks up in the trash, and among the purged images, the files that were left out. One that was restored meanwhile is passed over.

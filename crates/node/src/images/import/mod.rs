@@ -60,7 +60,7 @@ pub struct Import {
 /// Files that an import leaves out, because they were removed from the album.
 #[derive(Default)]
 pub struct UnwantedFiles {
-    pub hashes: BTreeSet<BlobHash>,
+    pub hashes: Arc<BTreeSet<BlobHash>>,
     /// Files that are imported whatever their hash is.
     pub except: BTreeSet<PathBuf>,
 }
