@@ -176,7 +176,7 @@ async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Hear
         runtime_beat.beat();
         let loop_beat = loop_beat.clone();
         handle.enqueue(move |_| loop_beat.beat());
-        tokio::time::sleep(period).await;
+        crate::run::sleep_to_beat(period).await;
     }
 }
 

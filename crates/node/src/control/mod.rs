@@ -22,7 +22,6 @@ use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::sync::{broadcast, mpsc};
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
@@ -59,7 +58,7 @@ const LINE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// How many progress reports may wait for a slow door. Further ones are dropped.
 const PROGRESS_QUEUE: usize = 16;
 /// How often a node checks that its sockets still exist.
-const SOCKETS_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+const SOCKETS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long to wait before the next connection is accepted, if accepting one has failed.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
@@ -71,24 +70,24 @@ pub(super) async fn serve<R: Requests>(
     requests: TaskTracker,
 ) {
     let mut accepting = JoinSet::new();
-    let mut sockets_check = interval(SOCKETS_CHECK_INTERVAL);
-    sockets_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut sockets_check = std::pin::pin!(crate::run::sleep_to_beat(Duration::ZERO));
     let mut was_failing = false;
     loop {
         tokio::select! {
-            Some(Listener { socket, until }) = new_listeners.recv() => {
-                let (handle, requests) = (handle.clone(), requests.clone());
-                accepting.spawn(until.run_until_cancelled_owned(accept_doors::<R>(socket, handle, requests)));
-            }
-            Some(_) = accepting.join_next() => {}
-            _ = sockets_check.tick() => {
-                let result = sockets.recreate_missing();
-                if let (Err(error), false) = (&result, was_failing) {
-                    tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
+                    Some(Listener { socket, until }) = new_listeners.recv() => {
+                        let (handle, requests) = (handle.clone(), requests.clone());
+                        accepting.spawn(until.run_until_cancelled_owned(accept_doors::<R>(socket, handle, requests)));
+                    }
+                    Some(_) = accepting.join_next() => {}
+                    () = &mut sockets_check => {
+        sockets_check.set(crate::run::sleep_to_beat(SOCKETS_CHECK_INTERVAL));
+                        let result = sockets.recreate_missing();
+                        if let (Err(error), false) = (&result, was_failing) {
+                            tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
+                        }
+                        was_failing = result.is_err();
+                    }
                 }
-                was_failing = result.is_err();
-            }
-        }
     }
 }
 

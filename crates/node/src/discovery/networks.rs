@@ -40,7 +40,7 @@ enum Change {
 pub async fn watch(handle: Handle) {
     let mut before = read_state();
     loop {
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        crate::run::sleep_to_beat(CHECK_INTERVAL).await;
         let now = read_state();
         if let Some(change) = find_change(&before, &now) {
             tracing::info!(?change, addresses = ?now.outward, "looking for the others anew");

@@ -62,17 +62,22 @@ pub(crate) async fn run(handle: Handle) {
 
 async fn run_rounds(handle: &Handle, period: Duration) -> Result<(), Failure> {
     let mut place: Place = handle.with(|node| stored(node, PLACE_KEY)).await?;
+    let mut is_first = true;
     loop {
         tokio::time::sleep(period).await;
         // A clock that was set back ends the rest too.
         if clock_ms().checked_sub(place.rest_from_ms).is_some_and(|rested_ms| rested_ms < place.rest_ms) {
             continue;
         }
+        let began = Instant::now();
         let steps = finish_round(handle, place, period).await;
         discard_vanished(handle).await?;
         let rest_ms = steps.saturating_mul(REST_PER_STEP_MS).clamp(REST_MIN_MS, REST_MAX_MS);
         place = Place { rest_from_ms: clock_ms(), rest_ms, ..Place::default() };
-        keep(handle, &place).await;
+        // The short rounds of a small home come often, and would be all that an idle node writes. A start just makes one more.
+        if std::mem::take(&mut is_first) || began.elapsed() >= period {
+            keep(handle, &place).await;
+        }
     }
 }
 

@@ -17,7 +17,7 @@ use terminal::human;
 use super::freeing::{Freed, free_group, groups};
 use super::{Keep, Limits};
 use crate::blobs::blocking;
-use crate::run::{Handle, Node};
+use crate::run::{BEAT, Handle, Node, sleep_to_beat};
 use crate::{disk_room, news, random_bytes};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -188,13 +188,13 @@ pub(crate) async fn run(handle: Handle) {
             let has_room = blocking(move || blobs.room()).await != store::Room::Nothing;
             let store = move |node: &mut Node| if has_room { super::store_receipts(node, false) } else { 0 };
             let Ok(count) = handle.with(store).await else { return };
-            tokio::time::sleep(INTERVAL + PAUSE_PER_PAGE * count as u32).await;
+            sleep_to_beat(INTERVAL + PAUSE_PER_PAGE * count as u32).await;
         }
     };
     let tending = async {
         while Box::pin(round(handle.clone(), Vec::new())).await.is_ok() {
             // Two devices that free the same file at the same moment refuse each other, so they must not keep step.
-            tokio::time::sleep(INTERVAL + Duration::from_millis(random_bytes::<1>()[0].into())).await;
+            sleep_to_beat(INTERVAL + BEAT * u32::from(random_bytes::<1>()[0] % 2)).await;
         }
     };
     tokio::select! {

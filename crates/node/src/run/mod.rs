@@ -9,6 +9,7 @@
 //! `peer_requests` (requests to and from one peer).
 
 pub mod activity;
+mod beat;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
@@ -31,6 +32,7 @@ use crate::news::BytesOrigin;
 use crate::small_blobs::SmallBlob;
 use crate::{albums, blobs, disk_room, news, swarm, version_audit};
 
+pub use beat::{BEAT, sleep_to_beat};
 pub use clock::{clock_ms, rfc3339};
 pub use handle::{Handle, Input};
 pub use state::{InputQueues, Node, NodeParts};

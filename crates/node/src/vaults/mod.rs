@@ -166,7 +166,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     refresh(&running.0).await?;
     Ok(async move {
         while refresh(&running.0).await.is_ok() {
-            tokio::time::sleep(4 * TICK).await;
+            crate::run::sleep_to_beat(4 * TICK).await;
         }
     })
 }

@@ -391,7 +391,7 @@ impl Vault {
                     let began = Instant::now();
                     if !(is_due && self.visit(true).await.unwrap_or(false)) {
                         // Edits that follow each other share a log file, and a large album leaves the loop time for other work.
-                        tokio::time::sleep(TICK + (4 * began.elapsed()).min(ROUND)).await;
+                        crate::run::sleep_to_beat(TICK + (4 * began.elapsed()).min(ROUND)).await;
                     }
                 }
             };

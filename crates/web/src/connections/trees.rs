@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 
 use dav::{Refusal, Tree};
 use tokio::sync::Mutex;
-use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::library::ALBUM_CLOSED;
@@ -93,7 +92,7 @@ impl Trees {
     pub async fn run(&self) {
         let mut schedules = BTreeMap::<String, Schedule>::new();
         loop {
-            sleep(TICK).await;
+            node::run::sleep_to_beat(TICK).await;
             let record = self.records.last_read();
             schedules.retain(|id, _| record.connections.iter().any(|it| it.id == *id));
             for connection in &record.connections {

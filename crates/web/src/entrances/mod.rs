@@ -31,7 +31,7 @@ use commands::api::{Code, Failure, GuestLinks, Result};
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{Audience, Certificate, Claim, Entrance, GalleryFolder, Holder, Listening, Record};
-use node::run::clock_ms;
+use node::run::{clock_ms, sleep_to_beat};
 
 /// How often the record is looked at, besides at each request.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
@@ -98,7 +98,7 @@ impl Server {
         let follow = async {
             loop {
                 self.follow_record().await;
-                tokio::time::sleep(FOLLOW_INTERVAL).await;
+                sleep_to_beat(FOLLOW_INTERVAL).await;
             }
         };
         let check_guests = async {
@@ -106,7 +106,7 @@ impl Server {
                 if records.last_read().guests.iter().any(|guest| guest.is_live(clock_ms())) {
                     let _ = node.control().ask_at_once(GuestLinks::default().into()).await;
                 }
-                tokio::time::sleep(GUEST_CHECK_INTERVAL).await;
+                sleep_to_beat(GUEST_CHECK_INTERVAL).await;
             }
         };
         tokio::join!(Box::pin(follow), Box::pin(check_guests), Box::pin(connections.run()));

@@ -48,7 +48,7 @@ impl Connection {
 
     async fn wait_until_visitor_is_ended(&self, records: &Records) {
         loop {
-            sleep(FOLLOW_INTERVAL).await;
+            node::run::sleep_to_beat(FOLLOW_INTERVAL).await;
             let visitor = self.visitor.lock().unwrap_or_else(PoisonError::into_inner).clone();
             if visitor.is_some_and(|id| !records.last_read().admits(&id, clock_ms())) {
                 return;

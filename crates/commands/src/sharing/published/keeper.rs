@@ -2,8 +2,9 @@
 
 use std::time::Instant;
 
+use node::run::sleep_to_beat;
 use tokio::sync::mpsc;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::link::LinkFiles;
@@ -39,7 +40,7 @@ pub(crate) async fn start(node: Handle) {
 async fn follow_all(node: &Handle, folder: &GalleryFolder) {
     let mut tasks: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
-        sleep(LOOK_INTERVAL).await;
+        sleep_to_beat(LOOK_INTERVAL).await;
         tasks.retain(|_, task| !task.is_finished());
         for files in LinkFiles::all(folder).await {
             tasks
@@ -66,7 +67,7 @@ async fn follow(node: Handle, files: LinkFiles) {
             pause = if is_current { LOOK_INTERVAL } else { (pause * 2).min(RETRY_PAUSE_MAX) };
             retry_at = Instant::now() + pause;
         }
-        sleep(LOOK_INTERVAL).await;
+        sleep_to_beat(LOOK_INTERVAL).await;
     }
 }
 

@@ -42,7 +42,7 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
                 let _ = to_desktop.try_send(text.clone());
                 let _ = to_topic.try_send(text);
             }
-            sleep(interval).await;
+            node::run::sleep_to_beat(interval).await;
         }
     };
     Some(AbortOnDropHandle::new(tokio::spawn(async move {

@@ -16,7 +16,7 @@ use net::Linker;
 use net::punch::Punch;
 use rand::Rng as _;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::own_codes;
@@ -104,7 +104,7 @@ pub async fn run(handle: Handle) {
             });
         }
         while tasks.try_join_next().is_some() {}
-        sleep(CODES_CHECK_INTERVAL).await;
+        crate::run::sleep_to_beat(CODES_CHECK_INTERVAL).await;
     }
 }
 

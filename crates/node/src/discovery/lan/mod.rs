@@ -63,7 +63,7 @@ pub async fn run(handle: Handle) {
             return;
         };
         let Some(own) = own else {
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            crate::run::sleep_to_beat(CHECK_INTERVAL).await;
             continue;
         };
         let is_network_usable = match own.start() {
@@ -101,31 +101,32 @@ fn may_announce(has_mdns: bool, address: SocketAddr) -> bool {
 async fn handle_announcements(handle: &Handle, mut lan: Lan, announced: OwnAnnouncement) -> bool {
     let until = Instant::now() + SALT_RENEWAL_INTERVAL;
     let mut calls = Calls::default();
-    let mut own_check = tokio::time::interval(CHECK_INTERVAL);
+    let mut own_check = std::pin::pin!(crate::run::sleep_to_beat(CHECK_INTERVAL));
     loop {
         tokio::select! {
-            heard = lan.next() => match heard {
-                Some(Heard::Peer(found)) => {
-                    let follow = move |node: &mut Node| {
-                        node.dial_announced_device(&found);
-                        Call::for_announcement(node, &found)
-                    };
-                    match handle.with(follow).await {
-                        Ok(Some(call)) => calls.start(call),
-                        Ok(None) => {}
-                        Err(_) => return true,
+                    heard = lan.next() => match heard {
+                        Some(Heard::Peer(found)) => {
+                            let follow = move |node: &mut Node| {
+                                node.dial_announced_device(&found);
+                                Call::for_announcement(node, &found)
+                            };
+                            match handle.with(follow).await {
+                                Ok(Some(call)) => calls.start(call),
+                                Ok(None) => {}
+                                Err(_) => return true,
+                            }
+                        }
+                        Some(Heard::Central(_) | Heard::KnownCentral(_)) => {}
+                        None => return false,
+                    },
+                    () = &mut own_check => {
+        own_check.set(crate::run::sleep_to_beat(CHECK_INTERVAL));
+                        let own = handle.with(|node| own_announcement(node)).await;
+                        if own.ok().flatten().as_ref() != Some(&announced) || Instant::now() >= until {
+                            return true;
+                        }
                     }
                 }
-                Some(Heard::Central(_) | Heard::KnownCentral(_)) => {}
-                None => return false,
-            },
-            _ = own_check.tick() => {
-                let own = handle.with(|node| own_announcement(node)).await;
-                if own.ok().flatten().as_ref() != Some(&announced) || Instant::now() >= until {
-                    return true;
-                }
-            }
-        }
     }
 }
 

@@ -2,6 +2,8 @@
 
 mod apps;
 mod clients;
+#[cfg(target_os = "linux")]
+mod idle;
 mod reach;
 
 use serde_json::Value;
