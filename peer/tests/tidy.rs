@@ -24,7 +24,7 @@ const WALLS: [(&str, &[&str]); 8] = [
     ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),
     ("crates/stage", &["blake3", "crdt", "serde", "serde_json", "thiserror"]),
     ("crates/together", &["blake3", "crdt", "serde", "serde_json"]),
-    ("crates/filters", &["blake3", "multiversion", "painting", "rayon", "strsim", "thiserror"]),
+    ("crates/filters", &["blake3", "bytemuck", "multiversion", "painting", "rayon", "strsim", "thiserror"]),
     (
         "crates/find",
         &[

@@ -113,8 +113,7 @@ fn blur_band<T: Sample, D: BlurSample>(
     let reached_rows = i64::from(rows.start) - radius..i64::from(rows.end) + radius;
     let needed_rows = reached_rows.start.max(0) as u32..reached_rows.end.min(i64::from(height)) as u32;
     first_pass.hold_rows(needed_rows, kernel, source, load_row);
-    let mid_rows: Vec<&[D::MidSample]> =
-        reached_rows.map(|y| first_pass.row(reflect(y, height), len)).collect();
+    let mid_rows: Vec<&[D::MidSample]> = reached_rows.map(|y| first_pass.row(reflect(y, height))).collect();
     blur_columns(kernel, len, &mid_rows, band);
 }
 
@@ -122,7 +121,8 @@ fn blur_band<T: Sample, D: BlurSample>(
 pub(crate) struct FirstPassRows<D: BlurSample> {
     /// The rows of the picture that `mid_samples` holds.
     held_rows: Range<u32>,
-    mid_samples: Vec<D::MidSample>,
+    /// Rows beyond the held ones are room for later.
+    mid_samples: Vec<Vec<D::MidSample>>,
     /// One source row, with as many mirrored pixels at both ends as the kernel reaches.
     padded: Vec<D>,
     box_sums: boxes::RowSums,
@@ -154,27 +154,27 @@ impl<D: BlurSample> FirstPassRows<D> {
         let FirstPassRows { held_rows, mid_samples, padded, box_sums } = self;
         let first_missing_row = if held_rows.contains(&needed_rows.start) && held_rows.end <= needed_rows.end
         {
-            mid_samples.drain(..(needed_rows.start - held_rows.start) as usize * len);
+            mid_samples.rotate_left((needed_rows.start - held_rows.start) as usize);
             held_rows.end
         } else {
-            mid_samples.clear();
             needed_rows.start
         };
         padded.resize(len + 2 * radius * count, D::default());
+        mid_samples.resize_with(mid_samples.len().max(needed_rows.len()), Vec::new);
         for y in first_missing_row..needed_rows.end {
             load_row(source.row(y), &mut padded[radius * count..][..len]);
             mirror_ends(padded, shape.width, count, radius);
-            let start = mid_samples.len();
-            mid_samples.resize(start + len, D::MidSample::default());
-            blur_row(kernel, count, padded, box_sums, &mut mid_samples[start..]);
+            let mid_row = &mut mid_samples[(y - needed_rows.start) as usize];
+            mid_row.resize(len, D::MidSample::default());
+            blur_row(kernel, count, padded, box_sums, mid_row);
         }
         *held_rows = needed_rows;
     }
 
-    /// The `len` mid samples of row `y`, which must be held.
+    /// The mid samples of row `y`, which must be held.
     #[inline(always)]
-    fn row(&self, y: u32, len: usize) -> &[D::MidSample] {
-        &self.mid_samples[(y - self.held_rows.start) as usize * len..][..len]
+    fn row(&self, y: u32) -> &[D::MidSample] {
+        &self.mid_samples[(y - self.held_rows.start) as usize]
     }
 }
 
@@ -208,8 +208,9 @@ fn blur_row<D: BlurSample>(
             }
         }
         Kernel::Sampled(taps) => {
-            let under_tap = |tap: usize| &padded[tap * count..];
-            convolve(taps, under_tap, mid_row, Sample::signed, D::pair, D::narrow_to_mid_sample);
+            let done = D::first_pass_paired(taps, |tap| &padded[tap * count..], mid_row);
+            let under_tap = |tap: usize| &padded[tap * count + done..];
+            convolve(taps, under_tap, &mut mid_row[done..], Sample::signed, D::pair, D::narrow_to_mid_sample);
         }
         Kernel::Boxes(widths) => boxes::blur_row(*widths, count, padded, box_sums, mid_row),
     }
@@ -229,7 +230,8 @@ fn blur_columns<D: BlurSample>(kernel: &Kernel, len: usize, mid_rows: &[&[D::Mid
         }
         Kernel::Sampled(taps) => {
             for (y, row) in band.chunks_exact_mut(len).enumerate() {
-                let under_tap = |tap: usize| mid_rows[y + tap];
+                let done = D::second_pass_paired(taps, |tap| mid_rows[y + tap], row);
+                let (under_tap, row) = (|tap: usize| &mid_rows[y + tap][done..], &mut row[done..]);
                 convolve(taps, under_tap, row, Into::into, D::mid_sample_pair, D::narrow_to_sample);
             }
         }
@@ -298,7 +300,7 @@ mod tests {
     #[test]
     fn the_fast_way_is_the_definition() {
         for sigma in [100, 500, 1000, 2500, 8000, 8001, 12_345, 50_000, SIGMA_MAX] {
-            for (width, height) in [(1, 1), (1, 7), (9, 1), (5, 3), (67, 41)] {
+            for (width, height) in [(1, 1), (1, 7), (9, 1), (5, 3), (67, 41), (192, 2)] {
                 let noise = |i: u32| i.wrapping_mul(2_654_435_761).rotate_left(9) ^ i;
                 let bytes: Vec<u8> = (0..width * height).map(|i| noise(i) as u8).collect();
                 agrees(sigma, width, &bytes);
@@ -306,7 +308,7 @@ mod tests {
                 agrees(sigma, width, &words);
             }
             agrees(sigma, 30, &[u16::MAX; 900]);
-            agrees(sigma, 30, &[u8::MAX; 900]);
+            agrees(sigma, 90, &[u8::MAX; 900]);
         }
     }
 

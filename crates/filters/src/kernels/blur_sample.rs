@@ -14,6 +14,7 @@
 
 use std::ops::{AddAssign, Mul};
 
+use crate::paired::{self, Rounding, Term};
 use crate::sample::Sample;
 
 /// A sample, with the types and operations that the two passes need for it.
@@ -41,6 +42,34 @@ pub(crate) trait BlurSample: Sample {
     fn narrow_to_mid_sample(sum: i32) -> Self::MidSample;
     /// Turns a sum of mid samples, weighted by a sampled kernel, into a sample.
     fn narrow_to_sample(sum: Self::Sum) -> Self;
+    /// The first pass of a sampled kernel, for as much of a row as [`paired`] can do. Returns how many samples that are.
+    fn first_pass_paired<'a>(
+        _taps: &[u16],
+        _under_tap: impl Fn(usize) -> &'a [Self],
+        _out: &mut [Self::MidSample],
+    ) -> usize {
+        0
+    }
+    /// The same for the second pass.
+    fn second_pass_paired<'a>(
+        _taps: &[u16],
+        _under_tap: impl Fn(usize) -> &'a [Self::MidSample],
+        _out: &mut [Self],
+    ) -> usize {
+        0
+    }
+}
+
+/// The centre counts twice, with half of its tap. That is even, as the others come in pairs and the sum is 2¹⁵.
+fn terms<'a, S: 'a>(
+    taps: &[u16],
+    under_tap: impl Fn(usize) -> &'a [S],
+) -> impl Iterator<Item = Term<'a, S, 2>> {
+    let radius = taps.len() - 1;
+    taps.iter().enumerate().map(move |(j, tap)| {
+        let weight = if j == 0 { tap / 2 } else { *tap };
+        (weight as i16, [under_tap(radius - j), under_tap(radius + j)])
+    })
 }
 
 impl BlurSample for u8 {
@@ -69,6 +98,14 @@ impl BlurSample for u8 {
     fn narrow_to_sample(sum: i32) -> u8 {
         // Each mid sample lacked the bias and the weights sum to 2¹⁵, so the sum lacks BIAS · 2¹⁵.
         ((sum + ((Self::BIAS as i32) << 15) + (1 << 21)) >> 22) as u8
+    }
+    fn first_pass_paired<'a>(taps: &[u16], under_tap: impl Fn(usize) -> &'a [u8], out: &mut [i16]) -> usize {
+        let rounding = Rounding { offset: 128 - ((Self::BIAS as i32) << 8), bits: 8 };
+        paired::weigh(terms(taps, under_tap), rounding, |mid| mid, out)
+    }
+    fn second_pass_paired<'a>(taps: &[u16], under_tap: impl Fn(usize) -> &'a [i16], out: &mut [u8]) -> usize {
+        let rounding = Rounding { offset: ((Self::BIAS as i32) << 15) + (1 << 21), bits: 22 };
+        paired::weigh(terms(taps, under_tap), rounding, |sample| sample as u8, out)
     }
 }
 

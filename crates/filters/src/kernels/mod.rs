@@ -10,6 +10,7 @@ pub(crate) mod lanczos;
 pub(crate) mod median_16_bits;
 pub(crate) mod median_8_bits;
 pub(crate) mod median_window;
+pub(crate) mod paired;
 pub(crate) mod palette;
 pub(crate) mod planes;
 pub(crate) mod premultiply;

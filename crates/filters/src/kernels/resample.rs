@@ -73,7 +73,12 @@ fn resample_plain<T: ResizeSample, const CHANNELS: usize, const ROWS: usize>(
         sums.iter_mut().zip(samples).for_each(|(sum, sample)| *sum += weight * T::Sum::from(*sample));
     };
     let store_row = |from: &[T], to: &mut [T]| to.copy_from_slice(from);
-    resample::<T, T, CHANNELS, ROWS>(axes, source, rows, out, add_weighted, store_row);
+    let down_paired = |y: u32, start: usize, mid_samples: &mut [T::Word]| {
+        let (first, weights) = axes[1].taps(y);
+        let rows = (first..).map(|y| &source.row(y)[start..]);
+        T::first_pass_paired(weights.iter().zip(rows), axes[1].bits - FRACTION_BITS, mid_samples)
+    };
+    resample::<T, T, CHANNELS, ROWS>(axes, source, rows, out, down_paired, add_weighted, store_row);
 }
 
 /// [`resample`] with alpha.
@@ -90,7 +95,7 @@ fn resample_premultiplied<T: ResizeSample, const CHANNELS: usize, const ROWS: us
         sums.iter_mut().zip(&products).for_each(|(sum, product)| *sum += weight * i64::from(*product));
     };
     let store_row = |from: &[u16], to: &mut [T]| unpremultiply(CHANNELS, from, to);
-    resample::<T, u16, CHANNELS, ROWS>(axes, source, rows, out, add_weighted, store_row);
+    resample::<T, u16, CHANNELS, ROWS>(axes, source, rows, out, |_, _, _| 0, add_weighted, store_row);
 }
 
 /// Samples of a row worked on at once: so few that their sums stay in registers. With alpha they must be whole pixels.
@@ -102,6 +107,7 @@ const TILE_LEN: usize = 33 * LANES;
 
 /// Both passes, for `ROWS` result rows at a time.
 ///
+/// `down_paired` does the beginning of what [`resample_down`] does in a quicker way, and returns how much.
 /// `add_weighted` adds source samples times a weight to their sums, premultiplied if need be. `store_row` writes a finished
 /// row to the result, and undoes the premultiplication.
 #[inline(always)]
@@ -110,6 +116,7 @@ fn resample<T: Sample, Mixed: ResizeSample, const CHANNELS: usize, const ROWS: u
     source: &View<T>,
     rows: Range<u32>,
     out: &mut [T],
+    down_paired: impl Fn(u32, usize, &mut [Mixed::Word]) -> usize,
     add_weighted: impl Fn(Mixed::Sum, &[T; LANES], &mut [Mixed::Sum; LANES]),
     store_row: impl Fn(&[Mixed], &mut [T]),
 ) {
@@ -124,7 +131,9 @@ fn resample<T: Sample, Mixed: ResizeSample, const CHANNELS: usize, const ROWS: u
         for (i, tile_columns) in mid_columns.chunks_mut(TILE_LEN).enumerate() {
             for (y, tile_row) in rows_at_once.clone().zip(&mut tile) {
                 let tile_row = &mut tile_row[..tile_columns.len()];
-                resample_down::<T, Mixed>(vertical, source, y, i * TILE_LEN, &add_weighted, tile_row);
+                let done = down_paired(y, i * TILE_LEN, tile_row);
+                let (start, rest) = (i * TILE_LEN + done, &mut tile_row[done..]);
+                resample_down::<T, Mixed>(vertical, source, y, start, &add_weighted, rest);
             }
             // Transposes the tile.
             for (x, column) in tile_columns.iter_mut().enumerate() {

@@ -7,6 +7,7 @@
 
 use std::ops::{AddAssign, Mul};
 
+use crate::paired::{self, Rounding};
 use crate::sample::Sample;
 
 /// A sample, with the types and operations that resampling needs for it.
@@ -23,6 +24,14 @@ pub(crate) trait ResizeSample: Sample {
     fn shift(sum: Self::Sum, bits: u32) -> Self::Word;
     /// Ends the second pass: the sum without its last `bits`, as the nearest sample.
     fn narrow(sum: Self::Sum, bits: u32) -> Self;
+    /// The first pass over weights and their rows, for as many mid samples as [`paired`] can make. Returns how many that are.
+    fn first_pass_paired<'a>(
+        _rows: impl Iterator<Item = (&'a i32, &'a [Self])>,
+        _bits: u32,
+        _out: &mut [Self::Word],
+    ) -> usize {
+        0
+    }
 }
 
 impl ResizeSample for u8 {
@@ -43,6 +52,14 @@ impl ResizeSample for u8 {
     #[inline(always)]
     fn narrow(sum: i32, bits: u32) -> u8 {
         <u8 as Sample>::clamp(sum >> bits)
+    }
+    fn first_pass_paired<'a>(
+        rows: impl Iterator<Item = (&'a i32, &'a [u8])>,
+        bits: u32,
+        out: &mut [i16],
+    ) -> usize {
+        let terms = rows.map(|(weight, row)| (Self::word(*weight), [row]));
+        paired::weigh(terms, Rounding { offset: 1 << (bits - 1), bits }, |mid| mid, out)
     }
 }
 
