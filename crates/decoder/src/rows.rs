@@ -112,8 +112,13 @@ impl PictureRows {
         if len > 0 {
             self.samples_left =
                 self.samples_left.checked_sub(len).ok_or("more pixels than its header said")?;
-            let mut samples = vec![0; len];
-            stdout.read_exact(&mut samples).await?;
+            // Unlike `read_exact`, this needs no zeros to overwrite.
+            let (mut samples, mut piece) = (Vec::with_capacity(len), stdout.take(len as u64));
+            while samples.len() < len {
+                if piece.read_buf(&mut samples).await? == 0 {
+                    return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into());
+                }
+            }
             return Ok(RowsPiece::Samples(samples));
         }
         match read_answer::<RowsEnd>(stdout).await? {

@@ -64,7 +64,7 @@ pub(super) fn read_block(
     (end <= 64).then_some(end as u8)
 }
 
-/// Reads the next coefficient that is not 0, or the end of the block. `end` is the number of coefficients so far.
+/// Reads the next coefficient that is not 0, or the end of the block; often two of these. `end` is the number of coefficients so far.
 #[inline(always)]
 fn read_coefficient(
     next: &mut Bits,
@@ -73,7 +73,15 @@ fn read_coefficient(
     lane: usize,
     end: &mut usize,
 ) -> Option<()> {
-    let code = codes.find(next.buffer)?;
+    let code = match codes.find_pair(next.buffer) {
+        // After the 64th coefficient the bits are those of the next block.
+        Some(pair) if *end + usize::from(pair.first_distance) < 64 => {
+            let position = POSITIONS[(*end + usize::from(pair.first_distance) - 1) & 255];
+            blocks[usize::from(position & 63)][lane] = pair.first_number;
+            pair.code
+        }
+        _ => codes.find(next.buffer)?,
+    };
     *end += code.distance();
     // The code that ends the block stores a 0 at the last position, which is 0 already.
     blocks[usize::from(POSITIONS[(*end - 1) & 255])][lane] = next.read_number(code) as i16;
@@ -103,16 +111,13 @@ impl Bits {
         self.count += 8 * whole_bytes;
     }
 
-    /// Skips this code, and reads the number after it. The lower half of the numbers stands for negative ones (T.81, F.1.2.1):
-    /// with 2 bits, 0 and 1 mean -3 and -2, while 2 and 3 mean themselves.
+    /// Skips this code, and reads the number after it.
     #[inline(always)]
     fn read_number(&mut self, code: Code) -> i32 {
-        let whole_length = code.whole_length();
-        let number = (self.buffer >> ((64 - whole_length) & 63)) as u32 & code.number_max();
-        self.buffer <<= whole_length & 63;
-        self.count = self.count.wrapping_sub(whole_length);
-        let is_negative = number <= code.number_max() / 2;
-        number as i32 - if is_negative { code.number_max() as i32 } else { 0 }
+        let number = code.number(self.buffer);
+        self.buffer <<= code.whole_length() & 63;
+        self.count = self.count.wrapping_sub(code.whole_length());
+        number
     }
 
     /// How many bits were read.

@@ -22,6 +22,8 @@ pub(super) const DISTANCE_TO_END: usize = 128;
 pub(super) struct HuffmanTable {
     /// The short codes. The index is the next [`LOOKUP_BITS`] bits of the data.
     lookup: Box<[Code; 1 << LOOKUP_BITS]>,
+    /// By the same index.
+    pairs: Box<[Pair; 1 << LOOKUP_BITS]>,
     /// By length.
     long_codes: [LongCodes; CODE_BITS_MAX + 1],
     symbols: Vec<u8>,
@@ -39,6 +41,18 @@ pub(super) struct HuffmanTable {
 /// 0 stands for no code.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Code(u32);
+
+/// Two coefficients that one look finds: a short one with its number, and the code after it. Each look has to wait for the one
+/// before, so this saves much of the time. If the bits have no two, the first is a 0 where the next coefficient belongs, and the
+/// code is that of a single one.
+#[derive(Clone, Copy, Default)]
+#[repr(align(8))]
+pub(super) struct Pair {
+    /// Its length and its distance include those of the first.
+    pub code: Code,
+    pub first_number: i16,
+    pub first_distance: u8,
+}
 
 /// The codes of one length that are too long for the table.
 #[derive(Clone, Copy, Default)]
@@ -80,7 +94,14 @@ impl HuffmanTable {
             code = (code + count) << 1;
             symbol_number += count;
         }
-        Some(HuffmanTable { lookup, long_codes, symbols: symbols.to_vec() })
+        let pairs = Box::new(std::array::from_fn(|bits| Pair::new(&lookup, bits)));
+        Some(HuffmanTable { lookup, pairs, long_codes, symbols: symbols.to_vec() })
+    }
+
+    /// The pair with which `bits` begin. `None` before a long code.
+    #[inline(always)]
+    pub fn find_pair(&self, bits: u64) -> Option<&Pair> {
+        Some(&self.pairs[(bits >> (64 - LOOKUP_BITS)) as usize]).filter(|pair| pair.code.0 > 0)
     }
 
     /// The code with which `bits` begin, counted from the highest bit. `None` if the table has no such code.
@@ -98,6 +119,22 @@ impl HuffmanTable {
         let code = next_16_bits >> (CODE_BITS_MAX - length);
         let symbol_number = code.wrapping_add(self.long_codes[length].symbol_minus_code);
         Some(Code::new(length as u32, *self.symbols.get(symbol_number as usize)?))
+    }
+}
+
+impl Pair {
+    fn new(lookup: &[Code; 1 << LOOKUP_BITS], bits: usize) -> Pair {
+        let first = lookup[bits];
+        let second = lookup[(bits << first.whole_length().min(LOOKUP_BITS)) % lookup.len()];
+        let bits_needed = first.whole_length() + second.whole_length() - second.number_max().count_ones();
+        if first.0 == 0 || second.0 == 0 || first.distance() == DISTANCE_TO_END || bits_needed > LOOKUP_BITS {
+            return Pair { code: first, first_number: 0, first_distance: 1 };
+        }
+        Pair {
+            code: Code(second.0 + (first.0 & 0xffff)),
+            first_number: first.number((bits as u64) << (64 - LOOKUP_BITS)) as i16,
+            first_distance: first.distance() as u8,
+        }
     }
 }
 
@@ -120,8 +157,17 @@ impl Code {
         (self.0 >> 8 & 255) as usize
     }
 
+    /// The number after this code, with which `bits` begin. The lower half of the numbers stands for negative ones (T.81, F.1.2.1):
+    /// with 2 bits, 0 and 1 mean -3 and -2, while 2 and 3 mean themselves.
     #[inline(always)]
-    pub fn number_max(self) -> u32 {
+    pub fn number(self, bits: u64) -> i32 {
+        let number = (bits >> ((64 - self.whole_length()) & 63)) as u32 & self.number_max();
+        let is_negative = number <= self.number_max() / 2;
+        number as i32 - if is_negative { self.number_max() as i32 } else { 0 }
+    }
+
+    #[inline(always)]
+    fn number_max(self) -> u32 {
         self.0 >> 16
     }
 }

@@ -18,7 +18,7 @@
 use std::ops::Range;
 
 use super::blocks::{BlockRow, ComponentRow};
-use super::colors::{PAIRS, interpolate, write_colors};
+use super::colors::{interpolate, widen, write_colors};
 use super::for_several_instruction_sets;
 use super::headers::Picture;
 
@@ -36,6 +36,8 @@ pub(super) struct PixelWriter<'a> {
     planes: Vec<Plane>,
     /// Blue and red chroma for the row of pixels that is being written. The samples at both ends are repeated once.
     chroma: [Vec<u8>; 2],
+    /// The same with a sample for each pixel, where two share one.
+    wide_chroma: [Vec<u8>; 2],
 }
 
 struct Plane {
@@ -63,14 +65,14 @@ impl<'a> PixelWriter<'a> {
             Plane { samples: vec![0; rows * samples_across], samples_across }
         };
         let planes: Vec<Plane> = row.components.iter().map(plane).collect();
-        // Pixels are computed in groups, of which the last may reach beyond the row.
-        let chroma_len = planes.last().map_or(0, |plane| plane.samples_across) + 2 * PAIRS;
+        let chroma_len = planes.last().map_or(0, |plane| plane.samples_across) + 2;
         PixelWriter {
             picture,
             block_rows_written: 0,
             rows_left: picture.height,
             planes,
             chroma: [vec![0; chroma_len], vec![0; chroma_len]],
+            wide_chroma: [vec![0; 2 * chroma_len], vec![0; 2 * chroma_len]],
         }
     }
 
@@ -80,7 +82,7 @@ impl<'a> PixelWriter<'a> {
     }
 
     /// Writes the pixels of the next row of blocks to the beginning of `out`, and sets their coefficients to 0. Returns the
-    /// number of bytes; what is behind them may be overwritten too. The last row of pixels waits for the blocks below, if chroma
+    /// number of bytes. The last row of pixels waits for the blocks below, if chroma
     /// is to be interpolated between rows.
     pub fn write_row(&mut self, row: &mut BlockRow, out: &mut [u8]) -> usize {
         let is_first = self.block_rows_written == 0;
@@ -135,11 +137,14 @@ for_several_instruction_sets! {
             for (plane, row) in [blue, red].into_iter().zip(&mut writer.chroma) {
                 fill_chroma_row(plane, y, rows_share_chroma, row, chroma_samples);
             }
-            let chroma = [&writer.chroma[0][..], &writer.chroma[1][..]];
+            let ([blue, red], pixels) = (&writer.chroma, out[..row_bytes].as_chunks_mut().0);
             if pairs_share_chroma {
-                write_colors::<true>(luma.row(y), chroma, out, picture.width);
+                let [wide_blue, wide_red] = &mut writer.wide_chroma;
+                widen(blue, wide_blue);
+                widen(red, wide_red);
+                write_colors(luma.row(y), wide_blue, wide_red, pixels);
             } else {
-                write_colors::<false>(luma.row(y), chroma, out, picture.width);
+                write_colors(luma.row(y), &blue[1..], &red[1..], pixels);
             }
         }
     }

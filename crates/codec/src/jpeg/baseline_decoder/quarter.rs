@@ -90,8 +90,7 @@ for_several_instruction_sets! {
             let (chroma_row, shift) = (y / luma_down * blue.len() / 2, luma_across / 2);
             let (blue, red) = (&blue[chroma_row..], &red[chroma_row..]);
             for (x, (pixel, luma)) in out.as_chunks_mut::<3>().0.iter_mut().zip(luma).enumerate() {
-                let [r, g, b, _] = to_rgb(*luma, blue[x >> shift], red[x >> shift]).to_le_bytes();
-                *pixel = [r, g, b];
+                *pixel = to_rgb(*luma, blue[x >> shift], red[x >> shift]);
             }
         }
     }
