@@ -1,9 +1,11 @@
 //! Files and the disks that they are on: room, holes, access at an offset, durable names.
 
+mod shared_sync;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
+pub use shared_sync::SharedSync;
 pub use system::*;
 
 /// The size of a disk, and how much of it this user may still write.

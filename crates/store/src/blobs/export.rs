@@ -6,6 +6,7 @@
 use std::io::{self, Write as _};
 use std::path::Path;
 
+use platform::disk::SharedSync;
 use tempfile::NamedTempFile;
 
 use crate::blobs::early_sync::EarlySync;
@@ -15,8 +16,14 @@ use crate::{Hash, rename_without_replacing, sync_user_dir};
 
 /// Threads that write copies: while one waits for the disk, the others read and hash.
 const THREADS: usize = 4;
+/// Most copies that a thread has open. macOS allows a process 256 files.
+const OPEN_MAX: usize = 32;
+/// The same where they share a sync. Linux allows 1,024.
+const SHARING_MAX: usize = 128;
+/// Fewer copies than this get a sync each.
+const SHARING_MIN: usize = 16;
 
-/// A copy that is whole, but not synced, and still under a temporary name.
+/// A copy that is whole, but still under a temporary name.
 struct UnnamedCopy<'a> {
     size: u64,
     dest: &'a Path,
@@ -27,30 +34,36 @@ impl Blobs {
     /// Copies a blob, verified, to a file of the user's. The file appears whole or not at all. Returns its size in
     /// bytes.
     pub fn export(&self, hash: &Hash, dest: &Path, overwrite: bool) -> Result<u64, BlobError> {
-        let size = self.write_copy(hash, dest, overwrite)?.sync_and_name(overwrite)?;
+        let size = self.write_copy(hash, dest, overwrite)?.sync()?.name(overwrite)?;
         sync_user_dir(folder_of(dest)).map_err(write_error(dest, size))?;
         Ok(size)
     }
 
-    /// [`Blobs::export`] for many, which the disk writes together; one result for each, in order. All are open at once,
-    /// and the system limits the number of open files. So callers pass small groups (`GROUP_IMAGES_MAX` in `commands`).
+    /// [`Blobs::export`] for many, which the disk writes together; one result for each, in order.
     /// The names are durable once the caller has synced their folder with [`sync_user_dir`], after the last group.
     pub fn export_many(&self, copies: &[(Hash, &Path)], overwrite: bool) -> Vec<Result<u64, BlobError>> {
         let copies_per_thread = copies.len().div_ceil(THREADS).max(1);
-        // All copies of a thread are written before the first is synced, so that the disk can join its work.
-        let export_share = |share: &[(Hash, &Path)]| {
-            let unnamed_copies: Vec<_> =
-                share.iter().map(|(hash, dest)| self.write_copy(hash, dest, overwrite)).collect();
-            let sync_and_name = |copy: Result<UnnamedCopy<'_>, BlobError>| {
-                copy.and_then(|copy| copy.sync_and_name(overwrite))
-            };
-            unnamed_copies.into_iter().map(sync_and_name).collect::<Vec<_>>()
-        };
         std::thread::scope(|scope| {
             let shares = copies.chunks(copies_per_thread);
-            let threads: Vec<_> = shares.map(|share| scope.spawn(move || export_share(share))).collect();
+            let threads: Vec<_> =
+                shares.map(|share| scope.spawn(move || self.export_share(share, overwrite))).collect();
             threads.into_iter().flat_map(|thread| thread.join().expect("copying does not panic")).collect()
         })
+    }
+
+    /// Several copies are written before the first is synced, so that the disk can join its work.
+    fn export_share(&self, copies: &[(Hash, &Path)], overwrite: bool) -> Vec<Result<u64, BlobError>> {
+        let mut results = Vec::with_capacity(copies.len());
+        while let left @ [(_, dest), ..] = &copies[results.len()..] {
+            let shared = (left.len() >= SHARING_MIN).then(|| SharedSync::of(folder_of(dest))).flatten();
+            let some = left.iter().take(if shared.is_some() { SHARING_MAX } else { OPEN_MAX });
+            let unnamed: Vec<_> = some.map(|(hash, dest)| self.write_copy(hash, dest, overwrite)).collect();
+            let files = unnamed.iter().flatten().map(|copy| copy.temp.as_file());
+            let are_synced = shared.is_some_and(|shared| shared.sync(files));
+            let synced = unnamed.into_iter().map(|copy| if are_synced { copy } else { copy?.sync() });
+            results.extend(synced.map(|copy| copy?.name(overwrite)));
+        }
+        results
     }
 
     fn write_copy<'a>(
@@ -87,11 +100,15 @@ fn folder_of(dest: &Path) -> &Path {
 }
 
 impl UnnamedCopy<'_> {
-    /// Syncs the copy and gives it its name. Returns its size. The name is durable once its folder is synced.
-    fn sync_and_name(self, overwrite: bool) -> Result<u64, BlobError> {
+    fn sync(self) -> Result<Self, BlobError> {
+        platform::disk::sync(self.temp.as_file()).map_err(write_error(self.dest, self.size))?;
+        Ok(self)
+    }
+
+    /// Gives a synced copy its name. Returns its size. The name is durable once its folder is synced.
+    fn name(self, overwrite: bool) -> Result<u64, BlobError> {
         let UnnamedCopy { size, dest, temp } = self;
         let write_failed = write_error(dest, size);
-        platform::disk::sync(temp.as_file()).map_err(&write_failed)?;
         let renamed = match overwrite {
             true => platform::disk::persist(temp, dest),
             false => rename_without_replacing(temp, dest),

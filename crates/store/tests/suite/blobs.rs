@@ -114,6 +114,24 @@ fn the_longest_blob_is_imported_and_one_byte_more_is_not() {
 }
 
 #[test]
+fn many_copies_are_exported_in_order_and_a_bad_one_spoils_no_other() {
+    let (dir, home) = new_home();
+    let (blobs, out) = (Blobs::open(&home), dir.path().join("out"));
+    fs::create_dir(&out).unwrap();
+    let contents = [noise(1, 100), noise(2, 200), noise(3, 300)];
+    let hashes = contents.each_ref().map(|content| blobs.import(content).unwrap().hash);
+    fs::write(blobs.path(&hashes[2]).unwrap(), noise(4, 300)).unwrap();
+    let paths = Vec::from_iter((0..540).map(|number| out.join(number.to_string())));
+    let copies = Vec::from_iter(hashes.into_iter().cycle().zip(paths.iter().map(|path| path.as_path())));
+    for (number, result) in blobs.export_many(&copies, false).into_iter().enumerate() {
+        let content = contents[..2].get(number % 3);
+        assert_eq!(result.ok(), content.map(|it| it.len() as u64));
+        assert_eq!(fs::read(&paths[number]).ok().as_ref(), content);
+    }
+    assert_eq!(fs::read_dir(&out).unwrap().count(), 360);
+}
+
+#[test]
 fn an_export_appears_whole_and_replaces_nothing_unasked() {
     let (dir, home) = new_home();
     let blobs = Blobs::open(&home);

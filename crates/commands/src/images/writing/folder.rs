@@ -71,7 +71,9 @@ impl ImageWriter for FolderWriter {
             let has_content = |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.hash);
             outcomes.push(if has_content(path) {
                 WriteOutcome::AlreadyThere
-            } else if has_content(&self.dir.join(&image.file.former_name)) {
+            } else if image.file.former_name != image.file.name
+                && has_content(&self.dir.join(&image.file.former_name))
+            {
                 self.formerly_named.insert(image.file.name.clone());
                 WriteOutcome::AlreadyThere
             } else if size.is_none() {

@@ -31,8 +31,10 @@ use crate::transfers;
 const FETCH_BYTES_MAX: u64 = 8 << 20;
 /// Largest group of images that are written together, by their number and by their bytes. After each group the progress
 /// is reported, and the work can be stopped.
-const GROUP_IMAGES_MAX: usize = 128;
+const GROUP_IMAGES_MAX: usize = 512;
 const GROUP_BYTES_MAX: u64 = 32 << 20;
+/// Most sidecars that are written together. They are open at once, and macOS allows a process 256 files.
+const SIDECARS_MAX: usize = 128;
 
 pub struct ImageToWrite {
     /// The name that the album shows.
@@ -237,13 +239,13 @@ fn write_in_groups(
             |outcome: &WriteOutcome| matches!(outcome, WriteOutcome::Written | WriteOutcome::AlreadyThere);
         let with_sidecar =
             group.iter().zip(&outcomes).filter(|(image, outcome)| image.words.is_some() && is_there(outcome));
-        for (name, outcome) in
-            writer.write_sidecars(blobs, &with_sidecar.map(|(image, _)| image).collect::<Vec<_>>())?
-        {
-            match outcome {
-                WriteOutcome::Written => report.sidecars += 1,
-                WriteOutcome::NameTaken => report.clashes.push(name),
-                _ => {}
+        for some in with_sidecar.map(|(image, _)| image).collect::<Vec<_>>().chunks(SIDECARS_MAX) {
+            for (name, outcome) in writer.write_sidecars(blobs, some)? {
+                match outcome {
+                    WriteOutcome::Written => report.sidecars += 1,
+                    WriteOutcome::NameTaken => report.clashes.push(name),
+                    _ => {}
+                }
             }
         }
         for (image, outcome) in group.into_iter().zip(outcomes) {
