@@ -89,6 +89,31 @@ fn a_script_ends_with_its_first_error() {
     );
 }
 
+/// With `--keep-going` each line goes to the node alone.
+#[test]
+fn entries_in_groups_are_answered_as_single_ones_up_to_the_first_that_fails() {
+    let line = |number: usize| match number {
+        // The file of an earlier line, a flag, and a size that only the node refuses.
+        700 => format!("/addImage again.jpg {:064x} 1\n", 3),
+        800 => format!("/addImage flag.jpg {number:064x} 1 --yes\n"),
+        1_100 => format!("/addImage huge.jpg {number:064x} {}\n", u64::MAX),
+        _ => format!("/addImage {number}.jpg {number:064x} 1\n"),
+    };
+    let run = |flags: &[&str], lines: usize| {
+        let world = World::new();
+        let home = world.home("alice");
+        home.ok(&["register", "alice", "--password-file", "pw"]);
+        home.ok(&["create-album", "trip"]);
+        std::fs::write(world.path("script"), String::from_iter((1..=lines).map(line))).unwrap();
+        let script = std::fs::File::open(world.path("script")).unwrap();
+        let run = home.command(flags).stdin(script).output().unwrap();
+        (run.status.code(), [run.stdout, run.stderr].map(|it| String::from_utf8(it).unwrap()), home.names())
+    };
+    let grouped = run(&[], 2_200);
+    assert!(grouped.1[1].contains("in line 1100 ") && grouped.2.len() == 1_098, "{}", grouped.1[1]);
+    assert_eq!(grouped, run(&["--keep-going"], 1_100));
+}
+
 /// Nobody hears of a command whose slash was forgotten; the script ends there, as with any wrong word.
 #[test]
 fn a_script_does_not_say_commands_to_the_album() {

@@ -87,6 +87,8 @@ struct State {
     tasks: VecDeque<Task>,
     /// Size of all `tasks`, in bytes.
     bytes: usize,
+    /// While the writer waits for a group to fill: for how many tasks. Fewer do not wake it.
+    awaited: usize,
     /// Albums with a failed write of ops, and why it failed.
     failed_albums: BTreeMap<Hash, Trouble>,
     /// Whether no more tasks will come. The writer ends once it has done those that wait.
@@ -161,8 +163,11 @@ impl Queue {
         }
         state.bytes += task.bytes;
         state.tasks.push_back(task);
+        let wakes = state.tasks.len() == state.awaited.max(1) || state.bytes >= GROUP_BYTES_MAX;
         drop(state);
-        self.task_added.notify_one();
+        if wakes {
+            self.task_added.notify_one();
+        }
         Ok(())
     }
 
@@ -200,16 +205,15 @@ impl Queue {
             state = self.task_added.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
         let deadline = Instant::now() + GATHER_MAX;
-        while state.tasks.len() < expected.min(GROUP_BATCHES_MAX)
-            && state.bytes < GROUP_BYTES_MAX
-            && !state.is_closed
-        {
+        state.awaited = expected.min(GROUP_BATCHES_MAX);
+        while state.tasks.len() < state.awaited && state.bytes < GROUP_BYTES_MAX && !state.is_closed {
             let time_left = deadline.saturating_duration_since(Instant::now());
             if time_left.is_zero() {
                 break;
             }
             state = self.task_added.wait_timeout(state, time_left).unwrap_or_else(PoisonError::into_inner).0;
         }
+        state.awaited = 0;
         let group = state.pop_group();
         drop(state);
         self.room_made.notify_all();

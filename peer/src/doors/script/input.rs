@@ -1,15 +1,19 @@
 //! Reads the lines of a script from standard input. They must be UTF-8, and of a limited length.
 
+use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};
 
 use tokio::sync::mpsc;
 
-use super::groups::GROUP_MAX;
 use crate::doors::encoding;
 use commands::api::{Code, Failure, Result};
 
 /// Longest line of a script, in bytes.
 const LINE_BYTES_MAX: u64 = 1 << 20;
+/// Bytes that are read at once.
+const READ_BYTES: usize = 64 << 10;
+/// How many such reads may wait.
+const READS_AHEAD: usize = 4;
 
 /// A line that cannot be read.
 #[derive(Debug)]
@@ -19,21 +23,48 @@ struct LineError {
     ends_script: bool,
 }
 
-/// Reads the lines of standard input, on a thread of its own. So the process can end while the thread still waits for input.
-pub fn read_lines() -> mpsc::Receiver<Result<String>> {
-    // The thread reads ahead by as many lines as can go to the node in one request.
-    let (line_sender, lines) = mpsc::channel(GROUP_MAX);
-    std::thread::spawn(move || {
-        let mut input = BufReader::new(LineFeeds { input: io::stdin().lock(), is_after_return: false });
-        while let Some(line) = next_line(&mut input).transpose() {
-            let ends_script = line.as_ref().is_err_and(|line_error| line_error.ends_script);
-            let line = line.map_err(|line_error| line_error.failure);
-            if line_sender.blocking_send(line).is_err() || ends_script {
-                return;
+/// The lines that are still to come. An error stands for a line that could not be read.
+pub struct Lines {
+    ready: VecDeque<Result<String>>,
+    reads: mpsc::Receiver<VecDeque<Result<String>>>,
+}
+
+impl Lines {
+    /// Reads standard input on a thread of its own. So the process can end while the thread still waits for input.
+    pub fn of_stdin() -> Lines {
+        let (sender, reads) = mpsc::channel(READS_AHEAD);
+        std::thread::spawn(move || {
+            let input = LineFeeds { input: io::stdin().lock(), is_after_return: false };
+            let (mut input, mut lines) = (BufReader::with_capacity(READ_BYTES, input), VecDeque::new());
+            while let Some(line) = next_line(&mut input).transpose() {
+                let ends_script = line.as_ref().is_err_and(|line_error| line_error.ends_script);
+                lines.push_back(line.map_err(|line_error| line_error.failure));
+                // No line is held back while the thread waits: whoever writes the script may wait for its answer.
+                if input.buffer().contains(&b'\n') && !ends_script {
+                    continue;
+                }
+                if sender.blocking_send(std::mem::take(&mut lines)).is_err() || ends_script {
+                    return;
+                }
             }
+        });
+        Lines { ready: VecDeque::new(), reads }
+    }
+
+    pub async fn next(&mut self) -> Option<Result<String>> {
+        if self.ready.is_empty() {
+            self.ready = self.reads.recv().await?;
         }
-    });
-    lines
+        self.ready.pop_front()
+    }
+
+    /// Takes the next line if it has been read already, and `read` makes something of it.
+    pub fn next_as<T>(&mut self, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+        if self.ready.is_empty() {
+            self.ready = self.reads.try_recv().ok()?;
+        }
+        read(self.ready.front()?.as_ref().ok()?).inspect(|_| drop(self.ready.pop_front()))
+    }
 }
 
 /// Makes a line feed of each line end: of CR LF, and of CR alone, as old editors write it.

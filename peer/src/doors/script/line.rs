@@ -3,7 +3,7 @@
 
 use crate::doors::Invocation;
 use crate::doors::password::{self, NoPassword};
-use commands::api::{Code, Failure, Result, Say};
+use commands::api::{AddClassic, Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
 use commands::names::Spelling;
 use commands::ui::Ui;
@@ -34,6 +34,13 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         TypedLine::BareCommand(bare) => return Err(bare.failure()),
         TypedLine::Command(words) => words,
     };
+    // A script may have a million of these, and the parser of flags would take longer over one than its signature does.
+    if matches!(&*words[0], "addImage" | "add-image")
+        && !words.iter().any(|word| word.starts_with('-'))
+        && let Some(entry) = AddClassic::of_words(&words[1..], invocation.flags.album.clone())?
+    {
+        return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), Ui { json: invocation.flags.json, ..ui }));
+    }
     let line = match commands::parse_line(&words) {
         Ok(line) => line,
         // clap reports `--help` as an error.

@@ -12,8 +12,7 @@ mod line;
 
 use std::time::Instant;
 
-use tokio::sync::mpsc;
-
+use self::input::Lines;
 use self::line::{LineMeaning, read_line};
 use super::interrupt::Interrupt;
 use super::oneshot::{exit_code_of_command, exit_code_of_ended_task, sync_request};
@@ -42,10 +41,7 @@ pub fn run(invocation: &Invocation) -> u8 {
 /// A script while it runs.
 struct Script<'a> {
     invocation: &'a Invocation,
-    /// The lines that are still to come. An error stands for a line that could not be read.
-    lines: mpsc::Receiver<Result<String>>,
-    /// A line that was taken from `lines` because it might have belonged to a group, and did not. It comes next.
-    line_read_ahead: Option<Result<String>>,
+    lines: Lines,
     /// The number of the current line, from 1.
     line_number: usize,
     /// The connection to the node. `None` until a command needs it.
@@ -59,8 +55,7 @@ impl<'a> Script<'a> {
     fn start(invocation: &'a Invocation) -> Result<Self> {
         Ok(Script {
             invocation,
-            lines: input::read_lines(),
-            line_read_ahead: None,
+            lines: Lines::of_stdin(),
             line_number: 0,
             host: None,
             sync: None,
@@ -72,14 +67,8 @@ impl<'a> Script<'a> {
     async fn run_lines(&mut self, ui: &Ui) -> u8 {
         let mut first_failure = None;
         loop {
-            let next_line = async {
-                match self.line_read_ahead.take() {
-                    Some(line) => Some(line),
-                    None => self.lines.recv().await,
-                }
-            };
             let line = tokio::select! {
-                line = next_line => line,
+                line = self.lines.next() => line,
                 () = self.interrupt.pressed() => return CANCELLED,
             };
             let Some(line) = line else { break };
@@ -118,7 +107,7 @@ impl<'a> Script<'a> {
         match task {
             DoorTask::Local(answer) => exit_code_of_output(ui.print_local_answer(&answer)),
             DoorTask::Ask(Request::AddClassic(entry)) if self.may_group_entries() => {
-                self.run_group(entry, ui).await
+                self.run_groups(entry, ui).await
             }
             task => self.run_with_node(task, ui).await,
         }

@@ -4,7 +4,7 @@
 //! [`AddClassic`] is the request for one such line. A script may have thousands of them in a row, so its reader bundles them into
 //! one [`AddClassics`], and splits the reply again to print one for each line.
 
-use std::ffi::OsString;
+use std::ffi::OsStr;
 
 use crdt::fact::Image;
 
@@ -13,6 +13,13 @@ use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
 use crate::prelude::*;
+
+/// Entries that one turn of the node's loop adds.
+const ENTRIES_PER_TURN: usize = 64;
+/// Least time of a turn while members listen: each entry is a message, and they drop those that come too fast.
+const LINKED_TURN: Duration = Duration::from_millis(
+    (ENTRIES_PER_TURN as u64 * 1000).div_ceil(net::limits::GOSSIP_MESSAGES_PER_S as u64),
+);
 
 /// An entry without a file, as `/addImage NAME HASH SIZE` adds it. Another member may bring the bytes later.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -23,7 +30,7 @@ pub struct AddClassic {
     pub size: u64,
 }
 
-/// Several `AddClassic` lines of a script, sent as one request so that the disk syncs once for all. They are carried out
+/// Several `AddClassic` lines of a script, sent as one request so that many share a sync of the disk. They are carried out
 /// up to the first that fails. The reply, which a failure carries too, has the results in order;
 /// [`AddClassics::split_reply`] separates them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -34,9 +41,9 @@ pub struct AddClassics {
 }
 
 /// Reads the classic form: exactly three words, the second 64 hex digits, the third a number.
-pub(super) fn parse_classic(words: &[OsString]) -> Option<AddClassic> {
+fn parse_classic(words: &[impl AsRef<OsStr>]) -> Option<AddClassic> {
     let [name, hash, size] = words else { return None };
-    let (name, hash, size) = (name.to_str()?, hash.to_str()?, size.to_str()?);
+    let (name, hash, size) = (name.as_ref().to_str()?, hash.as_ref().to_str()?, size.as_ref().to_str()?);
     if hash.len() != 64
         || !hash.bytes().all(|b| b.is_ascii_hexdigit())
         || !size.bytes().all(|b| b.is_ascii_digit())
@@ -52,6 +59,12 @@ pub(super) fn parse_classic(words: &[OsString]) -> Option<AddClassic> {
 }
 
 impl AddClassic {
+    /// `None` if the words after the command are not of this form.
+    pub fn of_words(words: &[impl AsRef<OsStr>], album: Option<String>) -> Result<Option<AddClassic>> {
+        let Some(classic) = parse_classic(words) else { return Ok(None) };
+        Ok(Some(AddClassic { album, name: check::image_name(&classic.name)?, ..classic }))
+    }
+
     /// Checks the entry, and makes an image of it. Returns it with its name, which stands here for the path of a file.
     fn checked_image(&self) -> Result<(String, Image)> {
         let name = check_image_name(&self.name)?;
@@ -99,57 +112,75 @@ impl Command for AddClassics {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album).await?;
-        let edits = node.with(move |node| start_edits(node, id, &self.entries)).await?;
-        let (mut added_hashes, mut already, mut first_failure) = (Vec::new(), Vec::new(), None);
-        for edit in edits {
-            match finish_edit(edit).await {
-                Ok(outcome) => {
-                    added_hashes.extend(outcome.added);
-                    already.extend(outcome.known.into_iter().map(KnownImage::from));
-                }
-                Err(failure) => {
-                    first_failure = Some(failure);
-                    break;
-                }
+        let mut edits = Edits { entries: self.entries.into_iter(), ..Edits::default() };
+        while edits.entries.len() > 0 && edits.failure.is_none() {
+            let (began, is_linked) =
+                (tokio::time::Instant::now(), node.with(|node| node.engine.linked().count() > 0).await?);
+            let turn = move |node: &mut Node| {
+                edits.start_some(|image| start_adding_images(node, id, vec![image], IfKnown::LeaveOut));
+                edits
+            };
+            edits = node.with(turn).await?;
+            if is_linked && edits.entries.len() > 0 {
+                tokio::time::sleep_until(began + LINKED_TURN).await;
             }
         }
+        let (outcomes, failure) = edits.finish().await;
         let read_entries = move |node: &mut Node| {
             let album = album_here(node, id)?;
-            let added = entries_of(node, album, &added_hashes);
+            let added = outcomes.iter().flat_map(|it| entries_of(node, album, &it.added)).collect();
+            let already = outcomes.into_iter().flat_map(|it| it.known).map(KnownImage::from).collect();
             let album = album.name().to_owned();
             Ok::<_, Failure>(AddedImages { album, added, already, ..AddedImages::default() })
         };
         let reply = Reply::Added(node.with(read_entries).await??);
-        match first_failure {
+        match failure {
             None => Ok(reply),
             Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
         }
     }
 }
 
-/// An edit that the album has taken, with the handle to wait on until it is on disk; or why the album has not taken it.
-type StartedEdit = Result<(AddOutcome, Option<Durable>)>;
+/// An edit that the album has taken, with the handle to wait on until it is on disk.
+type StartedEdit = (AddOutcome, Option<Durable>);
 
-/// Starts one edit for each entry, up to the first that fails. None waits for the disk here, so the disk syncs once for all.
-fn start_edits(node: &mut Node, id: AlbumId, entries: &[AddClassic]) -> Vec<StartedEdit> {
-    let mut edits = Vec::with_capacity(entries.len());
-    for entry in entries {
-        let image = entry.checked_image();
-        let edit = image.and_then(|image| start_adding_images(node, id, vec![image], IfKnown::LeaveOut));
-        let has_failed = edit.is_err();
-        edits.push(edit);
-        if has_failed {
-            break;
-        }
-    }
-    edits
+/// One edit for each entry, up to the first that fails. None waits for the disk before the next starts.
+#[derive(Default)]
+struct Edits {
+    entries: std::vec::IntoIter<AddClassic>,
+    started: Vec<StartedEdit>,
+    /// Of the entry after those.
+    failure: Option<Failure>,
 }
 
-/// Waits until an edit is on disk.
-async fn finish_edit(edit: StartedEdit) -> Result<AddOutcome> {
-    let (outcome, durable) = edit?;
-    wait_until_stored(durable).await?;
-    Ok(outcome)
+impl Edits {
+    /// To be called on the node's loop.
+    fn start_some(&mut self, mut start: impl FnMut((String, Image)) -> Result<StartedEdit>) {
+        // After a failed write the album is read again, and would take further edits.
+        for (index, (_, durable)) in self.started.iter_mut().enumerate() {
+            let ended = durable.take_if(|durable| !durable.is_empty());
+            if let Some(Ok(Err(failure))) = ended.map(|mut durable| durable.try_recv()) {
+                self.failure = Some(failure);
+                return self.started.truncate(index);
+            }
+        }
+        let mut some = self.entries.by_ref().take(ENTRIES_PER_TURN);
+        self.failure = some
+            .try_for_each(|entry| start(entry.checked_image()?).map(|edit| self.started.push(edit)))
+            .err();
+    }
+
+    /// Waits for the disk. Returns what is on it, and why the next entry is not.
+    async fn finish(self) -> (Vec<AddOutcome>, Option<Failure>) {
+        let mut outcomes = Vec::new();
+        for (outcome, durable) in self.started {
+            match wait_until_stored(durable).await {
+                Ok(()) => outcomes.push(outcome),
+                Err(failure) => return (outcomes, Some(failure)),
+            }
+        }
+        (outcomes, self.failure)
+    }
 }
 
 impl AddClassics {
@@ -170,7 +201,32 @@ impl AddClassics {
 
 #[cfg(test)]
 mod tests {
+    use std::ffi::OsString;
+
     use super::*;
+
+    #[tokio::test]
+    async fn no_entry_is_started_or_acknowledged_after_one_that_the_disk_has_refused() {
+        let entry = AddClassic { album: None, name: "a.jpg".into(), hash: "ab".repeat(32), size: 1 };
+        let mut edits = Edits { entries: vec![entry; 2 * ENTRIES_PER_TURN].into_iter(), ..Edits::default() };
+        let mut count = 0;
+        let mut start = |_| {
+            let (written, durable) = tokio::sync::oneshot::channel();
+            count += 1;
+            written
+                .send(if count == 10 {
+                    Err(Failure::new(Code::DiskFull, "full", "free some space"))
+                } else {
+                    Ok(())
+                })
+                .unwrap();
+            Ok((AddOutcome { added: Vec::new(), known: Vec::new(), command: None }, Some(durable)))
+        };
+        edits.start_some(&mut start);
+        edits.start_some(&mut start);
+        let (outcomes, failure) = edits.finish().await;
+        assert_eq!((count, outcomes.len(), failure.unwrap().code), (ENTRIES_PER_TURN, 9, Code::DiskFull));
+    }
 
     #[test]
     fn only_three_fitting_words_are_the_classic_form() {

@@ -18,7 +18,6 @@ use crdt::fact::Image;
 use node::import::{self, CheckedFile, FoundPath, Import, ImportedFile};
 use node::library::SentFolders;
 
-use self::classic::parse_classic;
 pub use self::classic::{AddClassic, AddClassics};
 pub(crate) use self::removed::FoundBy;
 pub use self::removed::RemovedFile;
@@ -69,9 +68,7 @@ pub struct Arguments {
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        if let Some(mut classic) = parse_classic(&self.paths) {
-            classic.album = context.album();
-            classic.name = check::image_name(&classic.name)?;
+        if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
         }
         let paths = paths::resolve_paths(&self.paths, context)?;
