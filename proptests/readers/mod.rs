@@ -116,6 +116,12 @@ fn skip(missing: &str) {
     crate::skip::skip(&format!("{missing} is not installed"));
 }
 
+/// A program that comes with the system, such as `cp`, also where PATH leaves it out. In a script, `command -p` does the same.
+pub fn system_program(name: &str) -> Command {
+    let places = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
+    Command::new(places.into_iter().find(|place| place.is_file()).unwrap_or_else(|| name.into()))
+}
+
 /// The output of a program that must succeed without a warning.
 pub fn output_of(command: &mut Command) -> Vec<u8> {
     let output = command.output().expect("it is installed");

@@ -259,7 +259,7 @@ mod tests {
 
     #[test]
     fn a_frame_beyond_the_limit_ends_the_video() {
-        let mut video = written_by(r"printf 'P6\n99999 99999\n255\n'; exec cat /dev/zero");
+        let mut video = written_by(r"printf 'P6\n99999 99999\n255\n'; exec /bin/cat /dev/zero");
         assert!(video.next().is_err());
     }
 

@@ -215,7 +215,7 @@ mod tests {
             ("a=no-such-program", "no program"),
             ("a={text} {output}", "no program"),
             ("a=sh -c 'echo {text} > {output}'", "shell"),
-            ("a=env A=b /bin/sh -ec {text} {output}", "shell"),
+            ("a=/usr/bin/env A=b /bin/sh -ec {text} {output}", "shell"),
         ] {
             assert!(Algorithm::parse(option).unwrap_err().contains(said), "{option}");
         }
@@ -228,11 +228,11 @@ mod tests {
             |command: &str, text| Algorithm::parse(&format!("a={command}")).unwrap().check_text(text).is_ok();
         for text in ["-write", "--help", "-", "@list"] {
             assert!(
-                !takes("cp", text)
-                    && takes("cp {output} -- {text}", text)
-                    && takes("cp --to={text} {output}", text)
+                !takes("/bin/cp", text)
+                    && takes("/bin/cp {output} -- {text}", text)
+                    && takes("/bin/cp --to={text} {output}", text)
             );
         }
-        assert!(takes("cp", "-30") && takes("cp", "") && takes("cp", "ünï -x"));
+        assert!(takes("/bin/cp", "-30") && takes("/bin/cp", "") && takes("/bin/cp", "ünï -x"));
     }
 }

@@ -66,9 +66,11 @@ async fn the_text_is_one_argument_and_a_program_has_only_so_much_time() {
     let ann = service.login("ann").await;
     let folder = service.path().display();
     let algorithms = [
-        format!(r#"--algorithm=note=sh -c 'printf "%s\n" "$#" "$3" > {folder}/noted; cp "$1" "$2"' sh"#),
-        format!("--algorithm=hang=sh -c 'sleep 600 & echo $! >> {folder}/child; wait'"),
-        "--algorithm=lazy=true".to_owned(),
+        format!(
+            r#"--algorithm=note=sh -c 'printf "%s\n" "$#" "$3" > {folder}/noted; command -p cp "$1" "$2"' sh"#
+        ),
+        format!("--algorithm=hang=sh -c '/bin/sleep 600 & echo $! >> {folder}/child; wait'"),
+        "--algorithm=lazy=sh -c :".to_owned(),
         "--algorithm=scribble=sh -c 'echo words > {output}'".to_owned(),
     ];
     let [note, hang, lazy, scribble] = algorithms.each_ref().map(String::as_str);

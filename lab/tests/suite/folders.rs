@@ -5,13 +5,12 @@ use std::path::Path;
 use lab_client::Client;
 use serde_json::json;
 
+use crate::readers::{output_of, system_program};
 use crate::service::{Service, completed, decoded, filtered, order, png, query, raster, until};
 
 /// The paths of all files below a folder, sorted.
 fn files_in(folder: &Path) -> Vec<String> {
-    let found = crate::readers::output_of(
-        std::process::Command::new("find").args([".", "-type", "f"]).current_dir(folder),
-    );
+    let found = output_of(system_program("find").args([".", "-type", "f"]).current_dir(folder));
     let mut files: Vec<String> =
         String::from_utf8(found).unwrap().lines().map(|line| line[2..].to_owned()).collect();
     files.sort();

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::readers::output_of;
+use crate::readers::{are_installed, output_of};
 use crate::server::Server;
 use crate::service::{PATIENCE, Service};
 
@@ -216,12 +216,15 @@ fn hold_to_releases(kind: &str, new_data: impl Fn(&str) -> Data) {
 
 #[test]
 fn routes_answer_as_they_did_and_an_old_folder_goes_on() {
+    if !are_installed(&["curl", "cp"]) {
+        return;
+    }
     let folder = tempfile::tempdir().unwrap();
     hold_to_releases("folder", |name| Data::Folder(folder.path().join(name)));
 }
 
 #[test]
 fn routes_answer_as_they_did_and_an_old_postgresql_goes_on() {
-    let Some(server) = Server::start() else { return };
+    let Some(server) = Server::start().filter(|_| are_installed(&["curl", "psql"])) else { return };
     hold_to_releases("postgres", |name| Data::Postgres(server.database(name)));
 }

@@ -199,8 +199,7 @@ impl HeldJob {
 
     /// Its program ends when the folder does, as a killed worker cannot end it.
     fn option(&self) -> String {
-        let script =
-            r#"touch "$0/begun"; while [ -e "$0" ] && [ ! -e "$0/go" ]; do sleep 0.05; done; cp "$1" "$2""#;
+        let script = r#": >"$0/begun"; while [ -e "$0" ] && [ ! -e "$0/go" ]; do command -p sleep 0.05; done; command -p cp "$1" "$2""#;
         format!("--algorithm=hold=sh -c '{script}' {} {{input}} {{output}}", self.folder.path().display())
     }
 

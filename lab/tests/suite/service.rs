@@ -24,7 +24,7 @@ pub struct Running(pub Child);
 
 impl Running {
     pub fn signal(&self, name: &str) {
-        let done = Command::new("kill").args([&format!("-{name}"), &self.0.id().to_string()]).status();
+        let done = Command::new("sh").args(["-c", &format!("kill -{name} {}", self.0.id())]).status();
         assert!(done.unwrap().success());
     }
 }

@@ -241,7 +241,7 @@ fn a_prompt_that_is_stopped_goes_on() {
     let calotype = world.home("alice").command(&["--color", "never"]);
     let mut shell = Command::new("sh");
     shell
-        .args(["-c", "set -m; \"$@\"; stty -a; fg", "sh"])
+        .args(["-c", "set -m; \"$@\"; command -p stty -a; fg", "sh"])
         .arg(calotype.get_program())
         .args(calotype.get_args())
         .current_dir(calotype.get_current_dir().unwrap());

@@ -10,6 +10,7 @@ use crate::world::{Home, World, wait_for};
 
 /// Starts what a unit says, with nothing of the caller's environment but what keeps a test to itself.
 const SYSTEMCTL: &str = r#"#!/bin/sh
+PATH=$PATH:/usr/bin:/bin
 [ "$1" = --user ] && shift
 case $1 in
 enable) ln -sf "$3" "$CALOTYPE_TEST_SYSTEM" ;;
@@ -34,7 +35,9 @@ fn world_with_systemd() -> World {
     std::fs::create_dir_all(world.path("system/bin")).unwrap();
     // A file that this process has had open for writing may be "busy" in the child of another test.
     let mut write = Command::new("sh");
-    write.args(["-c", r#"printf %s "$1" >"$0" && chmod +x "$0""#]).arg(world.path("system/bin/systemctl"));
+    write
+        .args(["-c", r#"printf %s "$1" >"$0" && command -p chmod +x "$0""#])
+        .arg(world.path("system/bin/systemctl"));
     assert!(write.arg(SYSTEMCTL).status().unwrap().success());
     world
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::hub::{Behaviour, Hub};
 use super::places::{COLOSSEUM, listed};
-use crate::readers::{are_installed, output_of};
+use crate::readers::{are_installed, output_of, system_program};
 use crate::world::terminal::Person;
 use crate::world::{Home, Up, World, bitmap, wait_for};
 
@@ -205,7 +205,9 @@ fn purged_photos_and_quit_albums_leave_it_and_backups_lack_it() {
     fs::copy(world.path("alice/index/vectors-colours"), world.path("alice/index/vectors-older")).unwrap();
     assert_eq!(tables_with(&world, "alice", &purged), 4);
     alice.ok(&["backup", "stick"]);
-    assert!(!output_of(Command::new("find").arg(world.path("stick"))).windows(7).any(|it| it == b"vectors"));
+    assert!(
+        !output_of(system_program("find").arg(world.path("stick"))).windows(7).any(|it| it == b"vectors")
+    );
 
     alice.ok(&["purge", "1.jpg", "--yes"]);
     assert_eq!([purged, other].map(|hash| tables_with(&world, "alice", &hash)), [0, 3]);
@@ -280,7 +282,7 @@ async fn a_decoder_gets_only_so_much_of_a_file() {
     let script =
         format!("#!/bin/sh\n/bin/cat {}\n/bin/cat >/dev/null; exit\n", world.path("answers").display());
     // Another process writes it: a file that a forked thread of this one has open cannot be run.
-    let write = ["-c", "printf %s \"$0\" >liar; chmod +x liar", &script];
+    let write = ["-c", "printf %s \"$0\" >liar; command -p chmod +x liar", &script];
     output_of(Command::new("sh").args(write).current_dir(world.path("")));
     for (pieces, len, is_allowed) in [
         (PIECES_MAX, 1, true),

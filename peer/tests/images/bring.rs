@@ -41,7 +41,7 @@ fn a_film_has_a_picture_where_ffmpeg_is_installed() {
     copy(&world, "h264-rotated.mp4", "b.mp4");
     put(&world, "frame.bmp", &bmp(3));
     let script = format!(
-        "#!/bin/sh\ncase \"$*\" in *'-f mov -i file:'*a.mov*) cat '{}' ;; *) exit 1 ;; esac\n",
+        "#!/bin/sh\ncase \"$*\" in *'-f mov -i file:'*a.mov*) command -p cat '{}' ;; *) exit 1 ;; esac\n",
         world.path("frame.bmp").display()
     );
     put(&world, "bin/ffmpeg", script.as_bytes());

@@ -164,7 +164,8 @@ fn an_export_goes_on_where_it_was() {
 
     let zip = home.json(&["export", "--zip", "trip.zip", "--name", "*.jpg"]);
     assert_eq!(zip["written"], 7, "{zip}");
-    if let Ok(listed) = Command::new("unzip").args(["-Z1"]).arg(world.path("trip.zip")).output() {
+    if crate::readers::are_installed(&["unzip"]) {
+        let listed = Command::new("unzip").args(["-Z1"]).arg(world.path("trip.zip")).output().unwrap();
         let listed = String::from_utf8(listed.stdout).unwrap();
         assert!(listed.lines().any(|name| name == new[0]), "{listed}");
     }

@@ -15,7 +15,7 @@ pub fn with_viewer(script: &str) -> World {
     std::fs::create_dir(world.path("bin")).unwrap();
     for name in ["xdg-open", "open"] {
         let path = world.path("bin").join(name);
-        std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
+        std::fs::write(&path, format!("#!/bin/sh\nPATH=$PATH:/usr/bin:/bin\n{script}\n")).unwrap();
         std::fs::set_permissions(path, PermissionsExt::from_mode(0o755)).unwrap();
     }
     world

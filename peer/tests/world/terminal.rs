@@ -177,7 +177,7 @@ impl Person {
             File::from(rustix::fs::open(ptsname(&keys, Vec::new()).unwrap(), flags, Mode::empty()).unwrap());
         tcsetwinsize(&tty, size(columns, rows)).unwrap();
         // `setsid --ctty` makes this the program's controlling terminal. Only then does Ctrl-C send a signal.
-        let mut command = Command::new("setsid");
+        let mut command = crate::readers::system_program("setsid");
         command.arg("--ctty").arg(inner.get_program()).args(inner.get_args());
         command.env_clear().current_dir(inner.get_current_dir().unwrap());
         command.env("PATH", std::env::var_os("PATH").unwrap());

@@ -89,8 +89,7 @@ impl Server {
     }
 
     fn signal(&self, name: &str) {
-        let killed =
-            Command::new("kill").args([&format!("-{name}"), &self.process.id().to_string()]).status();
+        let killed = Command::new("sh").args(["-c", &format!("kill -{name} {}", self.process.id())]).status();
         assert!(killed.unwrap().success());
     }
 

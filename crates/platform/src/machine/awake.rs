@@ -63,7 +63,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (mark, (held, dropped)) = (folder.path().join("awake"), channel());
         let path = mark.to_str().unwrap().to_owned();
-        let script = r#"touch "$0"; "$1"; rm "$0""#;
+        let script = r#": >"$0"; command -p "$1"; command -p rm "$0""#;
         let thread = std::thread::spawn(move || hold_by("sh", &["-c", script, &path], &dropped));
         while !mark.exists() {
             assert!(!thread.is_finished());

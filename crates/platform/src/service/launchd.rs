@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn an_agent_is_loaded_anew_unless_nobody_is_at_the_screen() {
         let root = tempfile::tempdir().unwrap();
-        let refuses_once = "[ $1 != bootstrap ] || [ -e asked ] || { touch asked; exit 5; }";
+        let refuses_once = "[ $1 != bootstrap ] || [ -e asked ] || { : >asked; exit 5; }";
         assert!(job(root.path(), refuses_once).start(&[]).unwrap());
         let load = "launchctl bootstrap gui/501 /Library/LaunchAgents/calotype.plist";
         assert_eq!(calls(root.path())[1..], ["launchctl bootout gui/501/calotype", load, load]);

@@ -89,7 +89,7 @@ pub(super) mod tests {
         for (name, body) in programs {
             let script = format!("#!/bin/sh\ncd '{}'\necho {name} \"$@\" >>calls\n{body}\n", root.display());
             // A file that this process has had open for writing may be "busy" in the child of another test.
-            let write = "printf %s \"$1\" >\"$0\" && chmod +x \"$0\"";
+            let write = "printf %s \"$1\" >\"$0\" && command -p chmod +x \"$0\"";
             run(Command::new("sh").args(["-c", write]).arg(root.join("bin").join(name)).arg(script)).unwrap();
         }
         System { test_root: Some(root.to_owned()), user }

@@ -55,7 +55,8 @@ async fn placeholders_are_listed_and_unfinished_files_are_not() {
 #[tokio::test]
 async fn a_read_that_hangs_is_given_up() {
     let folder = TempDir::new().unwrap();
-    assert!(std::process::Command::new("mkfifo").arg(folder.path().join("a")).status().unwrap().success());
+    let mut shell = std::process::Command::new("sh");
+    assert!(shell.args(["-c", "command -p mkfifo a"]).current_dir(&folder).status().unwrap().success());
     let options = Options { silence: Duration::from_millis(50), ..Options::default() };
     let store = open_with(folder.path().to_str().unwrap(), "", options);
     assert_fails(store.get("a", 9).await, Code::Unreachable, "does not answer");

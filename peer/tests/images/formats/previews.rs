@@ -37,7 +37,8 @@ fn no_more_ffmpegs_run_than_there_are_cores() {
     }
     world.image("frame.bmp", 1);
     let folder = world.path(".").display().to_string();
-    let lines = format!("cd '{folder}'; echo 1 >>runs; sleep 0.2; cat frame.bmp; echo -1 >>runs; exit");
+    let lines =
+        format!("cd '{folder}'; echo 1 >>runs; /bin/sleep 0.2; /bin/cat frame.bmp; echo -1 >>runs; exit");
     let reply = json_with(&album(&world), &["add-image", "card"], ("PATH", &install_ffmpeg(&world, &lines)));
     assert!(reply["no_preview"].is_null(), "{reply}");
     let (runs, mut running) = (String::from_utf8(read(&world, "runs")).unwrap(), 0);
