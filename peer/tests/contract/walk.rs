@@ -62,6 +62,10 @@ fn every_command_works_and_fails_as_its_golden_says() {
         let mut redact = Redact::new(&world.path(""));
         let story = Story { world: &world, home: world.home(call.home), call };
         let golden = format!("{}{}", story.good(&mut redact), story.bad(&mut redact));
+        // Without ffmpeg the doctor has one more thing to say.
+        if call.name == "doctor" && !crate::readers::are_installed(&["ffmpeg"]) {
+            continue;
+        }
         // All of them are seen before the test fails.
         let seen = settings.bind(|| std::panic::catch_unwind(|| insta::assert_snapshot!(call.name, golden)));
         wrong.extend(seen.err().map(|_| call.name));
