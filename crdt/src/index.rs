@@ -15,6 +15,7 @@
 use std::cmp::Ordering;
 
 use crate::graph::FactPosition;
+use crate::shared::Shared;
 
 /// Most slots of a block. A full block is split in two.
 const BLOCK_SLOTS: usize = 256;
@@ -29,17 +30,21 @@ struct Slot {
 struct Block {
     /// The prefix of the first slot. It is kept here so that the search for a block reads no slots.
     first: u64,
-    slots: Vec<Slot>,
+    slots: Shared<Vec<Slot>>,
 }
 
 impl Block {
     fn new(slots: Vec<Slot>) -> Block {
         let first = slots.first().map_or(0, |slot| slot.prefix);
-        Block { first, slots }
+        Block { first, slots: slots.into() }
     }
 
     fn insert(&mut self, index: usize, slot: Slot) {
-        self.slots.insert(index, slot);
+        let slots = &mut *self.slots;
+        if slots.len() == slots.capacity() {
+            slots.reserve_exact(slots.len().min(BLOCK_SLOTS - slots.len()));
+        }
+        slots.insert(index, slot);
         self.first = self.slots[0].prefix;
     }
 }
@@ -85,7 +90,7 @@ impl Index {
 
     /// All entries in order, with their prefixes.
     pub(crate) fn slots(&self) -> impl Iterator<Item = (u64, FactPosition)> + '_ {
-        let slots = self.blocks.iter().flat_map(|block| &block.slots);
+        let slots = self.blocks.iter().flat_map(|block| block.slots.iter());
         slots.map(|slot| (slot.prefix, slot.fact))
     }
 
@@ -165,7 +170,7 @@ impl Index {
         let begin = found.unwrap_or_else(|insert_position| insert_position);
         let first_slots = self.blocks.get(begin.block).and_then(|block| block.slots.get(begin.slot..));
         let later_blocks = self.blocks.get(begin.block + 1..).unwrap_or_default();
-        first_slots.unwrap_or_default().iter().chain(later_blocks.iter().flat_map(|block| &block.slots))
+        first_slots.unwrap_or_default().iter().chain(later_blocks.iter().flat_map(|block| block.slots.iter()))
     }
 
     /// Where an entry stands, or as an error where it would be inserted.

@@ -58,8 +58,8 @@ mod view;
 mod waiting;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
-pub use graph::clock;
 use graph::deps;
+pub use graph::{clock, shared};
 use history::held;
 pub use op::header;
 use op::{base64url, canonical_reader};

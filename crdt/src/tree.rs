@@ -16,6 +16,7 @@
 use std::sync::OnceLock;
 
 use crate::id::Digest;
+use crate::shared::Shared;
 
 /// Children of the root, and of each node.
 pub const WIDTH: usize = 64;
@@ -35,7 +36,7 @@ pub fn bucket(key: &[u8]) -> u16 {
 #[derive(Debug, Clone)]
 pub(crate) struct Tree<H, const N: usize> {
     /// `None` for a node without entries.
-    nodes: Vec<Option<Box<TreeNode<H>>>>,
+    nodes: Vec<Option<Shared<TreeNode<H>>>>,
     /// Like all hashes here it is empty until it is asked for.
     root: OnceLock<Digest>,
     len: usize,
@@ -69,7 +70,12 @@ impl<H: Copy + Ord, const N: usize> Tree<H, N> {
 
     pub(crate) fn insert(&mut self, bucket: u16, handle: H) {
         let handles = self.handles_mut(bucket);
-        if let Err(index) = handles.binary_search(&handle) {
+        // New handles are mostly the highest.
+        let is_last = handles.last().is_none_or(|last| *last < handle);
+        if let Err(index) = if is_last { Err(handles.len()) } else { handles.binary_search(&handle) } {
+            if handles.len() == handles.capacity() {
+                handles.reserve_exact(4 + handles.len() / 4);
+            }
             handles.insert(index, handle);
             self.len += 1;
         }
@@ -160,8 +166,9 @@ impl<H: Copy + Ord, const N: usize> Tree<H, N> {
         let bucket = usize::from(bucket) % BUCKETS;
         let node = self.nodes[bucket / WIDTH].get_or_insert_with(|| {
             let leaf = || Leaf { handles: Vec::new(), hash: OnceLock::new() };
-            Box::new(TreeNode { leaves: (0..WIDTH).map(|_| leaf()).collect(), hash: OnceLock::new() })
+            Shared::from(TreeNode { leaves: (0..WIDTH).map(|_| leaf()).collect(), hash: OnceLock::new() })
         });
+        let node = &mut **node;
         self.root.take();
         node.hash.take();
         let leaf = &mut node.leaves[bucket % WIDTH];

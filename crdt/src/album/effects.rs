@@ -77,7 +77,7 @@ impl Album {
     fn count_removal(&mut self, fact: FactPosition, is_valid: bool, effects: &mut Effects) {
         let was_live = self.is_live(fact);
         effects.facts.entry(fact).or_insert(was_live);
-        let count = self.removal_counts.entry(fact).or_default();
+        let count = self.removal_counts.get_or_default(fact);
         *count = if is_valid { *count + 1 } else { *count - 1 };
         self.removed_entries.set(&self.graph, fact, *count > 0);
         if *count == 0 {

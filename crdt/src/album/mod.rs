@@ -26,13 +26,14 @@ use crate::live::Live;
 use crate::op::Op;
 use crate::purge::Purges;
 use crate::rights::Rights;
+use crate::shared::SharedMap;
 use crate::story::RemovedEntries;
 use crate::tree::Tree;
 use crate::view::late_previews::LatePreviews;
 use crate::waiting::Waiting;
 pub use receive::{Receipt, Trust};
 
-/// One device's copy (*replica*) of an album.
+/// One device's copy (*replica*) of an album. A clone shares the large tables with it ([`crate::shared`]).
 #[derive(Debug, Clone)]
 pub struct Album {
     pub(crate) id: AlbumId,
@@ -48,7 +49,7 @@ pub struct Album {
     /// is the owner or had seen such a grant.
     pub(crate) grants_received: BTreeMap<UserId, Vec<OpNumber>>,
     /// For each fact that valid ops remove: how many of them do.
-    pub(crate) removal_counts: BTreeMap<FactPosition, u32>,
+    pub(crate) removal_counts: SharedMap<FactPosition, u32>,
     /// The images among these facts, by their text.
     pub(crate) removed_entries: RemovedEntries,
     /// Which images are deleted for good.
@@ -96,7 +97,7 @@ impl Album {
             rights: Rights::default(),
             waiting: Waiting::default(),
             grants_received: BTreeMap::new(),
-            removal_counts: BTreeMap::new(),
+            removal_counts: SharedMap::default(),
             removed_entries: RemovedEntries::default(),
             purges: Purges::default(),
             late_previews: LatePreviews::default(),

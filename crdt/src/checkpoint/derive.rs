@@ -39,7 +39,7 @@ impl Album {
             let node = self.graph.node(op);
             if node.valid {
                 for removed_fact in node.removed_facts() {
-                    *self.removal_counts.entry(*removed_fact).or_default() += 1;
+                    *self.removal_counts.get_or_default(*removed_fact) += 1;
                     let is_removed = true;
                     self.removed_entries.set(&self.graph, *removed_fact, is_removed);
                 }

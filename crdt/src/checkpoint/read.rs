@@ -5,7 +5,6 @@
 //! then has `derive` compute what is not saved. Every number that names an op, a fact or a user is checked before it is
 //! used, so that wrong bytes give an error and no panic.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::CheckpointError::{self, Form};
@@ -24,6 +23,7 @@ use crate::index::Index;
 use crate::limits::CHECKPOINT_BYTES_MAX;
 use crate::live;
 use crate::op::Op;
+use crate::shared::SharedSet;
 use crate::tree::{BUCKETS, Tree};
 
 impl Album {
@@ -105,7 +105,7 @@ fn read_people(from: &mut Reader<'_>, graph: &mut Graph) -> Read<()> {
 }
 
 /// Builds the index of ops by hash from their saved order, which must ascend and name no hash twice.
-fn read_hash_order(ops: &OpColumns<'_>) -> Read<BTreeSet<(u64, OpNumber)>> {
+fn read_hash_order(ops: &OpColumns<'_>) -> Read<SharedSet<(u64, OpNumber)>> {
     let mut by_hash: Vec<(u64, OpNumber)> = Vec::with_capacity(ops.by_hash.len());
     let mut last_hash: Option<&[u8; 32]> = None;
     for op in ops.by_hash.iter().map(|op| u32::from_le_bytes(*op)) {
@@ -117,7 +117,9 @@ fn read_hash_order(ops: &OpColumns<'_>) -> Read<BTreeSet<(u64, OpNumber)>> {
         last_hash = Some(hash);
         by_hash.push(entry);
     }
-    Ok(by_hash.into_iter().collect())
+    let mut set = SharedSet::default();
+    set.extend(by_hash);
+    Ok(set)
 }
 
 /// Reads the fields that few ops have: what `op` removes, and to which command it belongs (`batch`).

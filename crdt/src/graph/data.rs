@@ -9,6 +9,8 @@
 //!
 //! An offset says where its fact begins, counted from `facts_begin`. Fact 0 needs none.
 
+use std::sync::Arc;
+
 use super::{FactPosition, Graph, OpNumber};
 use crate::fact::Fact;
 use crate::id::{FactHash, Signature};
@@ -21,7 +23,7 @@ const OFFSET_BYTES: usize = 4;
 /// Where the bytes of an op are.
 #[derive(Debug, Clone)]
 pub(super) enum Data {
-    Own(Box<[u8]>),
+    Own(Arc<[u8]>),
     /// A stretch of [`Graph::base`], for an op that was read from a checkpoint, the saved copy of an album's memory.
     Base {
         from: u32,
@@ -48,7 +50,7 @@ impl Layout {
 }
 
 /// Writes the bytes of an op.
-pub(super) fn pack_data(op: &Op) -> Box<[u8]> {
+pub(super) fn pack_data(op: &Op) -> Arc<[u8]> {
     let layout = Layout::new(op.facts.len());
     // Packed facts are shorter than their text.
     let mut data = Vec::with_capacity(layout.facts_begin + op.bytes().len());
@@ -63,7 +65,7 @@ pub(super) fn pack_data(op: &Op) -> Box<[u8]> {
         }
         packed::write(&mut data, &text.fact, text.canonical, op.fact_text(index).unwrap_or_default());
     }
-    data.into_boxed_slice()
+    data.into()
 }
 
 impl Graph {

@@ -42,7 +42,7 @@ impl Graph {
     /// The ops whose hashes begin with the first 8 bytes of `hash`.
     pub(crate) fn ops_with_prefix(&self, hash: &[u8]) -> impl Iterator<Item = OpNumber> + '_ {
         let prefix = hash_prefix(hash);
-        self.by_hash.range((prefix, 0)..=(prefix, OpNumber::MAX)).map(|(_, op)| *op)
+        self.by_hash.starting_at(&(prefix, 0)).take_while(move |it| it.0 == prefix).map(|(_, op)| *op)
     }
 
     /// Candidates for a hash of which a person has typed the first digits, at least 6. `hash` is these digits filled up
@@ -51,7 +51,7 @@ impl Graph {
         const LAST_FIVE_BYTES: u64 = u64::MAX >> 24;
         let lowest = hash_prefix(hash);
         let highest = lowest | LAST_FIVE_BYTES;
-        self.by_hash.range((lowest, 0)..=(highest, OpNumber::MAX)).map(|(_, op)| *op)
+        self.by_hash.starting_at(&(lowest, 0)).take_while(move |it| it.0 <= highest).map(|(_, op)| *op)
     }
 
     /// The facts with this *dot*: an actor (one device of a user), and the number `seq` among that actor's facts. An

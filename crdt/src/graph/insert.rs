@@ -160,9 +160,11 @@ impl Graph {
 
     fn push_node(&mut self, node: Node) {
         if self.nodes.last().is_none_or(|block| block.len() == BLOCK_NODES) {
-            self.nodes.push(Vec::with_capacity(BLOCK_NODES));
+            self.nodes.push(Default::default());
         }
-        self.nodes.last_mut().expect("a block with room is there").push(node);
+        let block = &mut **self.nodes.last_mut().expect("a block with room is there");
+        block.reserve_exact(BLOCK_NODES - block.len());
+        block.push(node);
         self.len += 1;
     }
 

@@ -26,6 +26,7 @@ mod insert;
 mod node;
 mod past;
 mod rebuild;
+pub mod shared;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -37,6 +38,7 @@ pub(crate) use insert::NewNode;
 pub(crate) use node::{Node, RareFields};
 pub(crate) use past::Parents;
 use rebuild::OpCache;
+use shared::{Shared, SharedSet};
 
 /// The number of an op in the order of receipt, from 0.
 pub(crate) type OpNumber = u32;
@@ -62,15 +64,15 @@ pub(crate) struct Graph {
     pub(crate) album: Option<AlbumId>,
     /// Blocks of [`BLOCK_NODES`] nodes, all full but the last. Unlike in one large `Vec`, no node moves when another is
     /// added, and no room is kept for as many nodes again.
-    nodes: Vec<Vec<Node>>,
+    nodes: Vec<Shared<Vec<Node>>>,
     len: u32,
     /// If the album was read from a checkpoint, a saved copy of its memory: the bytes of the ops that were in it.
     pub(crate) base: Arc<Vec<u8>>,
     /// The ops by the first 8 bytes of their hash. This is a sorted set and not a hash table, so nobody can make it
     /// slow by choosing hashes.
-    pub(crate) by_hash: BTreeSet<(u64, OpNumber)>,
+    pub(crate) by_hash: SharedSet<(u64, OpNumber)>,
     /// The texts of those few ops that cannot be written again from their nodes, mostly as their JSON is spelt otherwise.
-    pub(crate) uncanonical_texts: BTreeMap<OpNumber, Box<str>>,
+    pub(crate) uncanonical_texts: Shared<BTreeMap<OpNumber, Box<str>>>,
     op_cache: OpCache,
     pub(crate) actors: Vec<Actor>,
     by_actor: BTreeMap<ActorId, ActorNumber>,

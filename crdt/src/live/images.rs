@@ -16,8 +16,9 @@ use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
 use crate::index::{Index, key_prefix};
 use crate::packed::ImageKeys;
+use crate::shared::SharedMap;
 
-type NewNames = BTreeMap<BlobHash, BTreeMap<String, String>>;
+type NewNames = SharedMap<BlobHash, BTreeMap<String, String>>;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ImageIndices {
@@ -78,7 +79,7 @@ impl ImageIndices {
     }
 
     pub(super) fn set_new_name(&mut self, file: BlobHash, added_name: &str, new_name: Option<&str>) {
-        let names = self.new_names.entry(file).or_default();
+        let names = self.new_names.get_or_default(file);
         match new_name {
             Some(new_name) => names.insert(added_name.to_owned(), new_name.to_owned()),
             None => names.remove(added_name),

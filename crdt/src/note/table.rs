@@ -1,7 +1,7 @@
 //! The live notes of an album in one sorted index: by file, field and key, and within such a slot the newest first.
 
 use std::cmp::Ordering;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use super::Field;
 use super::people::People;
@@ -17,7 +17,7 @@ pub(crate) const THE_ALBUM: BlobHash = BlobHash([0; 32]);
 pub(crate) struct NoteTable {
     pub(crate) index: Index,
     /// What the notes about people amount to, until one comes or goes.
-    pub(super) people: OnceLock<Box<People>>,
+    pub(super) people: OnceLock<Arc<People>>,
 }
 
 impl NoteTable {

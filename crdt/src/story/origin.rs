@@ -4,12 +4,11 @@
 //! whoever wrote it. People are shown the author of its *original*: the oldest removed entry with the same text that
 //! the copy's author had received.
 
-use std::collections::BTreeSet;
-
 use crate::album::{Album, FactId};
 use crate::graph::{FactPosition, Graph, hash_prefix};
 use crate::id::UserId;
 use crate::packed::Class;
+use crate::shared::SharedSet;
 
 /// How many removed entries with one text are examined, the oldest first. Honest members make the original the oldest;
 /// the limit keeps a cheat from making lists slow.
@@ -17,7 +16,7 @@ const CANDIDATES_MAX: usize = 8;
 
 /// The entries that valid ops remove, by the first bytes of their text's hash, then by their Lamport clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct RemovedEntries(BTreeSet<(u64, u64, FactPosition)>);
+pub(crate) struct RemovedEntries(SharedSet<(u64, u64, FactPosition)>);
 
 impl RemovedEntries {
     /// Notes whether a valid op removes this fact. Facts other than images are passed over.
@@ -39,7 +38,7 @@ impl RemovedEntries {
         graph.node(entry.op).batch()?;
         let text = graph.fact_hash(entry);
         let first_key = (hash_prefix(&text.0), 0, FactPosition { op: 0, index: 0 });
-        let candidates = self.0.range(first_key..).take_while(|key| key.0 == first_key.0);
+        let candidates = self.0.starting_at(&first_key).take_while(|key| key.0 == first_key.0);
         let is_original = |other: &FactPosition| {
             graph.fact_hash(*other) == text && graph.node(other.op).valid && graph.sees(entry.op, other.op)
         };

@@ -172,7 +172,7 @@ pub(super) fn is_key(text: &str) -> bool {
 impl Album {
     /// Its people. The first call after a note about people came or went reads all such notes.
     pub fn people(&self) -> &People {
-        self.live.notes.people.get_or_init(|| Box::new(gather::gather(self)))
+        self.live.notes.people.get_or_init(|| gather::gather(self).into())
     }
 
     /// All who are said to be in a file or not in it, from A to Z.
