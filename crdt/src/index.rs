@@ -1,5 +1,5 @@
-//! A sorted list of an album's images or notes that takes little memory, about 22 bytes for each. `live` has three of
-//! images: by name, by file and by preview.
+//! A sorted list of an album's images, ratings or notes that takes little memory, about 22 bytes for each. `live` has four
+//! of images: by name, by file, by preview and by age.
 //!
 //! An entry (*slot*) does not hold its key, such as the name. It holds the position of the image's *fact*, the
 //! statement in which the key stands, and the key's first eight bytes as a number, the *prefix*. Most comparisons need
@@ -62,7 +62,42 @@ struct SlotPosition {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Index {
     blocks: Vec<Block>,
-    len: usize,
+    total: Total,
+}
+
+/// How many slots there are, and a number that changes with them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Total {
+    pub(crate) count: usize,
+    pub(crate) mark: u64,
+}
+
+impl Total {
+    pub(crate) fn add(&mut self, prefix: u64, fact: FactPosition) {
+        *self = Total { count: self.count + 1, mark: self.mark.wrapping_add(mark_of(prefix, fact)) };
+    }
+
+    pub(crate) fn take_off(&mut self, prefix: u64, fact: FactPosition) {
+        *self = Total { count: self.count - 1, mark: self.mark.wrapping_sub(mark_of(prefix, fact)) };
+    }
+}
+
+impl FromIterator<(u64, FactPosition)> for Total {
+    fn from_iter<I: IntoIterator<Item = (u64, FactPosition)>>(slots: I) -> Self {
+        let mut total = Total::default();
+        slots.into_iter().for_each(|(prefix, fact)| total.add(prefix, fact));
+        total
+    }
+}
+
+fn mark_of(prefix: u64, fact: FactPosition) -> u64 {
+    mix(mix(mix(prefix) ^ (u64::from(fact.op) << 16 | u64::from(fact.index))))
+}
+
+/// One step of multiplicative hashing. The factor is 2^64 divided by the golden ratio.
+pub(crate) fn mix(word: u64) -> u64 {
+    let product = word.wrapping_mul(0x9E37_79B9_7F4A_7C15);
+    product ^ (product >> 32)
 }
 
 /// The first eight bytes of a key, as a number that sorts as the keys do.
@@ -81,15 +116,22 @@ impl Index {
             let block = slots.by_ref().take(BLOCK_SLOTS).map(|(prefix, fact)| Slot { prefix, fact });
             Block::new(block.collect())
         };
-        Index { blocks: (0..len.div_ceil(BLOCK_SLOTS)).map(next_block).collect(), len }
+        let blocks = (0..len.div_ceil(BLOCK_SLOTS)).map(next_block).collect();
+        let index = Index { blocks, total: Total::default() };
+        let total = index.slots().collect();
+        Index { total, ..index }
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.len
+        self.total.count
+    }
+
+    pub(crate) fn total(&self) -> Total {
+        self.total
     }
 
     /// All entries in order, with their prefixes.
-    pub(crate) fn slots(&self) -> impl Iterator<Item = (u64, FactPosition)> + '_ {
+    pub(crate) fn slots(&self) -> impl DoubleEndedIterator<Item = (u64, FactPosition)> + '_ {
         let slots = self.blocks.iter().flat_map(|block| block.slots.iter());
         slots.map(|slot| (slot.prefix, slot.fact))
     }
@@ -103,7 +145,7 @@ impl Index {
     ) {
         let new = Slot { prefix, fact };
         let Err(position) = self.find(prefix, order) else { return };
-        self.len += 1;
+        self.total.add(prefix, fact);
         let is_last_block = position.block + 1 >= self.blocks.len();
         match self.blocks.get_mut(position.block) {
             None => self.blocks.push(Block::new(vec![new])),
@@ -126,9 +168,8 @@ impl Index {
 
     pub(crate) fn remove(&mut self, prefix: u64, order: impl Fn(FactPosition) -> Ordering) {
         let Ok(position) = self.find(prefix, order) else { return };
-        self.len -= 1;
         let block = &mut self.blocks[position.block];
-        block.slots.remove(position.slot);
+        self.total.take_off(prefix, block.slots.remove(position.slot).fact);
         match block.slots.first() {
             Some(slot) => block.first = slot.prefix,
             None => drop(self.blocks.remove(position.block)),
@@ -142,7 +183,7 @@ impl Index {
     }
 
     /// All entries in order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = FactPosition> + '_ {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = FactPosition> + '_ {
         self.slots().map(|(_, fact)| fact)
     }
 

@@ -286,6 +286,11 @@ impl<'a> Packed<'a> {
         (self.class() == Class::Image).then(|| self.read_image_start().keys)
     }
 
+    /// The file of an image.
+    pub(crate) fn file(self) -> BlobHash {
+        BlobHash(Cursor(self.0.get(2..).unwrap_or_default()).hash())
+    }
+
     pub(crate) fn note_keys(self) -> Option<NoteKeys<'a>> {
         (self.class() == Class::Note).then(|| self.read_note_start().0)
     }

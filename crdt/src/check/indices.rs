@@ -45,13 +45,18 @@ impl Album {
         }
         let kept = &self.live;
         check_equal("index of names", &kept.images.by_name.iter().collect(), &sorted(graph, by_name))?;
+        let by_age = by_file.iter().map(|(_, fact)| ((), *fact)).collect();
+        check_equal("index of ages", &kept.images.by_age.iter().collect(), &sorted(graph, by_age))?;
+        let recounted = table::NoteTable::of(kept.notes.index.clone());
+        check_equal("totals of notes", &kept.notes.totals, &recounted.totals)?;
+        check_equal("total of files", &kept.images.by_file.total(), &kept.images.by_file.slots().collect())?;
         check_equal("index of files", &kept.images.by_file.iter().collect(), &sorted(graph, by_file))?;
         check_equal(
             "index of previews",
             &kept.images.by_preview.iter().collect(),
             &sorted(graph, by_preview),
         )?;
-        check_equal("ratings", &kept.all_ratings().collect(), &sorted(graph, ratings))?;
+        check_equal("ratings", &kept.ratings.index.iter().collect(), &sorted(graph, ratings))?;
         check_equal("chat", &kept.chat, &sorted(graph, chat))?;
         check_equal(
             "names to show",

@@ -48,7 +48,11 @@ fn check_same_tables(ours: &Live, theirs: &Live) -> Result<(), String> {
         &ours.notes.index.slots().collect::<Vec<_>>(),
         &theirs.notes.index.slots().collect(),
     )?;
-    check_equal("ratings", &ours.ratings, &theirs.ratings)?;
+    check_equal(
+        "ratings",
+        &ours.ratings.index.slots().collect::<Vec<_>>(),
+        &theirs.ratings.index.slots().collect(),
+    )?;
     check_equal("chat", &ours.chat, &theirs.chat)?;
     check_equal("settings", &ours.settings, &theirs.settings)
 }

@@ -1,5 +1,5 @@
 //! The last steps in reading a checkpoint, the saved copy of an album's memory: computes what is cheap to compute and
-//! so is not saved. That is which facts are removed, who has which role, the lists of ratings, chat and settings, and
+//! so is not saved. That is which facts are removed, who has which role, the lists of chat and settings, and
 //! the album's name.
 //!
 //! An *op* is a signed edit that adds and removes *facts* (an image, a rating …). It is *valid* if its author had the
@@ -22,7 +22,7 @@ pub(super) struct LiveFacts {
     pub(super) is_op_valid: Vec<bool>,
     /// Number of facts of valid ops, live or not.
     pub(super) count_in_valid_ops: usize,
-    /// Ratings, chat and settings that are live.
+    /// Chat and settings that are live.
     pub(super) listed: Vec<FactPosition>,
 }
 
@@ -93,7 +93,7 @@ impl Album {
         Ok(())
     }
 
-    /// Fills the lists of ratings, chat and settings, and finds the album's name.
+    /// Fills the lists of chat and settings, and finds the album's name.
     pub(super) fn fill_lists(&mut self, facts: &LiveFacts) -> Read<()> {
         fail_if(!self.tables_fit(facts), Form("live facts"))?;
         for fact in &facts.listed {
@@ -116,8 +116,10 @@ impl Album {
         tree.len() == facts.count_in_valid_ops - removed_count
             && tree.all().all(is_fact_live)
             && images.by_file.len() == image_count
+            && images.by_age.len() == image_count
             && images.by_preview.len() <= image_count
-            && image_count + self.live.notes.index.len() + facts.listed.len() <= tree.len()
+            && image_count + self.live.notes.index.len() + self.live.ratings.index.len() + facts.listed.len()
+                <= tree.len()
             && facts.listed.iter().copied().all(is_fact_live)
     }
 }

@@ -15,8 +15,8 @@
 //! | rare fields | for the few ops that remove something or are part of a larger command |
 //! | texts | the JSON of the few ops that cannot be written again from their values |
 //! | digest | the hash tree over the facts that the album has now |
-//! | indices | the images by name, by file and by preview; the notes |
-//! | list | the ratings, chat lines, names to show and settings that the album has now |
+//! | indices | the images by name, by file, by preview and by age; the notes; the ratings |
+//! | list | the chat lines, names to show and settings that the album has now |
 //!
 //! `write` writes them. `read` reads them, with the help of `restore_ops` and `derive`.
 
@@ -33,7 +33,7 @@ use crate::id::{AlbumId, Digest, HeaderHash};
 
 /// The last three digits are the layout's version. A checkpoint of another version is not read. A new field of notes needs a new
 /// version too: a program that did not know the field has kept such notes as unknown facts.
-const MAGIC: &[u8; 24] = b"calotype checkpoint 004\n";
+const MAGIC: &[u8; 24] = b"calotype checkpoint 005\n";
 /// Where the bytes begin that the checksum covers.
 const CHECKED_FROM: usize = MAGIC.len() + Digest::LEN;
 /// Where the ops' data begin: after the album's id and the length of the data.

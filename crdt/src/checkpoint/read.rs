@@ -22,6 +22,7 @@ use crate::id::{ActorId, AlbumId, Digest, HeaderHash, HeaderRef, Incarnation, Pu
 use crate::index::Index;
 use crate::limits::CHECKPOINT_BYTES_MAX;
 use crate::live;
+use crate::note::table::NoteTable;
 use crate::op::Op;
 use crate::shared::SharedSet;
 use crate::tree::{BUCKETS, Tree};
@@ -54,7 +55,9 @@ impl Album {
         album.live.images.by_name = read_index(&mut from, &ops)?;
         album.live.images.by_file = read_index(&mut from, &ops)?;
         album.live.images.by_preview = read_index(&mut from, &ops)?;
-        album.live.notes.index = read_index(&mut from, &ops)?;
+        album.live.images.by_age = read_index(&mut from, &ops)?;
+        album.live.notes = NoteTable::of(read_index(&mut from, &ops)?);
+        album.live.ratings.index = read_index(&mut from, &ops)?;
         let live_facts = read_live_facts(&mut from, &ops)?;
         fail_if(!from.0.is_empty(), Form("end"))?;
 
@@ -197,7 +200,7 @@ fn read_index(from: &mut Reader<'_>, ops: &OpColumns<'_>) -> Read<Index> {
     Ok(Index::from_sorted(slots))
 }
 
-/// Reads the list of live ratings, chat lines and settings, and copies from `ops` what is needed to check it later.
+/// Reads the list of live chat lines and settings, and copies from `ops` what is needed to check it later.
 fn read_live_facts(from: &mut Reader<'_>, ops: &OpColumns<'_>) -> Read<LiveFacts> {
     let count = from.count()?;
     let listed = from.column::<POSITION_BYTES>(count)?.iter().map(read_position);

@@ -42,6 +42,7 @@ impl Album {
             write_index(&mut out, index);
         }
         write_index(&mut out, &self.live.notes.index);
+        write_index(&mut out, &self.live.ratings.index);
         write_positions(&mut out, &self.live.listed());
         if out.len() > CHECKPOINT_BYTES_MAX {
             return None;

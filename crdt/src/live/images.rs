@@ -27,6 +27,8 @@ pub(crate) struct ImageIndices {
     pub(crate) by_file: Index,
     /// Images without a preview are not in it.
     pub(crate) by_preview: Index,
+    /// In the order of [`Graph::order`]. The prefix is the Lamport clock, with which that begins.
+    pub(crate) by_age: Index,
     /// The names that notes gave, by the file and the name as added. It does not matter whether the entries are live.
     pub(crate) new_names: NewNames,
 }
@@ -35,6 +37,11 @@ impl ImageIndices {
     pub(crate) fn insert(&mut self, graph: &Graph, image: FactPosition) {
         let ImageKeys { hash, preview, .. } = image_keys(graph, image);
         self.insert_name(graph, image);
+        self.by_age.insert(
+            graph.node(image.op).lamport,
+            image,
+            then_by_order(graph, image, |_| Ordering::Equal),
+        );
         let by_file = then_by_order(graph, image, |other| compare_file(graph, other, &hash));
         self.by_file.insert(key_prefix(&hash.0), image, by_file);
         if let Some(preview) = preview {
@@ -46,6 +53,7 @@ impl ImageIndices {
     pub(crate) fn remove(&mut self, graph: &Graph, image: FactPosition) {
         let ImageKeys { hash, preview, .. } = image_keys(graph, image);
         self.remove_name(graph, image);
+        self.by_age.remove(graph.node(image.op).lamport, then_by_order(graph, image, |_| Ordering::Equal));
         let by_file = then_by_order(graph, image, |other| compare_file(graph, other, &hash));
         self.by_file.remove(key_prefix(&hash.0), by_file);
         if let Some(preview) = preview {
@@ -122,9 +130,9 @@ impl ImageIndices {
         images.next().is_some_and(|image| image_keys(graph, image).preview == Some(*hash))
     }
 
-    /// The three indices, in the order in which a checkpoint saves them.
-    pub(crate) fn each(&self) -> [&Index; 3] {
-        [&self.by_name, &self.by_file, &self.by_preview]
+    /// The indices, in the order in which a checkpoint saves them.
+    pub(crate) fn each(&self) -> [&Index; 4] {
+        [&self.by_name, &self.by_file, &self.by_preview, &self.by_age]
     }
 }
 
@@ -140,7 +148,7 @@ fn name_now<'a>(new_names: &'a NewNames, graph: &'a Graph, image: FactPosition) 
 }
 
 fn compare_file(graph: &Graph, image: FactPosition, hash: &BlobHash) -> Ordering {
-    image_keys(graph, image).hash.cmp(hash)
+    graph.packed(image).file().cmp(hash)
 }
 
 fn compare_preview(graph: &Graph, image: FactPosition, hash: &BlobHash) -> Ordering {

@@ -11,12 +11,13 @@
 
 mod digest;
 mod images;
+mod ratings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, UserNumber};
-use crate::id::{BlobHash, FactHash};
+use crate::id::FactHash;
 use crate::note::Field;
 use crate::note::table::{NoteTable, note_keys};
 use crate::packed::Class;
@@ -24,15 +25,14 @@ use crate::tree::Tree;
 use digest::digest_bucket;
 pub(crate) use digest::{FACT_ENTRY, digest_entry};
 pub(crate) use images::{ImageIndices, image_keys};
+use ratings::RatingTable;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Live {
     /// All live facts, in the hash tree by which two devices compare their copies of the album.
     pub(crate) tree: Tree<FactPosition, FACT_ENTRY>,
     pub(crate) images: ImageIndices,
-    /// Ratings by the rated file and the user. A user has several if two of their devices rated without knowing of each
-    /// other.
-    pub(crate) ratings: BTreeMap<BlobHash, BTreeMap<UserNumber, Vec<FactPosition>>>,
+    pub(crate) ratings: RatingTable,
     pub(crate) notes: NoteTable,
     pub(crate) chat: Vec<FactPosition>,
     /// Names to show, by their authors.
@@ -81,7 +81,7 @@ impl Live {
     /// Finds the new names of an album that was read from a checkpoint, whose index of names is sorted by them already.
     pub(crate) fn derive_new_names(&mut self, graph: &Graph) {
         let mut last_slot = None;
-        for keys in self.notes.index.iter().map(|note| note_keys(graph, note)) {
+        for keys in self.notes.of_fields(&[Field::Name]).map(|(_, note)| note_keys(graph, note)) {
             if keys.field == Field::Name && last_slot.replace(keys.slot()) != Some(keys.slot()) {
                 self.images.set_new_name(keys.file, keys.key, keys.value);
             }
@@ -91,9 +91,7 @@ impl Live {
     /// Adds a rating, a line of chat, a name to show or a setting to its list. One with malformed values goes into no list.
     pub(crate) fn insert_listed(&mut self, graph: &Graph, fact: FactPosition) {
         let list = match graph.read_fact(fact) {
-            Fact::Rating { image, .. } => {
-                self.ratings.entry(image).or_default().entry(graph.user_of(fact.op)).or_default()
-            }
+            Fact::Rating { image, .. } => return self.ratings.insert(graph, image, fact),
             Fact::Chat { .. } => &mut self.chat,
             Fact::Called(_) => self.called.entry(graph.user_of(fact.op)).or_default(),
             Fact::Album { .. } => &mut self.settings,
@@ -106,7 +104,7 @@ impl Live {
 
     fn remove_listed(&mut self, graph: &Graph, fact: FactPosition) {
         match graph.read_fact(fact) {
-            Fact::Rating { image, .. } => self.remove_rating(graph, image, fact),
+            Fact::Rating { image, .. } => self.ratings.remove(graph, image, fact),
             Fact::Chat { .. } => remove_from_list(graph, &mut self.chat, fact),
             Fact::Called(_) => {
                 remove_from_list(graph, self.called.entry(graph.user_of(fact.op)).or_default(), fact)
@@ -116,36 +114,15 @@ impl Live {
         }
     }
 
-    /// Removes a rating of `file`, and leaves no empty list or map behind.
-    fn remove_rating(&mut self, graph: &Graph, file: BlobHash, rating: FactPosition) {
-        let user = graph.user_of(rating.op);
-        let Some(ratings_by_user) = self.ratings.get_mut(&file) else { return };
-        if let Some(ratings) = ratings_by_user.get_mut(&user) {
-            remove_from_list(graph, ratings, rating);
-            if ratings.is_empty() {
-                ratings_by_user.remove(&user);
-            }
-        }
-        if ratings_by_user.is_empty() {
-            self.ratings.remove(&file);
-        }
-    }
-
     /// All live facts, in the order in which this device received them.
     pub(crate) fn all(&self) -> BTreeSet<FactPosition> {
         self.tree.all().collect()
     }
 
-    /// All ratings, by file and then by user.
-    pub(crate) fn all_ratings(&self) -> impl Iterator<Item = FactPosition> + '_ {
-        self.ratings.values().flat_map(BTreeMap::values).flatten().copied()
-    }
-
-    /// Ratings, chat, names and settings, in the order in which this device received them. A checkpoint saves these, and fills
+    /// Chat, names and settings, in the order in which this device received them. A checkpoint saves these, and fills
     /// the lists again with [`Live::insert_listed`].
     pub(crate) fn listed(&self) -> Vec<FactPosition> {
-        let mut facts: Vec<FactPosition> = self.all_ratings().collect();
-        facts.extend(&self.chat);
+        let mut facts = self.chat.clone();
         facts.extend(self.called.values().flatten());
         facts.extend(&self.settings);
         facts.sort_unstable();
@@ -156,11 +133,10 @@ impl Live {
     pub(crate) fn heap_bytes(&self, graph: &Graph) -> usize {
         const POSITION: usize = size_of::<FactPosition>();
         let facts = self.tree.all().map(|fact| FactHash::LEN + graph.packed(fact).0.len());
-        let rating_lists = self.ratings.values().flat_map(BTreeMap::values);
-        let ratings = rating_lists.map(|list| size_of::<(BlobHash, u32)>() + list.capacity() * POSITION);
         let lists = (self.chat.capacity() + self.settings.capacity()) * POSITION;
         let indices: usize = self.images.each().iter().map(|index| index.heap_bytes()).sum();
-        facts.chain(ratings).sum::<usize>()
+        facts.sum::<usize>()
+            + self.ratings.index.heap_bytes()
             + lists
             + indices
             + self.notes.index.heap_bytes()

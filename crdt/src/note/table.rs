@@ -7,7 +7,7 @@ use super::Field;
 use super::people::People;
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
-use crate::index::{Index, key_prefix};
+use crate::index::{Index, Total, key_prefix};
 use crate::packed::NoteKeys;
 
 /// Stands for the album where notes are sorted by their files.
@@ -16,21 +16,41 @@ pub(crate) const THE_ALBUM: BlobHash = BlobHash([0; 32]);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NoteTable {
     pub(crate) index: Index,
+    /// By field. Most albums have no note of most fields, so these need no search.
+    pub(crate) totals: [Total; Field::ALL.len()],
     /// What the notes about people amount to, until one comes or goes.
     pub(super) people: OnceLock<Arc<People>>,
 }
 
 impl NoteTable {
+    pub(crate) fn of(index: Index) -> Self {
+        let mut table = NoteTable::default();
+        for (prefix, note) in index.slots() {
+            table.total_of(prefix).add(prefix, note);
+        }
+        NoteTable { index, ..table }
+    }
+
     pub(crate) fn insert(&mut self, graph: &Graph, note: FactPosition) {
         self.outdate_people(graph, note);
         if is_honoured(graph, note) {
-            self.index.insert(prefix_of(graph, note), note, |other| compare(graph, other, note));
+            let prefix = prefix_of(graph, note);
+            self.index.insert(prefix, note, |other| compare(graph, other, note));
+            self.total_of(prefix).add(prefix, note);
         }
     }
 
     pub(crate) fn remove(&mut self, graph: &Graph, note: FactPosition) {
         self.outdate_people(graph, note);
-        self.index.remove(prefix_of(graph, note), |other| compare(graph, other, note));
+        let (prefix, count_before) = (prefix_of(graph, note), self.index.len());
+        self.index.remove(prefix, |other| compare(graph, other, note));
+        if self.index.len() < count_before {
+            self.total_of(prefix).take_off(prefix, note);
+        }
+    }
+
+    fn total_of(&mut self, prefix: u64) -> &mut Total {
+        &mut self.totals[usize::from(prefix as u8) % Field::ALL.len()]
     }
 
     fn outdate_people(&mut self, graph: &Graph, note: FactPosition) {
@@ -56,7 +76,9 @@ impl NoteTable {
 
     /// The notes of these fields with their prefixes, found without a look at any fact.
     pub(crate) fn of_fields(&self, fields: &[Field]) -> impl Iterator<Item = (u64, FactPosition)> {
-        self.index.slots().filter(|(prefix, _)| fields.iter().any(|field| *field as u8 == *prefix as u8))
+        let count = fields.iter().map(|field| self.totals[*field as usize].count).sum();
+        let is_wanted = |prefix: u64| fields.iter().any(|field| *field as u8 == prefix as u8);
+        self.index.slots().filter(move |(prefix, _)| is_wanted(*prefix)).take(count)
     }
 
     /// The value of the newest note of a slot.
@@ -67,7 +89,7 @@ impl NoteTable {
         field: Field,
         key: &str,
     ) -> Option<&'a str> {
-        if self.index.len() == 0 {
+        if self.totals[field as usize].count == 0 {
             return None;
         }
         self.starting_at(graph, file, field, key).next().filter(|(_, keys)| keys.key == key)?.1.value

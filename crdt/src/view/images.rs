@@ -79,10 +79,9 @@ impl Album {
     }
 
     /// A page of the live entries, in the total order or with `reverse` in the opposite one. It skips the first
-    /// `offset` entries and has at most `limit`. Only the entries of the page are read in full, and only those up to
-    /// its end are sorted.
+    /// `offset` entries and has at most `limit`. Only the entries of the page are read.
     pub fn images_page(&self, reverse: bool, offset: usize, limit: usize) -> Vec<ImageView> {
-        self.page_of(self.live.images.by_name.iter().collect(), reverse, offset, limit)
+        self.page_of(self.live.images.by_age.iter(), reverse, offset, limit)
     }
 
     /// As [`Album::images_page`], of the entries that are wanted. Also tells how many these are.
@@ -93,15 +92,15 @@ impl Album {
         offset: usize,
         limit: usize,
     ) -> (Vec<ImageView>, usize) {
-        let mut entries = self.entries_as_stored();
+        let mut entries: Vec<_> = self.live.images.by_age.iter().collect();
         entries.retain(|entry| is_wanted(&self.glance(*entry)));
         let count = entries.len();
-        (self.page_of(entries, reverse, offset, limit), count)
+        (self.page_of(entries.into_iter(), reverse, offset, limit), count)
     }
 
-    /// A glance at each live entry, in an order that differs between devices.
+    /// A glance at each live entry, the oldest first.
     pub fn glances(&self) -> impl Iterator<Item = Glance<'_>> {
-        self.entries_as_stored().into_iter().map(|entry| self.glance(entry))
+        self.live.images.by_age.iter().map(|entry| self.glance(entry))
     }
 
     /// A glance at each live entry with this file.
@@ -119,57 +118,32 @@ impl Album {
     /// Each live entry as it is now and who first added it, in the order of [`Album::glances`]. Quicker than [`Album::images`].
     pub fn entries(&self) -> impl Iterator<Item = (Image, UserId)> + '_ {
         let read = |entry| Some((self.image_now(entry)?, self.first_adder(entry)));
-        self.entries_as_stored().into_iter().filter_map(read)
+        self.live.images.by_age.iter().filter_map(read)
     }
 
     /// A number that changes with the live entries, their names, dates and places, and with nothing else. It tells whether what
     /// was derived from them still holds, and means nothing to another device.
     pub fn entries_mark(&self) -> u64 {
-        // 2^64 divided by the golden ratio, the usual factor of multiplicative hashing.
-        let mix = |mark: u64, word: u64| (mark ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29);
-        let notes = self.live.notes.of_fields(&[Field::Name, Field::Taken, Field::Place]);
-        let slots = self.live.images.by_file.slots().chain(notes);
-        slots.fold(0, |mark, (prefix, fact)| {
-            mix(mix(mark, prefix), u64::from(fact.op) << 16 | u64::from(fact.index))
-        })
+        let notes =
+            [Field::Name, Field::Taken, Field::Place].map(|field| self.live.notes.totals[field as usize]);
+        notes.iter().fold(self.live.images.by_file.total().mark, |mark, total| mark.wrapping_add(total.mark))
     }
 
-    /// In this order a pass reads memory from front to back, and mostly so for the entries' notes too.
-    fn entries_as_stored(&self) -> Vec<FactPosition> {
-        let mut entries: Vec<_> = self.live.images.by_file.iter().collect();
-        entries.sort_unstable();
-        entries
-    }
-
-    fn glance(&self, entry: FactPosition) -> Glance<'_> {
-        let file = live::image_keys(&self.graph, entry).hash;
+    pub(crate) fn glance(&self, entry: FactPosition) -> Glance<'_> {
+        let file = self.graph.packed(entry).file();
         let mended = self.noted(&file, Field::Taken).map(Cow::Borrowed);
         Glance { file, taken: mended.or_else(|| self.graph.packed(entry).taken()) }
     }
 
     fn page_of(
         &self,
-        entries: Vec<FactPosition>,
+        mut entries: impl DoubleEndedIterator<Item = FactPosition>,
         reverse: bool,
         offset: usize,
         limit: usize,
     ) -> Vec<ImageView> {
-        // The total order begins with the Lamport clock. With that at hand, most comparisons need no look into the graph.
-        type Keyed = (u64, FactPosition);
-        let with_lamport = |entry: FactPosition| (self.graph.node(entry.op).lamport, entry);
-        let mut entries: Vec<Keyed> = entries.into_iter().map(with_lamport).collect();
-        let compare = |(lamport, entry): &Keyed, (other_lamport, other): &Keyed| {
-            let in_full = || self.graph.order(*entry).cmp(&self.graph.order(*other));
-            let order = lamport.cmp(other_lamport).then_with(in_full);
-            if reverse { order.reverse() } else { order }
-        };
-        let page_end = offset.saturating_add(limit).min(entries.len());
-        if page_end < entries.len() {
-            entries.select_nth_unstable_by(page_end, compare);
-            entries.truncate(page_end);
-        }
-        entries.sort_unstable_by(compare);
-        entries.into_iter().skip(offset).filter_map(|(_, entry)| self.view_of(entry)).collect()
+        let in_order = std::iter::from_fn(|| if reverse { entries.next_back() } else { entries.next() });
+        in_order.skip(offset).take(limit).filter_map(|entry| self.view_of(entry)).collect()
     }
 
     /// Finds a live entry by the name it is shown under, or else by the first digits (6 or more) of its blob hash.

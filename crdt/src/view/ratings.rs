@@ -7,6 +7,7 @@
 
 use crate::album::{Album, FactId};
 use crate::fact::Fact;
+use crate::graph::FactPosition;
 use crate::id::{BlobHash, UserId};
 
 /// The votes for an image.
@@ -39,17 +40,22 @@ impl Album {
     /// Each user's stars for a file, whether or not the file is in the album. Of a user's live ratings the last one
     /// counts.
     pub fn ratings(&self, blob: &BlobHash) -> impl Iterator<Item = (UserId, u8)> + '_ {
-        let ratings_by_user = self.live.ratings.get(blob).into_iter().flatten();
-        ratings_by_user.filter_map(|(user, ratings)| match self.graph.read_fact(*ratings.last()?) {
-            Fact::Rating { stars, .. } => Some((self.graph.users[*user as usize], stars)),
+        let mut ratings = self.live.ratings.of_file(&self.graph, *blob).peekable();
+        let last_of_users = std::iter::from_fn(move || {
+            let first = ratings.next()?;
+            let is_of_user =
+                |other: &FactPosition| self.graph.user_of(other.op) == self.graph.user_of(first.op);
+            std::iter::from_fn(|| ratings.next_if(is_of_user)).last().or(Some(first))
+        });
+        last_of_users.filter_map(|rating| match self.graph.read_fact(rating) {
+            Fact::Rating { stars, .. } => Some((self.user_of(rating), stars)),
             _ => None,
         })
     }
 
     /// A user's live ratings of a file. The user's next rating removes them all.
     pub fn rating_ids(&self, user: &UserId, blob: &BlobHash) -> Vec<FactId> {
-        let user = self.graph.user(user);
-        let ratings = user.and_then(|user| self.live.ratings.get(blob)?.get(&user));
-        ratings.into_iter().flatten().map(|rating| self.fact_id(*rating)).collect()
+        let ratings = self.live.ratings.of_file(&self.graph, *blob);
+        ratings.filter(|rating| self.user_of(*rating) == *user).map(|rating| self.fact_id(rating)).collect()
     }
 }
