@@ -71,7 +71,10 @@ pub use checkpoint::CheckpointError;
 pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
-pub use view::{ChatLine, DatedFile, Element, Found, Glance, ImageView, MemberView, RatingView};
+pub use view::{
+    ChatLine, DatedFile, Element, EntryRef, Found, Glance, ImageView, MemberView, Outline, RatingView,
+    ShownNames,
+};
 
 /// Returns `error` if a rule is broken. Checks can then stand one below the other: `fail_if(broken, error)?`.
 fn fail_if<E>(broken: bool, error: E) -> Result<(), E> {

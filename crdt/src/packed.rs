@@ -28,6 +28,7 @@ use crate::fact::{Fact, Image, Preview, Role, Shape, Version};
 use crate::id::{BlobHash, Digest};
 use crate::note::table::THE_ALBUM;
 use crate::note::{Field, Note};
+use crate::view::Outline;
 
 /// The kind of a fact, as far as lookup tables and rights tell kinds apart. The numbers stand in checkpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -208,6 +209,13 @@ impl<'a> Cursor<'a> {
         std::str::from_utf8(self.take(length)).unwrap_or_default()
     }
 
+    fn media(&mut self) -> &'a str {
+        match self.byte() {
+            0 => self.text(),
+            code => MEDIA_TYPES.get(usize::from(code) - 1).copied().unwrap_or_default(),
+        }
+    }
+
     fn string(&mut self) -> String {
         self.text().to_owned()
     }
@@ -305,16 +313,34 @@ impl<'a> Packed<'a> {
 
     /// When an image was taken, as its entry says.
     pub(crate) fn taken(self) -> Option<Cow<'a, str>> {
-        if self.has_text() {
-            let Fact::Image(image) = self.fact() else { return None };
-            return image.taken.map(Cow::Owned);
+        self.outline().taken
+    }
+
+    /// Of an image, as its entry says.
+    pub(crate) fn outline(self) -> Outline<'a> {
+        if self.has_text()
+            && let Fact::Image(image) = self.fact()
+        {
+            return image.into();
         }
-        let ImageStart { flags, rest: mut from, .. } = self.read_image_start();
-        let _size_and_time = (from.number(), from.number());
-        if flags & SHAPE != 0 {
-            let _shape = ((from.byte() == 0).then(|| from.text()), from.number(), from.number());
+        let mut from = Cursor(self.0.get(1..).unwrap_or_default());
+        let (flags, file) = (from.byte(), BlobHash(from.hash()));
+        let has = |bit: u8| flags & bit != 0;
+        let preview = has(PREVIEW).then(|| BlobHash(from.hash()));
+        let name_length = from.number() as usize;
+        from.take(name_length);
+        Outline {
+            file,
+            size: from.number(),
+            at: from.number(),
+            media: has(SHAPE).then(|| {
+                let (media, _width, _height) = (from.media(), from.number(), from.number());
+                media.into()
+            }),
+            taken: has(TAKEN).then(|| from.text().into()),
+            preview: preview.map(|hash| Preview { hash, size: from.number() }),
+            is_version: has(VERSION),
         }
-        (flags & TAKEN != 0).then(|| Cow::Borrowed(from.text()))
     }
 
     /// Whether an image may be a version. Of an image that is kept as text this is only known once the text is read.
@@ -380,10 +406,7 @@ impl<'a> Packed<'a> {
             size: from.number(),
             at: from.number(),
             shape: has(SHAPE).then(|| Shape {
-                media: match from.byte() {
-                    0 => from.string(),
-                    code => MEDIA_TYPES.get(usize::from(code) - 1).copied().unwrap_or_default().to_owned(),
-                },
+                media: from.media().to_owned(),
                 width: from.number() as u32,
                 height: from.number() as u32,
             }),

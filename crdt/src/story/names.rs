@@ -2,7 +2,7 @@
 //! the story of an image by its name, and the history names files that were removed long ago.
 //!
 //! An *entry* is the statement by which an edit adds an image. It is *live* while it is in the album. It may also be
-//! removed, or *held*: without effect, since its author lacked the right. Both functions read all entries that were
+//! removed, or *held*: without effect, since its author lacked the right. Both functions may read all entries that were
 //! ever received.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,8 +26,13 @@ impl Album {
     /// A name for each of these files that ever had an entry: from the newest live one, or else from the newest of the
     /// others.
     pub fn names_of(&self, files: &BTreeSet<BlobHash>) -> BTreeMap<BlobHash, String> {
-        let mut entries: BTreeMap<BlobHash, FactPosition> = BTreeMap::new();
-        for fact in self.all_facts() {
+        // A purged entry is live too, but in no index.
+        let unpurged = files.iter().filter(|file| self.purges.of_file(file).next().is_none());
+        let live =
+            unpurged.filter_map(|file| Some((*file, self.live.images.of_file(&self.graph, file).pop()?)));
+        let mut entries: BTreeMap<BlobHash, FactPosition> = live.collect();
+        let are_all_found = entries.len() == files.len();
+        for fact in self.all_facts().take_while(|_| !are_all_found) {
             let file = self.graph.packed(fact).image_keys().map(|keys| keys.hash);
             let Some(file) = file.filter(|file| files.contains(file)) else { continue };
             let newest = entries.entry(file).or_insert(fact);

@@ -231,7 +231,7 @@ impl Album {
     }
 
     /// An entry under the name that it is shown under.
-    fn view_of(&self, entry: FactPosition) -> Option<ImageView> {
+    pub(super) fn view_of(&self, entry: FactPosition) -> Option<ImageView> {
         let same_name = self.live.images.named(&self.graph, self.name_now(entry));
         let index = same_name.iter().position(|other| *other == entry)?;
         let shown_name = self.shown_names(&same_name).into_iter().nth(index)?;
@@ -252,7 +252,7 @@ impl Album {
         Some(self.with_late_preview(image))
     }
 
-    fn image_view(&self, entry: FactPosition, shown_name: String) -> Option<ImageView> {
+    pub(super) fn image_view(&self, entry: FactPosition, shown_name: String) -> Option<ImageView> {
         let image = self.image_now(entry)?;
         Some(ImageView {
             id: self.fact_id(entry),

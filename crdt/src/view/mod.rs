@@ -6,6 +6,7 @@
 //! set of its live facts.
 
 mod by_date;
+mod entry_refs;
 mod images;
 mod invites;
 pub(crate) mod late_previews;
@@ -18,6 +19,7 @@ use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::{ActorId, HeaderHash, UserId};
 pub use by_date::DatedFile;
+pub use entry_refs::{EntryRef, Outline, ShownNames};
 pub use images::{Found, Glance, ImageView};
 pub use members::MemberView;
 pub use ratings::RatingView;

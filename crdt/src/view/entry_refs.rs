@@ -1,0 +1,154 @@
+//! Passes over all entries of an album that read only what they need of each, and allocate nothing for it. An [`ImageView`] takes
+//! 400 bytes, and twenty times as long.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::ImageView;
+use crate::album::{Album, FactId};
+use crate::fact::{Image, Preview};
+use crate::graph::FactPosition;
+use crate::id::{BlobHash, UserId};
+use crate::index::{key_prefix, mix};
+use crate::note::Field;
+
+/// Stands for a live entry.
+#[derive(Clone, Copy)]
+pub struct EntryRef<'a> {
+    album: &'a Album,
+    entry: FactPosition,
+}
+
+/// What totals and transfers need of an [`Image`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outline<'a> {
+    /// Its file.
+    pub file: BlobHash,
+    /// In bytes.
+    pub size: u64,
+    /// When it was added, ms since 1970.
+    pub at: u64,
+    /// Its media type; `None` if it was added without a file.
+    pub media: Option<Cow<'a, str>>,
+    /// When it was taken.
+    pub taken: Option<Cow<'a, str>>,
+    /// Its preview.
+    pub preview: Option<Preview>,
+    /// Whether it was made of another image.
+    pub is_version: bool,
+}
+
+impl From<Image> for Outline<'_> {
+    fn from(Image { hash, size, at, shape, taken, preview, version, .. }: Image) -> Self {
+        let (media, taken) = (shape.map(|shape| shape.media.into()), taken.map(Cow::Owned));
+        Outline { file: hash, size, at, media, taken, preview, is_version: version.is_some() }
+    }
+}
+
+impl<'a> EntryRef<'a> {
+    /// Its identity.
+    pub fn id(self) -> FactId {
+        self.album.fact_id(self.entry)
+    }
+
+    /// Its file.
+    pub fn file(self) -> BlobHash {
+        self.album.graph.packed(self.entry).file()
+    }
+
+    /// The name that it has now, without digits that tell equal names apart.
+    pub fn name(self) -> &'a str {
+        self.album.name_now(self.entry)
+    }
+
+    /// Who wrote it.
+    pub fn user(self) -> UserId {
+        self.album.user_of(self.entry)
+    }
+
+    /// Who first added its image.
+    pub fn added_by(self) -> UserId {
+        self.album.first_adder(self.entry)
+    }
+
+    /// With the date and the preview that it has now.
+    pub fn outline(self) -> Outline<'a> {
+        let mut outline = self.album.graph.packed(self.entry).outline();
+        if let Some(mended) = self.album.noted(&outline.file, Field::Taken) {
+            outline.taken = Some(mended.into());
+        }
+        if outline.preview.is_none() && self.album.late_previews_of(&outline.file).next().is_some() {
+            outline.preview = self.image().and_then(|image| image.preview);
+        }
+        outline
+    }
+
+    /// All of it, as it is now.
+    pub fn image(self) -> Option<Image> {
+        self.album.image_now(self.entry)
+    }
+
+    /// Searches for its namesakes. For many entries, [`ShownNames::view`] is quicker.
+    pub fn view(self) -> Option<ImageView> {
+        self.album.view_of(self.entry)
+    }
+}
+
+/// The names under which the entries of an album are shown. Only those with digits are kept here.
+pub struct ShownNames(BTreeMap<FactPosition, String>);
+
+impl ShownNames {
+    /// Takes a pass over the album.
+    pub fn of(album: &Album) -> Self {
+        // The index of names has namesakes side by side, but a walk in its order misses the cache twice for each entry. So names are
+        // counted by their hashes, and only those that may be repeated are sorted.
+        let mut counts = vec![0_u8; (8 * album.image_count()).next_power_of_two()];
+        let place_of = |entry: EntryRef<'_>| {
+            let hash =
+                entry.name().as_bytes().chunks(8).fold(0, |hash, part| mix(mix(hash ^ key_prefix(part))));
+            hash as usize & (counts.len() - 1)
+        };
+        let places: Vec<usize> = album.entry_refs().map(place_of).collect();
+        places.iter().for_each(|place| counts[*place] = counts[*place].saturating_add(1));
+        let repeated = album.entry_refs().zip(places).filter(|(_, place)| counts[*place] > 1);
+        let mut repeated: Vec<_> = repeated.map(|(it, place)| ((place, it.name()), it.entry)).collect();
+        repeated.sort_by_key(|(key, _)| *key);
+        let groups = repeated.chunk_by(|one, other| one.0 == other.0).filter(|group| group.len() > 1);
+        let with_digits = groups.flat_map(|group| {
+            let entries: Vec<FactPosition> = group.iter().map(|(_, entry)| *entry).collect();
+            let names = album.shown_names(&entries);
+            entries.into_iter().zip(names).skip(1)
+        });
+        Self(with_digits.collect())
+    }
+
+    /// The name of an entry of that album.
+    pub fn name<'a>(&'a self, entry: EntryRef<'a>) -> &'a str {
+        self.0.get(&entry.entry).map_or_else(|| entry.name(), String::as_str)
+    }
+
+    /// As [`EntryRef::view`].
+    pub fn view(&self, entry: EntryRef<'_>) -> Option<ImageView> {
+        entry.album.image_view(entry.entry, self.name(entry).to_owned())
+    }
+}
+
+impl Album {
+    /// The live entries in the total order, the oldest first. That is mostly the order in which they lie in memory.
+    pub fn entry_refs(&self) -> impl DoubleEndedIterator<Item = EntryRef<'_>> {
+        self.live.images.by_age.iter().map(|entry| EntryRef { album: self, entry })
+    }
+
+    /// Whether a live entry has this file.
+    pub fn has_file(&self, file: &BlobHash) -> bool {
+        self.live.images.has_file(&self.graph, file)
+    }
+
+    /// The files that have several live entries.
+    pub fn repeated_files(&self) -> BTreeSet<BlobHash> {
+        let slots = || self.live.images.by_file.slots();
+        let alike = slots().zip(slots().skip(1)).filter(|(one, next)| one.0 == next.0);
+        let files = alike.map(|(one, next)| [one.1, next.1].map(|entry| self.graph.packed(entry).file()));
+        files.filter(|[file, next]| file == next).map(|[file, _]| file).collect()
+    }
+}
