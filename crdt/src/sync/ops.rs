@@ -8,7 +8,6 @@
 //!
 //! Ops are handed out in the *total order*, which is the same on all devices and has no op before one on which it builds.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Head;
@@ -84,20 +83,22 @@ impl Album {
         // if the walks that go furthest back, with the lowest `after`, come first.
         let mut wants: Vec<_> = wants.iter().collect();
         wants.sort_by_key(|(_, _, after)| *after);
-        let mut seen = BTreeSet::new();
+        let (mut seen, mut ops) = (vec![false; self.graph.len()], Vec::new());
         for (actor, head, after) in wants {
             let mut next = self.graph.find(head);
             while let Some(op) = next {
                 let node = self.graph.node(op);
-                if self.graph.actor_id(op) != *actor || node.last_seq() <= *after || !seen.insert(op) {
+                if self.graph.actor_id(op) != *actor || node.last_seq() <= *after || seen[op as usize] {
                     break;
                 }
+                seen[op as usize] = true;
+                ops.push((node.lamport, op));
                 next = node.prev;
             }
         }
-        let mut ops: Vec<OpNumber> = seen.into_iter().collect();
-        ops.sort_unstable_by_key(|op| self.graph.op_order(*op));
-        ops.into_iter().map(|op| self.graph.op(op))
+        let order = |op| self.graph.op_order(op);
+        ops.sort_by(|one, other| one.0.cmp(&other.0).then_with(|| order(one.1).cmp(&order(other.1))));
+        ops.into_iter().map(|(_, op)| self.graph.op(op))
     }
 
     /// Those of the named ops that are here, in the total order.

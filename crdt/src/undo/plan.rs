@@ -32,14 +32,25 @@ struct Planner<'a> {
     removes: BTreeSet<FactPosition>,
     /// The images that the undo leaves as they are, and why.
     left: Vec<(Entry, Left)>,
+    /// What the valid ops of the command remove, sorted. A fact stands once for each op.
+    own_removals: Vec<FactPosition>,
 }
 
 impl Album {
     /// Plans how to take back a command. `later_commands` are the later commands of the same user, the oldest first.
     pub(super) fn plan_undo(&self, command: Command, later_commands: &[Command]) -> Undo {
         let originals = self.originals(later_commands);
-        let mut planner =
-            Planner { album: self, command: &command, originals, removes: BTreeSet::new(), left: Vec::new() };
+        let removals = self.valid_ops(&command).flat_map(|op| self.graph.node(op).removed_facts());
+        let mut own_removals: Vec<FactPosition> = removals.copied().collect();
+        own_removals.sort_unstable();
+        let mut planner = Planner {
+            album: self,
+            command: &command,
+            originals,
+            removes: BTreeSet::new(),
+            left: Vec::new(),
+            own_removals,
+        };
         planner.remove_what_was_added();
         let mut again = planner.images_to_bring_back();
         again.extend(planner.ratings_to_bring_back());
@@ -193,8 +204,8 @@ impl Planner<'_> {
 
     /// Whether other commands removed this fact too, mostly those of other users. They did not want it either.
     fn others_removed(&self, fact: FactPosition) -> bool {
-        let removes_it = |op: &OpNumber| self.album.graph.node(*op).removed_facts().contains(&fact);
-        let own_removals = self.album.valid_ops(self.command).filter(removes_it).count() as u32;
+        let from_fact = &self.own_removals[self.own_removals.partition_point(|other| *other < fact)..];
+        let own_removals = from_fact.iter().take_while(|other| **other == fact).count() as u32;
         self.album.removal_count(fact) > own_removals
     }
 
