@@ -5,8 +5,10 @@
 //! and actors (the users' devices) are named by their numbers in the graph, and most lists begin with their length as a
 //! u32.
 
+use std::io::{self, Cursor, Seek, SeekFrom, Write};
+
 use super::flags::Flags;
-use super::{CHECKED_FROM, DATA_FROM, MAGIC};
+use super::{CHECKED_FROM, MAGIC};
 use crate::album::Album;
 use crate::deps::NO_OP;
 use crate::graph::{Actor, FactPosition, Graph};
@@ -20,15 +22,25 @@ impl Album {
     /// The received ops as they are judged now, without those that wait for their past. `None` before the album's first
     /// op is here, and where the checkpoint would be larger than [`CHECKPOINT_BYTES_MAX`].
     pub fn to_checkpoint(&self) -> Option<Vec<u8>> {
-        self.genesis?;
+        let mut bytes = Cursor::new(Vec::new());
+        self.write_checkpoint(&mut bytes).ok().map(|()| bytes.into_inner())
+    }
+
+    /// As [`Album::to_checkpoint`], into an empty file, so that the album is not in memory twice.
+    pub fn write_checkpoint(&self, file: &mut (impl Write + Seek)) -> io::Result<()> {
+        self.genesis.ok_or_else(|| io::Error::other("the album has not begun"))?;
+        file.write_all(MAGIC)?;
+        let room_for_checksum = [0u8; Digest::LEN];
+        file.write_all(&room_for_checksum)?;
+        let checksum = self.write_sections(file)?;
+        file.seek(SeekFrom::Start(MAGIC.len() as u64))?;
+        file.write_all(checksum.as_bytes())
+    }
+
+    fn write_sections(&self, file: &mut dyn Write) -> io::Result<blake3::Hash> {
         let graph = &self.graph;
         let data_length: usize = graph.numbers().map(|op| graph.data(op).len()).sum();
-        // An op or a fact takes about 130 bytes in columns and indices.
-        let other_parts = 130 * (graph.len() + self.live.tree.len());
-        let mut out = Vec::with_capacity(DATA_FROM + data_length + other_parts);
-        out.extend(MAGIC);
-        let room_for_checksum = [0u8; Digest::LEN];
-        out.extend(room_for_checksum);
+        let mut out = Out { file, buffer: Vec::new(), hasher: blake3::Hasher::new(), result: Ok(()) };
         out.extend(self.id().0);
         out.extend((data_length as u64).to_le_bytes());
         // The data: each op's signature and facts, as the graph keeps them.
@@ -44,17 +56,46 @@ impl Album {
         write_index(&mut out, &self.live.notes.index);
         write_index(&mut out, &self.live.ratings.index);
         write_positions(&mut out, &self.live.listed());
-        if out.len() > CHECKPOINT_BYTES_MAX {
-            return None;
+        out.flush();
+        out.result.map(|()| out.hasher.finalize())
+    }
+}
+
+/// Hashes bytes and passes them on. It keeps the first error, so that the sections need not look for one.
+struct Out<'a> {
+    file: &'a mut dyn Write,
+    buffer: Vec<u8>,
+    hasher: blake3::Hasher,
+    result: io::Result<()>,
+}
+
+impl Out<'_> {
+    const BUFFER_BYTES: usize = 256 * 1024;
+
+    fn push(&mut self, byte: u8) {
+        self.extend([byte]);
+    }
+
+    fn extend(&mut self, bytes: impl AsRef<[u8]>) {
+        self.buffer.extend_from_slice(bytes.as_ref());
+        if self.buffer.len() >= Self::BUFFER_BYTES {
+            self.flush();
         }
-        let checksum = blake3::hash(&out[CHECKED_FROM..]);
-        out[MAGIC.len()..CHECKED_FROM].copy_from_slice(checksum.as_bytes());
-        Some(out)
+    }
+
+    fn flush(&mut self) {
+        self.hasher.update(&self.buffer);
+        if self.hasher.count() > (CHECKPOINT_BYTES_MAX - CHECKED_FROM) as u64 {
+            self.result = Err(io::ErrorKind::FileTooLarge.into());
+        } else if self.result.is_ok() {
+            self.result = self.file.write_all(&self.buffer);
+        }
+        self.buffer.clear();
     }
 }
 
 /// The users' ids, then the keys and the certificate of each actor.
-fn write_people(out: &mut Vec<u8>, graph: &Graph) {
+fn write_people(out: &mut Out<'_>, graph: &Graph) {
     write_u32(out, graph.users.len() as u32);
     graph.users.iter().for_each(|user| out.extend(user.0));
     write_u32(out, graph.actors.len() as u32);
@@ -67,7 +108,7 @@ fn write_people(out: &mut Vec<u8>, graph: &Graph) {
 }
 
 /// One field of all ops, then the next field of all ops, and so on.
-fn write_op_columns(out: &mut Vec<u8>, graph: &Graph) {
+fn write_op_columns(out: &mut Out<'_>, graph: &Graph) {
     let nodes = || graph.numbers().map(|op| graph.node(op));
     write_u32(out, graph.len() as u32);
     nodes().for_each(|node| out.extend(node.hash.0));
@@ -86,7 +127,7 @@ fn write_op_columns(out: &mut Vec<u8>, graph: &Graph) {
 
 /// The fields that few ops have, for those ops whose flags say so: what an op removes, and to which command it belongs
 /// (`batch`).
-fn write_rare_fields(out: &mut Vec<u8>, graph: &Graph) {
+fn write_rare_fields(out: &mut Out<'_>, graph: &Graph) {
     for rare in graph.numbers().filter_map(|op| graph.node(op).rare()) {
         write_positions(out, &rare.removed_facts);
         write_u32(out, rare.removes.len() as u32);
@@ -96,14 +137,14 @@ fn write_rare_fields(out: &mut Vec<u8>, graph: &Graph) {
             out.extend(run.count.to_le_bytes());
         }
         out.push(u8::from(rare.batch.is_some()));
-        out.extend(rare.batch.iter().flat_map(|batch| batch.0));
+        rare.batch.iter().for_each(|batch| out.extend(batch.0));
     }
 }
 
 /// The JSON of those few ops that cannot be written again from their values.
-fn write_texts(out: &mut Vec<u8>, graph: &Graph) {
+fn write_texts(out: &mut Out<'_>, graph: &Graph) {
     write_u32(out, graph.uncanonical_texts.len() as u32);
-    for (op, text) in &graph.uncanonical_texts {
+    for (op, text) in graph.uncanonical_texts.iter() {
         write_u32(out, *op);
         write_u32(out, text.len() as u32);
         out.extend(text.as_bytes());
@@ -112,7 +153,7 @@ fn write_texts(out: &mut Vec<u8>, graph: &Graph) {
 
 /// The hash tree over the facts that the album has now: the number of facts in each bucket, then the facts of each
 /// bucket, then the hash of each bucket that is not empty.
-fn write_digest(out: &mut Vec<u8>, album: &Album) {
+fn write_digest(out: &mut Out<'_>, album: &Album) {
     let tree = &album.live.tree;
     let buckets = 0..BUCKETS as u16;
     buckets.clone().for_each(|bucket| write_u32(out, tree.handles(bucket).len() as u32));
@@ -127,7 +168,7 @@ fn write_digest(out: &mut Vec<u8>, album: &Album) {
 }
 
 /// A sorted index of images: for each image the first 8 bytes of its key, and its position.
-fn write_index(out: &mut Vec<u8>, index: &Index) {
+fn write_index(out: &mut Out<'_>, index: &Index) {
     write_u32(out, index.len() as u32);
     for (prefix, fact) in index.slots() {
         out.extend(prefix.to_le_bytes());
@@ -135,16 +176,16 @@ fn write_index(out: &mut Vec<u8>, index: &Index) {
     }
 }
 
-fn write_positions(out: &mut Vec<u8>, facts: &[FactPosition]) {
+fn write_positions(out: &mut Out<'_>, facts: &[FactPosition]) {
     write_u32(out, facts.len() as u32);
     facts.iter().for_each(|fact| write_position(out, *fact));
 }
 
-fn write_position(out: &mut Vec<u8>, fact: FactPosition) {
+fn write_position(out: &mut Out<'_>, fact: FactPosition) {
     write_u32(out, fact.op);
     out.extend(fact.index.to_le_bytes());
 }
 
-fn write_u32(out: &mut Vec<u8>, number: u32) {
+fn write_u32(out: &mut Out<'_>, number: u32) {
     out.extend(number.to_le_bytes());
 }
