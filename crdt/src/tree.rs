@@ -153,6 +153,15 @@ impl<H: Copy + Ord, const N: usize> Tree<H, N> {
         })
     }
 
+    /// The nodes that are still to be hashed, each with the number of entries that this takes.
+    pub(crate) fn unhashed(&self) -> impl Iterator<Item = (u8, usize)> + '_ {
+        (0..).zip(&self.nodes).filter_map(|(index, node)| {
+            let leaves = node.as_ref().filter(|node| node.hash.get().is_none())?.leaves.iter();
+            let count = leaves.filter(|leaf| leaf.hash.get().is_none()).map(|leaf| leaf.handles.len()).sum();
+            (count > 0).then_some((index, count))
+        })
+    }
+
     /// The hashes of the buckets of a node.
     pub(crate) fn leaf_hashes(&self, node: u8, entry: impl Fn(H) -> [u8; N]) -> [Digest; WIDTH] {
         match self.nodes.get(usize::from(node)) {

@@ -151,30 +151,56 @@ impl Album {
 
     /// Writes, signs and receives what `draft` says, all of it or nothing. What does not fit into one op becomes several.
     pub fn author(&mut self, author: &Author, draft: Draft) -> Result<Ops, AuthorError> {
+        let mut ops = Vec::new();
+        self.sign(author, draft, &mut |op| ops.push(op))?;
+        self.receive_own(ops)
+    }
+
+    /// As [`Album::author`], but only hands the ops to `keep`. The author must write nothing else until they are received.
+    pub fn sign(
+        &self,
+        author: &Author,
+        draft: Draft,
+        keep: &mut dyn FnMut(Arc<Op>),
+    ) -> Result<(), AuthorError> {
         self.check_draft(author, &draft)?;
-        let texts: Vec<String> = draft.facts.iter().map(checked_text).collect::<Result<_, _>>()?;
         // A revoke must be alone in its op.
         let has_revoke = draft.facts.iter().any(|fact| matches!(fact, Fact::Revoke { .. }));
         let facts_per_op = if has_revoke { 1 } else { FACTS_PER_OP_MAX };
+        let texts = draft.facts.into_iter().map(|fact| checked_text(&fact)).collect::<Result<_, _>>()?;
         let contents = split_into_ops(texts, &draft.removes, facts_per_op);
         let mark = None;
-        let ops = self.write_ops(author, contents, mark)?;
-        self.receive_own(ops)
+        self.write_ops(author, contents, mark, keep)
     }
 
     /// As [`Album::author`], for an undo or a restore. Its first op is marked with what it takes back.
     pub fn author_revision(&mut self, author: &Author, revision: &Revision) -> Result<Ops, AuthorError> {
-        let repeated_facts = revision.again.iter().map(|id| {
-            let element = self.fact(id).filter(|element| !element.fact.is_member());
-            element.ok_or(AuthorError::Again(*id))
-        });
-        let repeated_facts: Vec<_> = repeated_facts.collect::<Result<_, _>>()?;
-        let (facts, texts) = repeated_facts.into_iter().map(|element| (element.fact, element.text)).unzip();
-        let removes = revision.removes.clone();
-        self.check_draft(author, &Draft { facts, removes })?;
-        let contents = split_into_ops(texts, &revision.removes, FACTS_PER_OP_MAX);
-        let ops = self.write_ops(author, contents, Some(revision.mark.batch()))?;
+        let mut ops = Vec::new();
+        self.sign_revision(author, revision, &mut |op| ops.push(op))?;
         self.receive_own(ops)
+    }
+
+    /// As [`Album::sign`], for an undo or a restore.
+    pub fn sign_revision(
+        &self,
+        author: &Author,
+        revision: &Revision,
+        keep: &mut dyn FnMut(Arc<Op>),
+    ) -> Result<(), AuthorError> {
+        // Of facts that are no member facts, the check needs only the one that takes the highest role.
+        let (mut texts, mut neediest) = (Vec::with_capacity(revision.again.len()), None);
+        for id in &revision.again {
+            let element =
+                self.fact(id).filter(|element| !element.fact.is_member()).ok_or(AuthorError::Again(*id))?;
+            texts.push(element.text);
+            neediest = neediest.into_iter().chain([element.fact]).max_by_key(Fact::need);
+        }
+        self.check_draft(
+            author,
+            &Draft { facts: neediest.into_iter().collect(), removes: revision.removes.clone() },
+        )?;
+        let contents = split_into_ops(texts, &revision.removes, FACTS_PER_OP_MAX);
+        self.write_ops(author, contents, Some(revision.mark.batch()), keep)
     }
 
     fn receive_own(&mut self, ops: Ops) -> Result<Ops, AuthorError> {

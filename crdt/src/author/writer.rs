@@ -13,7 +13,7 @@
 use std::sync::Arc;
 
 use super::split::OpContent;
-use super::{Author, AuthorError, Ops};
+use super::{Author, AuthorError};
 use crate::album::Album;
 use crate::fail_if;
 use crate::graph::{Graph, Node, OpNumber};
@@ -30,7 +30,8 @@ impl Album {
         author: &Author,
         contents: Vec<OpContent>,
         mark: Option<HeaderRef>,
-    ) -> Result<Ops, AuthorError> {
+        keep: &mut dyn FnMut(Arc<Op>),
+    ) -> Result<(), AuthorError> {
         let mut writer = OpWriter::new(author, Some(self.id()));
         let prev = self.last_op_of(&writer.actor)?;
         if let Some(prev) = prev {
@@ -43,7 +44,7 @@ impl Album {
             let merged_tips: Vec<OpNumber> = tips.drain(..tips.len().min(DEPS_EMPTY_MAX)).collect();
             let deps = writer.build_on(&self.graph, &merged_tips);
             let batch = None;
-            writer.write_op(OpContent::default(), deps, batch)?;
+            keep(writer.write_op(OpContent::default(), deps, batch)?);
         }
         let mut first_op: Option<HeaderRef> = None;
         for content in contents {
@@ -51,8 +52,9 @@ impl Album {
             let deps = writer.build_on(&self.graph, &std::mem::take(&mut tips));
             let written = writer.write_op(content, deps, first_op.or(mark))?;
             first_op.get_or_insert(written.hash.short());
+            keep(written);
         }
-        Ok(writer.written_ops)
+        Ok(())
     }
 
     /// The last op of an *actor*, the id under which one device writes; `None` if it has written none. Fails if it has
@@ -79,7 +81,6 @@ struct OpWriter<'a> {
     prev: Option<LastOp>,
     /// The highest Lamport clock of the ops on which the next op builds.
     lamport: u64,
-    written_ops: Ops,
 }
 
 /// The last op of the actor that writes.
@@ -92,7 +93,7 @@ struct LastOp {
 
 impl<'a> OpWriter<'a> {
     fn new(author: &'a Author, album: Option<AlbumId>) -> Self {
-        OpWriter { author, album, actor: author.actor(), prev: None, lamport: 0, written_ops: vec![] }
+        OpWriter { author, album, actor: author.actor(), prev: None, lamport: 0 }
     }
 
     fn continue_after(&mut self, prev: &Node) {
@@ -136,7 +137,6 @@ impl<'a> OpWriter<'a> {
         let op = Arc::new(Op::sign(&header, &content.facts, &self.author.device)?);
         self.lamport = header.lamport;
         self.prev = Some(LastOp { hash: op.hash, last_seq: op.last_seq() });
-        self.written_ops.push(op.clone());
         Ok(op)
     }
 }

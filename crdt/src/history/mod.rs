@@ -193,6 +193,11 @@ impl Album {
         facts.find_map(|fact| author_clock(&self.graph.read_fact(fact)))
     }
 
+    /// Whether a received op is a later one of its command.
+    pub fn continues_command(&self, op: &HeaderHash) -> bool {
+        self.graph.find(op).is_some_and(|op| first_op_of(&self.graph, op, &mut FirstOps::new()) != op)
+    }
+
     /// The ops whose hash begins with these hex digits, 6 or more. People name a command so.
     pub fn ops_named(&self, digits: &str) -> Vec<HeaderHash> {
         let digits = digits.to_ascii_lowercase();

@@ -46,6 +46,18 @@ impl Album {
         self.live.tree.root(|fact| live::digest_entry(&self.graph, fact))
     }
 
+    /// How many facts [`Album::facts_root`] would have to hash now. After a few thousand changes that is all of them.
+    pub fn unhashed_facts(&self) -> usize {
+        self.live.tree.unhashed().map(|(_, count)| count).sum()
+    }
+
+    /// Does up to a 64th of that work.
+    pub fn hash_some_facts(&self) {
+        if let Some((node, _)) = self.live.tree.unhashed().max_by_key(|(_, count)| *count) {
+            self.live.tree.leaf_hashes(node, |fact| live::digest_entry(&self.graph, fact));
+        }
+    }
+
     /// Of the tree of heads: the hashes of its 64 nodes, or of the 64 leaves of one node.
     pub fn tree_hashes(&self, node: Option<u8>) -> [Digest; WIDTH] {
         let entry = |head| head_entry(&self.graph, head);
