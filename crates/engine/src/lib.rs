@@ -73,6 +73,7 @@ use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
 use replica::Replica;
+pub use status::MissingBlob;
 pub use sync::{Lag, Standing};
 use tell::Followers;
 pub use traffic::{Flow, Kind, Traffic};
@@ -154,6 +155,20 @@ impl Engine {
             fresh_refusals: BTreeMap::new(),
             counters: BTreeMap::new(),
             traffic: Traffic::default(),
+        }
+    }
+
+    /// A copy that another thread can ask about albums, files and peers as they are now. It shares the large tables
+    /// ([`crdt::shared`]), and has none of the actions that wait.
+    pub fn snapshot(&self) -> Self {
+        Self {
+            me: self.me.clone(),
+            albums: self.albums.clone(),
+            links: self.links.clone(),
+            neighbours: self.neighbours.clone(),
+            transfer: self.transfer.clone(),
+            being_freed: self.being_freed.clone(),
+            ..Self::new(self.config, [0; 32])
         }
     }
 
@@ -240,12 +255,12 @@ impl Engine {
 
     /// This device's copy of an album, to be read.
     pub fn album(&self, album: &AlbumId) -> Option<&Album> {
-        self.albums.get(album).map(|replica| &replica.album)
+        self.albums.get(album).map(|replica| &*replica.album)
     }
 
     /// All albums here, including those whose first op has not arrived yet.
     pub fn albums(&self) -> impl Iterator<Item = &Album> {
-        self.albums.values().map(|replica| &replica.album)
+        self.albums.values().map(|replica| &*replica.album)
     }
 
     /// Panics if two tables of the engine contradict each other. For tests.

@@ -15,13 +15,14 @@ use crate::sync::Round;
 use crate::traffic::Kind;
 
 /// All links, and the requests to linked peers that are under way.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Links {
     by_device: BTreeMap<PublicKey, Link>,
     requests: BTreeMap<AskId, SentRequest>,
     last_ask: u64,
 }
 
+#[derive(Clone)]
 pub(crate) struct Link {
     user: UserId,
     /// When it began.

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use crdt::Album;
 use crdt::id::{Digest, PublicKey};
 use crdt::op::Op;
+use crdt::shared::Shared;
 
 use crate::keep::Quitters;
 use crate::limits::{HEARD_MAX, STATE_MS, STATE_PACE_MS};
@@ -26,8 +27,9 @@ pub(crate) struct Roots {
     pub(crate) facts: Digest,
 }
 
+#[derive(Clone)]
 pub(crate) struct Replica {
-    pub(crate) album: Album,
+    pub(crate) album: Shared<Album>,
     pub(crate) quitters: Quitters,
     /// Drawn anew whenever the album is loaded. By it receivers notice that the numbers of our messages begin anew.
     pub(crate) epoch: Epoch,
@@ -51,7 +53,7 @@ pub(crate) struct Replica {
 impl Replica {
     pub(crate) fn new(album: Album, epoch: Epoch) -> Self {
         Self {
-            album,
+            album: album.into(),
             quitters: Quitters::default(),
             epoch,
             published: 0,

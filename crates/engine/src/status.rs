@@ -13,6 +13,17 @@ use crate::Engine;
 use crate::event::Access;
 use crate::traffic::Traffic;
 
+/// A blob that is not here, and is to come by itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MissingBlob {
+    /// Whether an image has it as its file, and not only as its preview.
+    pub is_original: bool,
+    /// See [`Engine::missing_bytes`].
+    pub bytes: u64,
+    /// See [`Engine::may_come`].
+    pub may_come: bool,
+}
+
 impl Engine {
     /// Who may link and read now, as the albums say.
     pub fn access(&self) -> Access {
@@ -52,6 +63,11 @@ impl Engine {
     /// What is wanted and not here: number of blobs, and their bytes.
     pub fn pending(&self) -> (u64, u64) {
         self.transfer.pending()
+    }
+
+    /// What is wanted of these albums, each blob once. Those that are only borrowed are left out.
+    pub fn missing(&self, albums: &[&crdt::Album]) -> impl Iterator<Item = MissingBlob> {
+        self.transfer.missing(albums)
     }
 
     /// Bytes of a wanted blob that are not here yet; 0 if it is not wanted.

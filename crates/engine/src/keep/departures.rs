@@ -34,7 +34,7 @@ fn devices_by_actor(album: &Album) -> BTreeMap<ActorId, PublicKey> {
 }
 
 /// Who has quit an album and is still in its member list. This is kept, as finding it out reads the whole chat.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Quitters {
     /// No machine of these counts: members fetch nothing from them once the quit is confirmed.
     users: BTreeSet<UserId>,

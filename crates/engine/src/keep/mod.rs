@@ -96,7 +96,7 @@ impl Engine {
 
     /// Starts and stops downloads by a new policy. Nothing is deleted.
     pub fn set_policy(&mut self, now: u64, policy: Policy) {
-        self.transfer.selection.policy = policy;
+        self.transfer.selection.policy = policy.into();
         let named: Vec<_> = self.albums.iter().map(|(id, it)| (*id, blobs_of_album(&it.album))).collect();
         for (album, blobs) in &named {
             self.transfer.drop_unselected(now, *album, blobs);

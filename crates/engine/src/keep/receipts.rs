@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
+use crdt::shared::SharedMap;
 use serde::{Deserialize, Serialize};
 
 use crate::Engine;
@@ -50,11 +51,11 @@ impl KnownHolder {
     }
 }
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Receipts {
     holders: Vec<KnownHolder>,
     /// By the first 8 bytes of the hash, which take a third of the memory and are hard enough to hit.
-    bits: BTreeMap<u64, u128>,
+    bits: SharedMap<u64, u128>,
     changed_pages: BTreeSet<u16>,
     /// When `holders` was last stored; `None` if it must be stored.
     dates_stored_ms: Option<u64>,
@@ -92,8 +93,8 @@ impl Receipts {
         let unlinked = self.holders.iter().enumerate().filter(|(_, it)| !is_linked(&it.device));
         let Some((place, _)) = unlinked.min_by_key(|(_, it)| it.confirmed_ms) else { return };
         self.holders[place] = holder;
-        for (short, bits) in self.bits.iter_mut().filter(|(_, bits)| **bits & (1 << place) != 0) {
-            *bits &= !(1 << place);
+        for (short, bits) in self.bits.clone().iter().filter(|(_, bits)| **bits & (1 << place) != 0) {
+            self.bits.insert(*short, bits & !(1 << place));
             self.changed_pages.insert(page_of(*short));
         }
     }
@@ -108,7 +109,7 @@ impl Receipts {
     /// As [`Receipts::note`], for what was not heard from the device itself.
     pub(crate) fn set(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
         if let Some(place) = self.place_of(device).filter(|_| self.has(device, blob) != is_held) {
-            *self.bits.entry(short(blob)).or_default() ^= 1 << place;
+            *self.bits.get_or_default(short(blob)) ^= 1 << place;
             self.changed_pages.insert(page_of(short(blob)));
         }
     }
@@ -144,7 +145,7 @@ impl Receipts {
     fn page(&self, page: u16) -> Vec<u8> {
         let first = u64::from(page) << PAGE_SHIFT;
         let mut bytes = Vec::new();
-        for (short, bits) in self.bits.range(first..=first | ((1 << PAGE_SHIFT) - 1)) {
+        for (short, bits) in self.bits.starting_at(&first).take_while(|(short, _)| page_of(**short) == page) {
             if *bits != 0 {
                 bytes.extend(short.to_be_bytes());
                 bytes.extend(bits.to_be_bytes());

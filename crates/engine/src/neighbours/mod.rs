@@ -56,14 +56,14 @@ pub struct Activity {
     pub is_stage_open: bool,
 }
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Neighbours {
     circles: BTreeMap<AlbumId, Circle>,
     rests: Rests,
 }
 
 /// The other devices of one album.
-#[derive(Default)]
+#[derive(Default, Clone)]
 struct Circle {
     /// Sorted.
     devices: Vec<PublicKey>,

@@ -13,7 +13,7 @@ use crdt::id::PublicKey;
 use crate::limits::{HOPS_MAX, MARKS_MAX};
 use crate::wire::{Mark, MarkKind, MarkNews, Short, short};
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct Presence {
     own: BTreeSet<Mark>,
     /// What each linked device has told.

@@ -8,7 +8,7 @@ use crdt::id::PublicKey;
 use crate::limits::{REST_MAX_MS, REST_MS};
 
 /// For each device, when its rest ends and how long that is.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct Rests(BTreeMap<PublicKey, (u64, u64)>);
 
 impl Rests {

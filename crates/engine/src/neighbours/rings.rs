@@ -14,7 +14,7 @@ use crate::limits::{ALONE_REACH_MS, REACH_MS, RING_MS};
 
 const RINGS: usize = 3;
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct Rings {
     /// The other devices in each ring's order, beginning after this one.
     rings: [Vec<PublicKey>; RINGS],

@@ -11,7 +11,7 @@ use crate::Engine;
 use crate::limits::{VISIT_CHECK_MS, VISIT_CHECK_MS_PER_DEVICE, VISIT_DIAL_MS, VISIT_SKIPS_MAX};
 use crate::wire::{MarkKind, short};
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct Visits {
     /// The device that is visited, and since when it is wanted.
     pub(super) current: Option<(PublicKey, u64)>,

@@ -26,7 +26,7 @@ pub struct Lag {
 type Seqs = BTreeMap<ActorId, u64>;
 
 /// The last seqs of the actors in which both sides may differ, here and at the peer.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct DifferingSeqs {
     ours: Seqs,
     theirs: Seqs,

@@ -40,7 +40,7 @@ pub(crate) use pull::Reach;
 pub use standing::Standing;
 
 /// The state of the rounds with one peer about one album. All times are in the milliseconds of `Engine::handle`.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Round {
     /// When the next round is due.
     due_at: Option<u64>,
@@ -93,6 +93,7 @@ struct HeadsRoots {
 }
 
 /// The requests of a round: what was asked, what came of it, and what is left to ask.
+#[derive(Clone)]
 enum Request {
     /// Asks for the peer's roots.
     Hello { is_answered: bool },

@@ -30,6 +30,7 @@ const COMMON: usize = 3;
 const OVERDUE: usize = COMMON + 1;
 
 /// Some chunks that are being fetched.
+#[derive(Clone)]
 pub(super) struct ChunkFetch {
     pub(super) peer: PublicKey,
     pub(super) blob: BlobHash,
@@ -71,6 +72,9 @@ impl WantedBlob {
     }
 
     pub(super) fn missing_bytes(&self) -> u64 {
+        if self.chunks.is_empty() {
+            return self.size;
+        }
         self.size.saturating_sub(self.pieces().bytes_of_chunks(&self.chunks))
     }
 }

@@ -15,6 +15,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash};
+use crdt::shared::{SharedMap, SharedSet};
 
 use super::named::Rank;
 use super::sent::Sent;
@@ -27,20 +28,20 @@ use crate::limits::{
 use crate::wire::Holding;
 
 /// What is known of one peer.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Holder {
     /// Albums here that it may read.
     pub(crate) albums: BTreeSet<AlbumId>,
     /// What is known about each wanted blob.
-    records: BTreeMap<BlobHash, BlobRecord>,
+    records: SharedMap<BlobHash, BlobRecord>,
     /// An index over `records`: the blobs in [`State::Holds`] and [`State::HoldsPart`], in the order of fetching.
-    held_blobs: BTreeSet<(Rank, BlobHash)>,
+    held_blobs: SharedSet<(Rank, BlobHash)>,
     /// An index over `records`: the blobs in [`State::ToAsk`], by the album under which the peer is asked, and the time
     /// to ask.
     to_ask: BTreeMap<AlbumId, Queue>,
     /// Blobs that are here and that the peer may hold too. It is asked about them when there is no question about a
     /// wanted blob. From the answers people learn of which images theirs is the only copy (`status`).
-    pub(crate) to_check: BTreeMap<AlbumId, BTreeSet<BlobHash>>,
+    pub(crate) to_check: BTreeMap<AlbumId, SharedSet<BlobHash>>,
     pub(super) sent: Sent,
     /// The blobs of the `have` request under way, by album.
     pub(crate) asking: BTreeMap<AlbumId, Vec<BlobHash>>,
@@ -59,7 +60,7 @@ pub(crate) struct Holder {
 }
 
 /// Blobs by the time to ask about them. The time 0 means at once.
-type Queue = BTreeSet<(u64, Rank, BlobHash)>;
+type Queue = SharedSet<(u64, Rank, BlobHash)>;
 
 /// What is known of one peer about one wanted blob.
 #[derive(Clone, Copy)]
@@ -97,11 +98,12 @@ impl Holder {
     /// Sets a blob's state, keeps the rest of its record, and updates both indices.
     pub(crate) fn set_state(&mut self, blob: BlobHash, want: &WantedBlob, state: State) {
         let rank = want.rank;
-        let new_record = BlobRecord { state, rank, retry_ms: 0, is_by_itself: false };
-        let record =
-            self.records.get(&blob).map_or(new_record, |record| BlobRecord { state, rank, ..*record });
-        self.forget(&blob);
-        self.records.insert(blob, record);
+        if let Some(record) = self.records.get_mut(&blob) {
+            let before = std::mem::replace(record, BlobRecord { state, rank, ..*record });
+            self.unlist(&blob, before);
+        } else {
+            self.records.insert(blob, BlobRecord { state, rank, retry_ms: 0, is_by_itself: false });
+        }
         match state {
             State::ToAsk(album, at) => drop(self.to_ask.entry(album).or_default().insert((at, rank, blob))),
             State::Holds | State::HoldsPart => drop(self.held_blobs.insert((rank, blob))),
@@ -154,7 +156,12 @@ impl Holder {
 
     /// Drops a blob's record, and its entry in an index.
     pub(crate) fn forget(&mut self, blob: &BlobHash) {
-        let Some(BlobRecord { state, rank, .. }) = self.records.remove(blob) else { return };
+        if let Some(record) = self.records.remove(blob) {
+            self.unlist(blob, record);
+        }
+    }
+
+    fn unlist(&mut self, blob: &BlobHash, BlobRecord { state, rank, .. }: BlobRecord) {
         match state {
             State::ToAsk(album, at) => {
                 if let Some(queue) = self.to_ask.get_mut(&album) {
@@ -299,7 +306,7 @@ impl Holder {
     pub(crate) fn take_questions(
         &mut self,
         now: u64,
-        wants: &BTreeMap<BlobHash, WantedBlob>,
+        wants: &SharedMap<BlobHash, WantedBlob>,
     ) -> Vec<(AlbumId, Vec<BlobHash>)> {
         let questions = self.queues_without_question().map(|(album, queue)| {
             let due = queue.iter().take_while(|(time, ..)| *time <= now).take(HAVE_MAX);
@@ -307,7 +314,7 @@ impl Holder {
         });
         let questions: Vec<_> = questions.filter(|(_, blobs)| !blobs.is_empty()).collect();
         for (album, blobs) in &questions {
-            for (blob, want) in blobs.iter().filter_map(|blob| wants.get_key_value(blob)) {
+            for (blob, want) in blobs.iter().filter_map(|blob| Some((blob, wants.get(blob)?))) {
                 self.set_state(*blob, want, State::Asking);
             }
             self.asking.insert(*album, blobs.clone());
@@ -333,8 +340,8 @@ impl Holder {
     }
 
     /// Panics if records and indices contradict each other. For tests.
-    pub(crate) fn check_invariants(&self, wants: &BTreeMap<BlobHash, WantedBlob>) {
-        for (blob, record) in &self.records {
+    pub(crate) fn check_invariants(&self, wants: &SharedMap<BlobHash, WantedBlob>) {
+        for (blob, record) in self.records.iter() {
             assert!(wants.contains_key(blob), "something is known of a blob that nobody wants");
             match record.state {
                 State::ToAsk(album, at) => assert!(self.to_ask[&album].contains(&(at, record.rank, *blob))),
@@ -343,7 +350,7 @@ impl Holder {
                 State::Lacks | State::Fetching | State::Banned => {}
             }
         }
-        let indexed = self.held_blobs.len() + self.to_ask.values().map(BTreeSet::len).sum::<usize>();
+        let indexed = self.held_blobs.len() + self.to_ask.values().map(SharedSet::len).sum::<usize>();
         let states = self.records.values().map(|record| record.state);
         let expected = states
             .filter(|state| matches!(state, State::ToAsk(..) | State::Holds | State::HoldsPart))

@@ -16,7 +16,8 @@ impl Transfer {
 
     fn check_wants(&self) {
         assert_eq!(self.pending_bytes, self.wants.values().map(|want| u128::from(want.size)).sum::<u128>());
-        for (blob, want) in &self.wants {
+        for (blob, want) in self.wants.iter() {
+            assert_eq!(want.is_booked, self.booked_wants.contains(blob));
             assert!(!self.blobs_here.contains(blob), "a blob is wanted and here");
             assert!(!want.albums.is_empty(), "a blob is wanted for no album");
             assert!(want.fetch.is_none_or(|id| self.fetches.contains_key(&id)), "waits for no transfer");

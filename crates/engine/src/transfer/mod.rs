@@ -26,11 +26,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
+use crdt::shared::{SharedMap, SharedSet};
 
 use crate::event::FetchId;
 use crate::keep::Receipts;
 use crate::limits::{PARTS_MAX, SMALL_BYTES, UNLINKED_COPIES_MAX};
 use crate::small_set::SmallSet;
+use crate::status::MissingBlob;
 use crate::wire::Bits;
 use chunks::ChunkFetch;
 use holder::{Holder, State};
@@ -39,11 +41,13 @@ pub(crate) use named::{NamedBlob, blobs_of_album, blobs_of_fact, blobs_with_hash
 use selection::Selection;
 use window::Share;
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Transfer {
     /// Blobs that are here.
-    blobs_here: BTreeSet<BlobHash>,
-    wants: BTreeMap<BlobHash, WantedBlob>,
+    blobs_here: SharedSet<BlobHash>,
+    wants: SharedMap<BlobHash, WantedBlob>,
+    /// Those of them for which room is set aside.
+    booked_wants: SharedSet<BlobHash>,
     /// Sum of the wanted blobs' sizes. Albums may state any size, so this is wide enough for the sum of them all.
     pending_bytes: u128,
     /// For each linked peer that may read an album here: which wanted blobs it holds.
@@ -71,7 +75,10 @@ pub(crate) struct Transfer {
     news: Vec<(AlbumId, BlobHash)>,
     /// For blobs here: devices that are known to hold them too, since this engine started. This stays if no album names
     /// a blob any more, as all devices keep the files of removed images, which may be brought back.
-    copies: BTreeMap<BlobHash, SmallSet<PublicKey>>,
+    copies: SharedMap<BlobHash, SmallSet<PublicKey>>,
+    /// The last sets that were put into `wants` and `copies`. The next one mostly equals them.
+    last_albums: SmallSet<AlbumId>,
+    last_copies: SmallSet<PublicKey>,
     pub(crate) receipts: Receipts,
     pub(crate) vaults: vaults::Stocks,
     pub(crate) selection: Selection,
@@ -80,6 +87,7 @@ pub(crate) struct Transfer {
 }
 
 /// A blob that is wanted and not here.
+#[derive(Clone)]
 pub(crate) struct WantedBlob {
     /// In bytes, as the first album that named it states it. That may be false, so it only decides how the blob is
     /// fetched.
@@ -101,6 +109,7 @@ pub(crate) struct WantedBlob {
 }
 
 /// A blob that is being fetched.
+#[derive(Clone)]
 struct Fetch {
     peer: PublicKey,
     blob: BlobHash,
@@ -147,7 +156,7 @@ impl Transfer {
             let Some(want) = self.wants.get_mut(&named.blob) else { continue };
             want.is_original |= !named.is_preview;
             want.is_for_browsing |= named.is_for_browsing;
-            let is_new_for_album = want.albums.insert(album);
+            let is_new_for_album = want.albums.insert(album, &mut self.last_albums);
             if is_new_for_album {
                 self.news.extend((!want.chunks.is_empty()).then_some((album, named.blob)));
                 for holder in self.holders.values_mut() {
@@ -217,6 +226,7 @@ impl Transfer {
 
     fn drop_want(&mut self, blob: &BlobHash) {
         let Some(want) = self.wants.remove(blob) else { return };
+        self.booked_wants.remove(blob);
         self.pending_bytes -= u128::from(want.size);
         for holder in self.holders.values_mut() {
             holder.forget(blob);
@@ -279,13 +289,13 @@ impl Transfer {
         }
         self.given.remove(&blob);
         self.holders.get_mut(&peer).into_iter().for_each(|holder| holder.sent.confirm(&blob));
-        let copies = self.copies.entry(blob).or_default();
+        let copies = self.copies.get_or_default(blob);
         // In a large album, links with ever other devices come and go.
         let unlinked = copies.iter().filter(|device| !self.holders.contains_key(device));
         for device in unlinked.skip(UNLINKED_COPIES_MAX).copied().collect::<Vec<_>>() {
             copies.remove(&device);
         }
-        copies.insert(peer);
+        copies.insert(peer, &mut self.last_copies);
     }
 
     /// Stops counting a device's copy, until it says again that it has one.
@@ -357,6 +367,21 @@ impl Transfer {
     /// Number of wanted blobs, and their bytes.
     pub(crate) fn pending(&self) -> (u64, u64) {
         (self.wants.len() as u64, u64::try_from(self.pending_bytes).unwrap_or(u64::MAX))
+    }
+
+    /// See [`crate::Engine::missing`].
+    pub(crate) fn missing(&self, albums: &[&crdt::Album]) -> impl Iterator<Item = MissingBlob> {
+        let ids: BTreeSet<AlbumId> = albums.iter().map(|album| album.id()).collect();
+        let wants = self.wants.iter().filter(move |(blob, want)| {
+            let is_named =
+                want.albums.iter().any(|id| ids.contains(id)) || albums.iter().any(|it| it.names_blob(blob));
+            is_named && !self.selection.borrowed.contains(blob)
+        });
+        wants.map(|(blob, want)| MissingBlob {
+            is_original: want.is_original,
+            bytes: want.missing_bytes(),
+            may_come: self.may_come(blob),
+        })
     }
 
     /// The wanted blobs that a linked peer holds or that are being fetched.

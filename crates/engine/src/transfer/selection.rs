@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash};
+use crdt::shared::{Shared, SharedMap};
 
 use super::named::{NamedBlob, Rank};
 use super::{Transfer, WantedBlob};
@@ -15,13 +16,13 @@ use crate::limits::BORROWED_MS;
 /// Most bytes that one blob books. That is more than any file has, and keeps made-up sizes from filling the counter.
 const BOOKED_BYTES_MAX: u64 = 1 << 40;
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Selection {
-    pub(crate) policy: Policy,
+    pub(crate) policy: Shared<Policy>,
     /// Albums that the user has quit, of which nothing is wanted; each with whether its files have been dealt with.
     pub(crate) quitting: BTreeMap<AlbumId, bool>,
     /// Blobs that were wanted and did not fit.
-    pub(crate) without_room: BTreeMap<BlobHash, LeftOut>,
+    pub(crate) without_room: SharedMap<BlobHash, LeftOut>,
     /// Blobs that are wanted or here only because somebody has asked for them.
     pub(crate) borrowed: BTreeSet<BlobHash>,
     pub(crate) used_at: BTreeMap<BlobHash, u64>,
@@ -31,6 +32,7 @@ pub(crate) struct Selection {
     ceiling: Option<Room>,
 }
 
+#[derive(Clone)]
 pub(crate) struct LeftOut {
     rank: Rank,
     bytes: u64,
@@ -96,6 +98,7 @@ impl Transfer {
     pub(crate) fn book_anyway(&mut self, blob: BlobHash) {
         if let Some(want) = self.wants.get_mut(&blob).filter(|want| !want.is_booked) {
             want.is_booked = true;
+            self.booked_wants.insert(blob);
             self.selection.booked = self.selection.booked.saturating_add(LeftOut::from(&*want).bytes);
         }
     }
@@ -109,8 +112,12 @@ impl Transfer {
     }
 
     pub(crate) fn intake(&self) -> Intake {
-        let coming = self.wants.iter().filter(|(blob, want)| want.is_booked && self.may_come(blob));
-        let coming = coming.fold(0, |sum: u64, (_, want)| sum.saturating_add(LeftOut::from(want).bytes));
+        let coming = self
+            .booked_wants
+            .iter()
+            .filter(|blob| self.may_come(blob))
+            .filter_map(|blob| self.wants.get(blob));
+        let coming = coming.fold(0, |sum: u64, want| sum.saturating_add(LeftOut::from(want).bytes));
         Intake { settled: self.selection.booked.saturating_sub(coming), coming }
     }
 

@@ -10,7 +10,7 @@ use crate::Engine;
 use crate::limits::{HAVE_RETRY_MAX_MS, TELL_MS};
 
 /// The blobs that one peer was sent and has not confirmed, each with an album that names it.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct Sent {
     blobs: BTreeMap<BlobHash, AlbumId>,
     ask_at: u64,

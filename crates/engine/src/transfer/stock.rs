@@ -15,7 +15,7 @@ use crate::links::Purpose;
 use crate::wire::{Answer, BucketStock, Call, decode_answer};
 
 /// A `stock` request about one album that a peer has not answered yet.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct OpenStock {
     /// When it is to be sent; `None` while it is under way.
     pub(super) due_at: Option<u64>,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, BlobHash, VaultId};
+use crdt::shared::Shared;
 use serde_json::value::RawValue;
 
 use super::named::Class;
@@ -20,8 +21,8 @@ pub struct VaultStock {
     pub is_trusted: bool,
 }
 
-#[derive(Default)]
-pub(crate) struct Stocks(BTreeMap<(AlbumId, VaultId), VaultStock>);
+#[derive(Default, Clone)]
+pub(crate) struct Stocks(BTreeMap<(AlbumId, VaultId), Shared<VaultStock>>);
 
 impl Stocks {
     pub(super) fn offers(&self, blob: &BlobHash) -> bool {
@@ -53,7 +54,7 @@ impl Engine {
     pub fn set_vault(&mut self, album: AlbumId, vault: VaultId, stock: Option<VaultStock>) {
         let stocks = &mut self.transfer.vaults.0;
         stocks.remove(&(album, vault));
-        stocks.extend(stock.map(|stock| ((album, vault), stock)));
+        stocks.extend(stock.map(|stock| ((album, vault), stock.into())));
     }
 
     /// Whether a vault has a blob, within reach or not, or has not been looked at yet.

@@ -3,6 +3,7 @@
 
 use crate::limits::{CHUNK_BYTES, CHUNKS_PER_FETCH_MAX, WINDOW_BYTES_MIN, WINDOW_MS};
 
+#[derive(Clone)]
 pub(crate) struct Window {
     bytes: u64,
     /// Bytes that were asked for and have not come.
