@@ -65,7 +65,7 @@ fn update_wanted_blobs(
     edited_by: EditedBy,
 ) {
     let (Change::Live { id } | Change::Dead { id }) = change else { return };
-    let Some(fact) = album.fact(id).map(|element| element.fact) else { return };
+    let Some(fact) = album.read_fact(id) else { return };
     let late = transfer::late_blobs_of_fact(album, &fact).into_iter();
     let (mut came, mut went): (Vec<_>, Vec<_>) = late.partition(|named| album.is_late_preview(&named.blob));
     match change {

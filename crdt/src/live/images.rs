@@ -125,9 +125,13 @@ impl ImageIndices {
     }
 
     pub(crate) fn has_preview(&self, graph: &Graph, hash: &BlobHash) -> bool {
-        let order = before_first_with_key(|image| compare_preview(graph, image, hash));
-        let mut images = self.by_preview.range(key_prefix(&hash.0), order);
-        images.next().is_some_and(|image| image_keys(graph, image).preview == Some(*hash))
+        self.with_preview(graph, *hash).next().is_some()
+    }
+
+    pub(crate) fn with_preview(&self, graph: &Graph, hash: BlobHash) -> impl Iterator<Item = FactPosition> {
+        let order = before_first_with_key(move |image| compare_preview(graph, image, &hash));
+        let images = self.by_preview.range_of_prefix(key_prefix(&hash.0), &order);
+        images.take_while(move |image| image_keys(graph, *image).preview == Some(hash))
     }
 
     /// The indices, in the order in which a checkpoint saves them.

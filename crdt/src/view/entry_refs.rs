@@ -139,9 +139,21 @@ impl Album {
         self.live.images.by_age.iter().map(|entry| EntryRef { album: self, entry })
     }
 
+    /// The live entries that were added with this preview.
+    pub fn entries_with_preview(&self, preview: &BlobHash) -> impl Iterator<Item = EntryRef<'_>> {
+        self.live.images.with_preview(&self.graph, *preview).map(|entry| EntryRef { album: self, entry })
+    }
+
     /// Whether a live entry has this file.
     pub fn has_file(&self, file: &BlobHash) -> bool {
         self.live.images.has_file(&self.graph, file)
+    }
+
+    /// The hashes of [`Album::blobs`], in no order and some of them repeated, which is five times as quick.
+    pub fn blob_hashes(&self) -> impl Iterator<Item = BlobHash> {
+        let keys = self.live.images.by_age.iter().map(|entry| crate::live::image_keys(&self.graph, entry));
+        let as_added = keys.flat_map(|keys| keys.preview.into_iter().chain([keys.hash]));
+        as_added.chain(self.late_previews().map(|preview| preview.hash))
     }
 
     /// The files that have several live entries.

@@ -82,6 +82,11 @@ impl Album {
         self.find_fact(id).map(|fact| self.element(fact))
     }
 
+    /// As [`Album::fact`], without writing its text.
+    pub fn read_fact(&self, id: &FactId) -> Option<Fact> {
+        self.find_fact(id).map(|fact| self.graph.read_fact(fact))
+    }
+
     /// Whether a fact is received and live.
     pub fn is_fact_live(&self, id: &FactId) -> bool {
         self.find_fact(id).is_some_and(|fact| self.is_live(fact))

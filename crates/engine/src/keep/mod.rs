@@ -128,7 +128,6 @@ impl Engine {
     /// Wants a blob for each album that names it, if it is selected there.
     pub(crate) fn want_again(&mut self, blob: BlobHash) {
         for (id, replica) in &self.albums {
-            // A quit deletes all previews, and finding one takes a look at all images.
             if self.transfer.selection.quitting.contains_key(id) {
                 continue;
             }

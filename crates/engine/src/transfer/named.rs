@@ -3,9 +3,9 @@
 
 use std::cmp::Reverse;
 
-use crdt::Album;
 use crdt::fact::{Fact, Image, Preview};
 use crdt::id::BlobHash;
+use crdt::{Album, Outline};
 
 use crate::limits::BROWSING_BYTES_MAX;
 
@@ -52,13 +52,17 @@ impl NamedBlob {
 /// The blobs of all images that are in the album now. One that several images have comes several times.
 pub(crate) fn blobs_of_album(album: &Album) -> Vec<NamedBlob> {
     let late = album.late_previews().map(late_blob);
-    album.images().flat_map(|view| blobs_of(&view.image)).chain(late).collect()
+    let mut blobs: Vec<_> =
+        album.entry_refs().flat_map(|entry| blobs_of(&entry.outline())).chain(late).collect();
+    // Callers look each up in sorted tables, and so go through them from front to back.
+    blobs.sort_by_key(|named| named.blob.0.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)));
+    blobs
 }
 
 /// The blobs of one fact, even of a removed one. None if it is no image.
 pub(crate) fn blobs_of_fact(fact: &Fact) -> Vec<NamedBlob> {
     match fact {
-        Fact::Image(image) => blobs_of(image).collect(),
+        Fact::Image(image) => blobs_of(&image.clone().into()).collect(),
         _ => Vec::new(),
     }
 }
@@ -78,25 +82,26 @@ fn late_blob(Preview { hash, size }: Preview) -> NamedBlob {
     NamedBlob { blob: hash, size, is_preview: true, is_for_browsing: true, day: 0 }
 }
 
-/// How the images of an album name one blob. An original is found quickly; a preview takes a look at all images.
+/// How the images of an album name one blob.
 pub(crate) fn blobs_with_hash(album: &Album, blob: BlobHash) -> Vec<NamedBlob> {
     let entries = album.entries_from(&blob).take_while(|(_, image, _)| image.hash == blob);
-    let mut named: Vec<NamedBlob> = entries.flat_map(|(_, image, _)| blobs_of(&image)).collect();
+    let mut named: Vec<NamedBlob> = entries.flat_map(|(_, image, _)| blobs_of(&image.into())).collect();
     if named.is_empty() && album.names_blob(&blob) {
-        named = blobs_of_album(album);
+        let outlines = album.entries_with_preview(&blob).map(|entry| entry.outline());
+        named = outlines.flat_map(|it| blobs_of(&it)).chain(album.late_previews().map(late_blob)).collect();
     }
     named.retain(|named| named.blob == blob);
     named
 }
 
-fn blobs_of(image: &Image) -> impl Iterator<Item = NamedBlob> + use<> {
+fn blobs_of(image: &Outline<'_>) -> impl Iterator<Item = NamedBlob> + use<> {
     let day_added = i32::try_from(image.at / 86_400_000).unwrap_or(i32::MAX);
     let day = image.taken.as_deref().and_then(day_of).unwrap_or(day_added);
     let named = |blob, size, is_preview| {
         let is_shown = is_preview || image.preview.is_none();
         NamedBlob { blob, size, is_preview, is_for_browsing: is_shown && size <= BROWSING_BYTES_MAX, day }
     };
-    let original = named(image.hash, image.size, false);
+    let original = named(image.file, image.size, false);
     let preview = image.preview.map(|it| named(it.hash, it.size, true));
     preview.into_iter().chain([original])
 }

@@ -34,7 +34,7 @@ impl OpenStock {
 /// An album's blobs in `count` buckets, each sorted.
 fn buckets(album: &Album, count: usize) -> Vec<Vec<BlobHash>> {
     let mut buckets = vec![Vec::new(); count];
-    for (blob, _) in album.blobs() {
+    for blob in album.blob_hashes() {
         buckets[usize::from(blob.0[0]) * count / 256].push(blob);
     }
     for bucket in &mut buckets {
