@@ -200,6 +200,7 @@ impl Engine {
         }
         // Any event may have made something due, or be the tick for it.
         self.flush_due(now);
+        self.hash_due(now);
         self.sync_due(now);
         self.fetch_due(now);
         self.tell_due(now);
@@ -213,8 +214,14 @@ impl Engine {
     /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
     pub fn next_timer(&self) -> Option<u64> {
         let next_gossip = self.albums.values().filter_map(|replica| replica.flush_at).min();
-        let timers =
-            [next_gossip, self.links.next_due(), self.transfer.next_due(), self.followers.next_due()];
+        let next_hashing = self.albums.values().filter_map(|replica| Some(replica.hashing?.due_at)).min();
+        let timers = [
+            next_gossip,
+            next_hashing,
+            self.links.next_due(),
+            self.transfer.next_due(),
+            self.followers.next_due(),
+        ];
         timers.into_iter().flatten().min()
     }
 

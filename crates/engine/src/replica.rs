@@ -17,6 +17,7 @@ use crdt::shared::Shared;
 
 use crate::keep::Quitters;
 use crate::limits::{HEARD_MAX, STATE_MS, STATE_PACE_MS};
+use crate::sync::Hashing;
 use crate::wire::Epoch;
 
 /// Two hashes of an album: over the last ops of each author (`heads`), and over what it contains (`facts`). Two
@@ -31,6 +32,7 @@ pub(crate) struct Roots {
 pub(crate) struct Replica {
     pub(crate) album: Shared<Album>,
     pub(crate) quitters: Quitters,
+    pub(crate) hashing: Option<Hashing>,
     /// Drawn anew whenever the album is loaded. By it receivers notice that the numbers of our messages begin anew.
     pub(crate) epoch: Epoch,
     /// Number of messages published about this album since it was loaded.
@@ -55,6 +57,7 @@ impl Replica {
         Self {
             album: album.into(),
             quitters: Quitters::default(),
+            hashing: None,
             epoch,
             published: 0,
             gathered: Vec::new(),
@@ -64,10 +67,6 @@ impl Replica {
             last_messages: BTreeMap::new(),
             text_lengths: Vec::new(),
         }
-    }
-
-    pub(crate) fn roots(&self) -> Roots {
-        Roots { heads: self.album.heads_root(), facts: self.album.facts_root() }
     }
 
     /// Gathers ops for a message at `flush_at`, or earlier if one is due before that.

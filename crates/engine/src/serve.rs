@@ -58,7 +58,10 @@ impl Engine {
         }
         match request {
             Call::Hello { heads, facts, .. } => {
-                let answer = encode_answer::roots(album.heads_root(), album.facts_root());
+                let Some(ours) = self.albums.get_mut(&id).map(|replica| replica.tell_roots(now)) else {
+                    return;
+                };
+                let answer = encode_answer::roots(ours.heads, ours.facts);
                 self.answer(call, peer, kind, vec![answer]);
                 self.on_hello(now, peer, id, Roots { heads, facts });
             }

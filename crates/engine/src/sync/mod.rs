@@ -19,6 +19,7 @@
 //! answers. `standing` and `lag` tell people how far both sides are apart.
 
 mod frames;
+mod hashing;
 mod lag;
 mod pull;
 mod schedule;
@@ -33,6 +34,7 @@ use crate::event::AskId;
 use crate::replica::Roots;
 use crate::wire::Head;
 pub(crate) use frames::FrameError;
+pub(crate) use hashing::Hashing;
 use lag::DifferingSeqs;
 pub use lag::Lag;
 use pull::Pull;

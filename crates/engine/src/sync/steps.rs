@@ -27,8 +27,8 @@ use crate::wire::{Call, Head};
 impl Engine {
     /// Begins a round.
     pub(super) fn send_hello(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
-        let Some(replica) = self.albums.get(&album) else { return };
-        let Roots { heads, facts } = replica.roots();
+        let Some(replica) = self.albums.get_mut(&album) else { return };
+        let Roots { heads, facts } = replica.tell_roots(now);
         if let Some(round) = self.links.round(&peer, album) {
             round.due_at = None;
             round.new_ops = 0;
