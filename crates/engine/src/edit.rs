@@ -12,7 +12,7 @@ use std::sync::Arc;
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, AlbumSeed, HeaderHash, PublicKey};
 use crdt::op::Op;
-use crdt::{Album, Author, AuthorError, Draft, FactId, Revision};
+use crdt::{Album, Author, AuthorError, Draft, FactId, Receipt, Revision, Trust};
 use rand::Rng as _;
 
 use crate::Engine;
@@ -123,6 +123,19 @@ impl Engine {
         Ok(self.store_and_publish(now, album, ops))
     }
 
+    /// The token for ops that the shell has signed on a snapshot, and stores by itself. It reports that write like any other, and
+    /// then hands the ops to [`Engine::take_stored`].
+    pub fn begin_write(&mut self, album: AlbumId) -> Token {
+        self.outbox.next_token(album)
+    }
+
+    /// Receives and publishes ops of this device that are on the disk. An album that was read again meanwhile has them already.
+    pub fn take_stored(&mut self, now: u64, album: AlbumId, mut ops: Vec<Arc<Op>>) {
+        let Some(replica) = self.albums.get_mut(&album) else { return };
+        ops.retain(|op| matches!(replica.album.receive(op.clone(), Trust::Stored), Receipt::Received(_)));
+        self.follow_own_ops(now, album, ops);
+    }
+
     /// Lets `write` make ops in the name of the signed-in user, then stores and publishes them.
     fn write_ops(
         &mut self,
@@ -151,9 +164,13 @@ impl Engine {
     /// Stores and publishes ops that this replica wrote. They are in the album already.
     fn store_and_publish(&mut self, now: u64, album: AlbumId, ops: Vec<Arc<Op>>) -> Token {
         let token = self.persist(album, ops.clone());
+        self.follow_own_ops(now, album, ops);
+        token
+    }
+
+    fn follow_own_ops(&mut self, now: u64, album: AlbumId, ops: Vec<Arc<Op>>) {
         self.add_to_counter("ops_written", ops.len());
         self.follow_changes(now, album, &ops, EditedBy::Me);
         self.publish_or_gather(now, album, ops);
-        token
     }
 }
