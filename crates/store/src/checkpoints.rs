@@ -49,8 +49,17 @@ impl Home {
         if bytes.len() as u64 > CHECKPOINT_BYTES_MAX {
             return Err(io::Error::other(format!("{} bytes are too many", bytes.len())));
         }
+        self.write_checkpoint(album, |file| file.write_all(bytes))
+    }
+
+    /// As [`Home::keep_checkpoint`], with what `write` puts into an empty file.
+    pub fn write_checkpoint(
+        &self,
+        album: &Hash,
+        write: impl FnOnce(&mut File) -> io::Result<()>,
+    ) -> io::Result<()> {
         let mut temp = platform::disk::temp_file(&self.tmp())?;
-        temp.write_all(bytes)?;
+        write(temp.as_file_mut())?;
         platform::disk::persist(temp, &self.checkpoint_path(album))
     }
 

@@ -94,14 +94,19 @@ impl Db {
     pub fn commit(&self, batch: Vec<Write>, done: Done) {
         let only_deletes =
             batch.iter().all(|write| matches!(write, Write::Delete { .. } | Write::DropAlbum { .. }));
-        self.submit(batch, only_deletes, done);
+        self.submit(batch, BATCH_BYTES_MAX, only_deletes, done);
     }
 
     /// [`Db::commit`] for changes that must work on a full disk: leaving and deleting. They may use a reserve of 4
     /// MiB, which is made again once there is room. Batches of nothing but deletions may use it anyway.
     pub fn commit_urgent(&self, batch: Vec<Write>, done: Done) {
         let is_urgent = true;
-        self.submit(batch, is_urgent, done);
+        self.submit(batch, BATCH_BYTES_MAX, is_urgent, done);
+    }
+
+    /// [`Db::commit`] or [`Db::commit_urgent`], for a batch of any number of bytes: one command about all images of a large album.
+    pub fn commit_large(&self, batch: Vec<Write>, is_urgent: bool, done: Done) {
+        self.submit(batch, usize::MAX, is_urgent, done);
     }
 
     /// [`Db::commit`] for callers that may block: returns once the batch is durable.
@@ -116,8 +121,8 @@ impl Db {
     }
 
     /// Queues a batch. One that is beyond a limit fails at once.
-    fn submit(&self, batch: Vec<Write>, is_urgent: bool, done: Done) {
-        let checked_bytes = batch_bytes(&batch);
+    fn submit(&self, batch: Vec<Write>, bytes_max: usize, is_urgent: bool, done: Done) {
+        let checked_bytes = batch_bytes(&batch, bytes_max);
         let bytes = *checked_bytes.as_ref().unwrap_or(&0);
         let task = Task { work: Work::Batch(batch), bytes, is_urgent, done };
         match checked_bytes {

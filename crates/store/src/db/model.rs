@@ -145,7 +145,7 @@ pub type KeyValue = (Vec<u8>, Vec<u8>);
 pub type Done = Box<dyn FnOnce(Result<(), CommitError>) + Send>;
 
 /// The bytes of a batch, if the batch is within the limits.
-pub(super) fn batch_bytes(batch: &[Write]) -> Result<usize, CommitError> {
+pub(super) fn batch_bytes(batch: &[Write], bytes_max: usize) -> Result<usize, CommitError> {
     let check = |what, found, max| match found > max {
         true => Err(CommitError::TooLarge { what, found, max }),
         false => Ok(found),
@@ -163,5 +163,5 @@ pub(super) fn batch_bytes(batch: &[Write]) -> Result<usize, CommitError> {
             Write::DropAlbum { .. } => 0,
         };
     }
-    check("bytes", bytes, BATCH_BYTES_MAX)
+    check("bytes", bytes, bytes_max)
 }
