@@ -20,6 +20,18 @@ pub fn limit_heap(bytes: u64) {
     LIMIT.store(isize::try_from(bytes).unwrap_or(isize::MAX), Relaxed);
 }
 
+/// Gives freed memory back to the system. Only glibc needs to be asked: it keeps all that lies below a block still in use.
+pub fn release_free_memory() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    {
+        // SAFETY: as malloc_trim(3) declares it. Any thread may call it at any time.
+        unsafe extern "C" {
+            safe fn malloc_trim(pad: usize) -> std::ffi::c_int;
+        }
+        malloc_trim(0);
+    }
+}
+
 /// The system's allocator, which obeys [`limit_heap`]. Before that is called, it only reads one number more.
 pub struct CountingAllocator;
 
