@@ -4,7 +4,9 @@
 
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::PoisonError;
+use std::time::SystemTime;
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, write_error};
@@ -48,6 +50,17 @@ impl Blobs {
         Ok(report)
     }
 
+    /// [`Blobs::total_bytes`] for people to read. It lists only the folders that have changed since they were last listed, and so
+    /// misses a file that was damaged in place.
+    pub fn shown_bytes(&self) -> Result<u64, BlobError> {
+        let known = self.paths.folder_sizes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let bytes_in = |folder: PathBuf| match known.get(&folder) {
+            Some((at, bytes)) if settled_change(&folder) == Some(*at) => Ok(*bytes),
+            _ => FolderContents::default().add(&self.paths, folder),
+        };
+        read_entries(self.paths.blobs())?.into_iter().map(bytes_in).sum()
+    }
+
     /// The files in `blobs/` that are not blobs.
     pub fn strays(&self) -> Result<Vec<PathBuf>, BlobError> {
         list_folder(&self.paths).map(|contents| contents.strays)
@@ -73,6 +86,7 @@ impl Blobs {
 }
 
 /// What the folder of blobs holds.
+#[derive(Default)]
 pub(super) struct FolderContents {
     /// Blobs with their sizes, in order of hashes.
     pub blobs: Vec<(Hash, u64)>,
@@ -80,25 +94,47 @@ pub(super) struct FolderContents {
     pub strays: Vec<PathBuf>,
 }
 
-/// Lists every file in `blobs/`.
-pub(super) fn list_folder(paths: &BlobPaths) -> Result<FolderContents, BlobError> {
-    let mut contents = FolderContents { blobs: Vec::new(), strays: Vec::new() };
-    for folder in read_entries(paths.blobs())? {
+impl FolderContents {
+    /// Adds what one folder in `blobs/` holds. Returns the bytes of its blobs.
+    fn add(&mut self, paths: &BlobPaths, folder: PathBuf) -> Result<u64, BlobError> {
         if !folder.is_dir() {
-            contents.strays.push(folder);
-            continue;
+            self.strays.push(folder);
+            return Ok(0);
         }
-        for file in read_entries(folder)? {
+        let (changed_at, mut bytes) = (settled_change(&folder), 0);
+        for file in read_entries(folder.clone())? {
             let hash = file.file_name().and_then(|name| unhex(name.to_str()?));
             match (hash, fs::symlink_metadata(&file)) {
                 (Some(hash), Ok(about)) if about.is_file() && paths.blob(&hash) == file => {
-                    contents.blobs.push((hash, about.len()));
+                    self.blobs.push((hash, about.len()));
+                    bytes += about.len();
                 }
                 // It was removed meanwhile.
                 (_, Err(e)) if e.kind() == io::ErrorKind::NotFound => {}
-                _ => contents.strays.push(file),
+                _ => self.strays.push(file),
             }
         }
+        paths
+            .folder_sizes
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(changed_at.map(|at| (folder, (at, bytes))));
+        Ok(bytes)
+    }
+}
+
+/// When a file last came into a folder or left it, unless a further change could get the same time: the coarsest file systems
+/// count in steps of two seconds.
+fn settled_change(folder: &Path) -> Option<SystemTime> {
+    let changed_at = fs::metadata(folder).and_then(|about| about.modified()).ok()?;
+    (changed_at.elapsed().ok()?.as_secs() > 2).then_some(changed_at)
+}
+
+/// Lists every file in `blobs/`.
+pub(super) fn list_folder(paths: &BlobPaths) -> Result<FolderContents, BlobError> {
+    let mut contents = FolderContents::default();
+    for folder in read_entries(paths.blobs())? {
+        contents.add(paths, folder)?;
     }
     contents.blobs.sort_unstable();
     contents.strays.sort_unstable();

@@ -2,10 +2,12 @@
 //! written to `tmp/`, synced, renamed to `blobs/xx/HASH`, and its folder is synced. `xx` is the first two digits of the
 //! hash. Imports and finished downloads both use these steps.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
 
 use platform::disk;
 use tempfile::NamedTempFile;
@@ -24,11 +26,13 @@ pub(super) struct BlobPaths {
     home: Home,
     /// Bytes of the disk that blobs leave free (`room.rs`).
     pub reserve_bytes: u64,
+    /// For the folders that were listed: when each had last changed, and the bytes of its blobs.
+    pub folder_sizes: Arc<Mutex<BTreeMap<PathBuf, (SystemTime, u64)>>>,
 }
 
 impl BlobPaths {
     pub fn new(home: &Home) -> BlobPaths {
-        BlobPaths { home: home.clone(), reserve_bytes: 0 }
+        BlobPaths { home: home.clone(), reserve_bytes: 0, folder_sizes: Arc::default() }
     }
 
     pub fn blobs(&self) -> PathBuf {
