@@ -33,7 +33,7 @@ const TURN: Duration = Duration::from_millis(250);
 const RETRY_WAIT: Duration = Duration::from_secs(5);
 
 /// The node's state of all this.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct AlbumStates {
     /// Each album's name, and whether it is deleted, as the user knows them.
     told: BTreeMap<AlbumId, (String, bool)>,

@@ -30,7 +30,7 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
     {
         (deleted.has_copies_left, deleted.error) = (true, Some(error.into()));
     }
-    for blob in permit.blobs() {
+    for blob in permit.blobs().iter().filter(|blob| !handle.edit_turns.needs(blob)) {
         let size = store.size(&blob.0).unwrap_or(0);
         let large_file = store.path(&blob.0).filter(|_| size > LARGE_BYTES).map(File::open);
         handle.parts.close(*blob);

@@ -46,6 +46,7 @@ pub struct Limits {
     pub copies: u8,
 }
 
+#[derive(Clone)]
 pub(crate) struct Keep {
     limits: Limits,
     /// Whether the disk, and not the limit, decides what fits.

@@ -37,6 +37,10 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     let Some(album) = node.engine.album(&id) else {
         return;
     };
+    // The later parts of a large edit are told as one number when it ends.
+    if by_me && matches!(changes.first(), Some(Change::Valid { header }) if album.continues_command(header)) {
+        return;
+    }
     let album_name = album.name().to_owned();
     let told = node.told_membership.get(&id).copied();
     let central_is_ahead = central_had_told || told == Some(ToldMembership::Welcomed);

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
+use crdt::shared::Shared;
 use crdt::{Album, Change};
 use engine::Engine;
 use engine::purge::{Progress, Purger};
@@ -39,7 +40,7 @@ const BLOBS_PER_TURN: usize = 256;
 /// The node's state of purges.
 #[derive(Default)]
 pub(crate) struct Purging {
-    purger: Purger,
+    purger: Shared<Purger>,
     reports: reports::Reports,
     index_rows: index_rows::IndexRows,
     removed_files: removed_files::RemovedFiles,
@@ -96,6 +97,11 @@ async fn with<T: Send + 'static>(
 }
 
 impl Purging {
+    /// The delays and timers, without the devices' reports.
+    pub(crate) fn snapshot(&self) -> Self {
+        Self { purger: self.purger.clone(), ..Self::default() }
+    }
+
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
     pub(crate) fn load(db: &Db, now: u64) -> Self {
         let timers = db.get("node", TIMERS_KEY).ok().flatten();

@@ -42,6 +42,7 @@ pub struct Handle {
     pub running_commands: RunningCommands,
     pub(crate) finding: Arc<Finding>,
     pub vaults: crate::vaults::Vaults,
+    pub edit_turns: Arc<super::EditTurns>,
 }
 
 impl Handle {

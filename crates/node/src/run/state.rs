@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use crdt::id::{AlbumId, Incarnation, PublicKey};
 use crdt::keys::Revocation;
+use crdt::shared::Shared;
 use engine::{CallId, Engine, Token};
 use messages::Failure;
 use net::{Net, Responder};
@@ -96,7 +97,7 @@ pub struct Node {
     /// For each album, how many of its ops had arrived when a person at a prompt last looked.
     pub seen_op_counts: BTreeMap<AlbumId, u64>,
     /// For each checked version (an image made from another one with filters), whether it is what its author states.
-    pub findings: Findings,
+    pub findings: Shared<Findings>,
     /// Which versions are still to be checked in spare time.
     pub audit: Audit,
     /// The connection with the central server, and what that server has said.
@@ -115,8 +116,8 @@ pub struct Node {
     pub checkpoints: Checkpoints,
     /// For each album the *stage*, where members choose a filter together by vote.
     pub stages: Stages,
-    pub(crate) last_stacks: LastStacks,
-    pub(crate) timelines: Timelines,
+    pub(crate) last_stacks: Arc<LastStacks>,
+    pub(crate) timelines: Arc<Timelines>,
     /// The results of stages, which members who share work make together.
     pub stage_results: StageResults,
     /// The devices that make parts of images for this one.
@@ -191,17 +192,64 @@ impl Node {
             running_commands: RunningCommands::default(),
             finding: Arc::new(Finding::new(&home)),
             vaults: crate::vaults::Vaults::load(&db),
+            edit_turns: Arc::default(),
         };
         let engine_config =
             engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };
-        let node = Self {
+        let engine = Engine::new(engine_config, seed);
+        let blank =
+            Self::blank(home, config, engine, handle, Arc::new(db), net_events_sender, peer_inputs_sender);
+        (Self { account, incarnation, ..blank }, InputQueues { inputs, peer_inputs, net_events })
+    }
+
+    /// What [`Handle::read`] gives to its closure. Large tables are shared, not copied.
+    pub(super) fn snapshot(&self) -> Self {
+        let (home, config, handle, db) =
+            (self.home.clone(), self.config.clone(), self.handle.clone(), self.db.clone());
+        let (net_events, peer_inputs) = (self.net_events.clone(), self.peer_inputs.clone());
+        Self {
+            lan_address: self.lan_address,
+            account: self.account.clone(),
+            signed_in: self.signed_in,
+            incarnation: self.incarnation,
+            current_album: self.current_album,
+            entered_albums: self.entered_albums.clone(),
+            album_states: self.album_states.clone(),
+            gate: self.gate.clone(),
+            known_devices: self.known_devices.clone(),
+            name_owners: self.name_owners.clone(),
+            revocations: self.revocations.clone(),
+            blocked_devices: self.blocked_devices.clone(),
+            seen_op_counts: self.seen_op_counts.clone(),
+            findings: self.findings.clone(),
+            central: self.central.snapshot(),
+            purging: self.purging.snapshot(),
+            last_stacks: self.last_stacks.clone(),
+            timelines: self.timelines.clone(),
+            started_at: self.started_at,
+            disk_room: self.disk_room.clone(),
+            keep: self.keep.clone(),
+            ..Self::blank(home, config, self.engine.snapshot(), handle, db, net_events, peer_inputs)
+        }
+    }
+
+    fn blank(
+        home: Home,
+        config: Config,
+        engine: Engine,
+        handle: Handle,
+        db: Arc<Db>,
+        net_events: mpsc::Sender<net::Event>,
+        peer_inputs: mpsc::Sender<Input>,
+    ) -> Self {
+        Self {
             home,
             config,
             lan_address: None,
-            engine: Engine::new(engine_config, seed),
-            account,
+            engine,
+            account: None,
             signed_in: false,
-            incarnation,
+            incarnation: Incarnation(Default::default()),
             is_incarnation_on_disk: true,
             current_album: None,
             entered_albums: BTreeSet::new(),
@@ -218,7 +266,7 @@ impl Node {
             copied_homes: CopiedHomes::default(),
             told_membership: BTreeMap::new(),
             seen_op_counts: BTreeMap::new(),
-            findings: Findings::default(),
+            findings: Shared::default(),
             audit: Audit::default(),
             central: CentralState::default(),
             codes: Codes::default(),
@@ -228,18 +276,18 @@ impl Node {
             purging: Purging::default(),
             checkpoints: Checkpoints::default(),
             stages: Stages::default(),
-            last_stacks: LastStacks::default(),
-            timelines: Timelines::default(),
+            last_stacks: Arc::default(),
+            timelines: Arc::default(),
             stage_results: StageResults::default(),
             known_helpers: KnownHelpers::default(),
             helper_service: Arc::default(),
             counter_baseline: CounterBaseline::default(),
             handle,
-            db: Arc::new(db),
+            db,
             started_at: Instant::now(),
             publisher: None,
-            net_events: net_events_sender,
-            peer_inputs: peer_inputs_sender,
+            net_events,
+            peer_inputs,
             pending_writes: BTreeMap::new(),
             disk_room: DiskRoom::default(),
             keep: Keep::default(),
@@ -249,7 +297,6 @@ impl Node {
             subscribed_albums: BTreeSet::new(),
             sockets: Sockets::default(),
             fatal_failure: None,
-        };
-        (node, InputQueues { inputs, peer_inputs, net_events })
+        }
     }
 }

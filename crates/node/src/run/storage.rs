@@ -12,6 +12,7 @@ use std::sync::Arc;
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, Incarnation};
 use crdt::op::Op;
+use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use engine::{Event, Me, Token};
 use messages::{Code, Failure};
@@ -44,7 +45,6 @@ impl Node {
             incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
         // The user must be able to remove and purge images on a full disk, so such ops of this device may use the store's
         // reserve.
-        let adds_nothing = |op: &Op| op.facts.iter().all(|text| matches!(text.fact, Fact::Purge { .. }));
         let own_actor = self.engine.me().map(|me| me.author.actor());
         if ops.iter().all(|op| adds_nothing(op) && Some(op.header.actor) == own_actor) {
             self.db.commit_urgent(batch, Box::new(on_written));
@@ -54,7 +54,7 @@ impl Node {
     }
 
     /// Called when a write of the engine's has ended: tells the engine, and whoever waits for the write.
-    fn on_persisted(&mut self, token: Token, album: AlbumId, result: Result<(), CommitError>) {
+    pub(super) fn on_persisted(&mut self, token: Token, album: AlbumId, result: Result<(), CommitError>) {
         let waiters = self.pending_writes.remove(&token).unwrap_or_default();
         let outcome = match result {
             Ok(()) => {
@@ -90,10 +90,14 @@ impl Node {
     /// Reads an album from the database into the engine: its checkpoint, if there is a good one, and the ops after that.
     pub fn load_album(&mut self, album: AlbumId) -> Result<(), Failure> {
         let (checkpoint, first_op) = self.read_checkpoint(album).unzip();
-        let mut ops = Vec::new();
+        let mut start = Box::new(checkpoint.unwrap_or_else(|| Album::empty(album)));
         let mut unreadable_count = 0;
         let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
-            Some(Ok(op)) => ops.push(Arc::new(op)),
+            // One by one: a list of all would take three times the memory of the album.
+            Some(Ok(op)) => {
+                start.receive(Arc::new(op), Trust::Stored);
+                start.drain_changes();
+            }
             _ => unreadable_count += 1,
         };
         let loaded = self.db.ops(&album.0, first_op.unwrap_or(0), &mut decode_op).map_err(|error| {
@@ -109,10 +113,8 @@ impl Node {
             news::warn(self, text);
             self.start_new_life();
         }
-        self.feed(match checkpoint.map(Box::new) {
-            Some(start) => Event::Resumed { start, ops },
-            None => Event::Loaded { album, ops },
-        });
+        self.feed(Event::Resumed { start, ops: Vec::new() });
+        self.checkpoint_if_due(album);
         // After a failed write the store refuses the album's ops. The engine now knows exactly those that are stored,
         // so the store may accept further ones.
         self.db.readmit(&album.0);
@@ -153,6 +155,10 @@ impl Node {
     }
 }
 
+pub(super) fn adds_nothing(op: &Op) -> bool {
+    op.facts.iter().all(|text| matches!(text.fact, Fact::Purge { .. }))
+}
+
 /// The write that stores an op.
 pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
     Write::Op { album: album.0, hash: op.hash.0, bytes: op.bytes().as_bytes().to_vec() }
@@ -160,7 +166,7 @@ pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
 
 /// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
 /// and what an undo writes again has its old one.
-fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
+pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
     let arrival_time = clock_ms().to_le_bytes().to_vec();
     let may_need_arrival_time = |op: &&Arc<Op>| {
         let is_removal = op.facts.is_empty() && !op.header.removes.is_empty();

@@ -91,6 +91,10 @@ struct Member {
 
 impl Stacks {
     pub fn of(album: &Album) -> Self {
+        let mut outlines = album.entry_refs().map(|entry| entry.outline());
+        if !outlines.any(|it| it.is_version || it.media.is_some_and(|media| pairs::may_lie_beneath(&media))) {
+            return Self::default();
+        }
         Self::of_entries(|take| {
             for (image, added_by) in album.entries() {
                 let as_added = |_| album.entries_from(&image.hash).next()?.1.taken;
@@ -242,9 +246,15 @@ pub(crate) struct LastStacks(Mutex<BTreeMap<AlbumId, (u64, Arc<Stacks>)>>);
 impl LastStacks {
     fn get_or(&self, album: &Album, find: impl FnOnce() -> Stacks) -> Arc<Stacks> {
         let mark = album.entries_mark();
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        last.retain(|id, (last_mark, _)| *id != album.id() || *last_mark == mark);
-        last.entry(album.id()).or_insert_with(|| (mark, Arc::new(find()))).1.clone()
+        // It is not locked during the search, since the loop may ask too.
+        let last = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known =
+            last().get(&album.id()).filter(|(last_mark, _)| *last_mark == mark).map(|it| it.1.clone());
+        known.unwrap_or_else(|| {
+            let stacks = Arc::new(find());
+            last().insert(album.id(), (mark, stacks.clone()));
+            stacks
+        })
     }
 }
 

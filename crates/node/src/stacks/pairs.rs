@@ -142,6 +142,11 @@ pub fn is_raw(image: &Image) -> bool {
     part_of(image, image.name.rsplit_once('.').map_or("tif", |(_, ending)| ending)) == Some(Part::Raw)
 }
 
+/// Whether [`part_of`] may take a file of this type for a RAW or a film.
+pub(super) fn may_lie_beneath(media: &str) -> bool {
+    ["video/", "image/x-", "image/tiff"].iter().any(|start| media.starts_with(start))
+}
+
 fn part_of(image: &Image, ending: &str) -> Option<Part> {
     match image.shape.as_ref()?.media.split_once('/')? {
         ("video", "quicktime" | "mp4") => (image.size <= FILM_BYTES_MAX).then_some(Part::Film),

@@ -46,7 +46,7 @@ impl NoRoomFor {
 }
 
 /// What waits for the disk.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(crate) struct DiskRoom {
     /// While the engine takes no ops from members: the earliest time at which it does so again.
     ops_paused_until: Option<u64>,
@@ -59,7 +59,7 @@ pub(crate) struct DiskRoom {
 }
 
 /// Tracks the lack of room for one kind of data.
-#[derive(Default)]
+#[derive(Default, Clone)]
 struct Shortage {
     is_present: bool,
     last_failure_at: Option<u64>,

@@ -34,7 +34,7 @@ impl Timeline {
     /// The films of its album. The first call reads every entry.
     pub fn films(&self, album: &Album) -> &HashSet<BlobHash> {
         self.films.get_or_init(|| {
-            let media = album.entries().filter_map(|(image, _)| Some((image.hash, image.shape?.media)));
+            let media = album.entry_refs().filter_map(|entry| Some((entry.file(), entry.outline().media?)));
             media.filter(|(_, media)| media.starts_with("video/")).map(|(file, _)| file).collect()
         })
     }
@@ -55,8 +55,9 @@ pub(crate) struct Timelines {
 /// The timeline of an album as it is now.
 pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
     let source = (album.entries_mark(), node.user());
-    let mut by_album = node.timelines.by_album.lock().unwrap_or_else(PoisonError::into_inner);
-    by_album.retain(|id, timeline| match *id == album.id() {
+    // It is not locked while one is made, since the loop may ask too.
+    let by_album = || node.timelines.by_album.lock().unwrap_or_else(PoisonError::into_inner);
+    by_album().retain(|id, timeline| match *id == album.id() {
         true => timeline.source == source,
         false => node.engine.album(id).is_some(),
     });
@@ -65,9 +66,12 @@ pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
         if stacks.entries_beneath() > 0 {
             tops.retain(|top| !stacks.is_beneath(&top.file));
         }
-        Arc::new(Timeline { tops, stacks, films: OnceLock::new(), source })
+        let timeline = Arc::new(Timeline { tops, stacks, films: OnceLock::new(), source });
+        by_album().insert(album.id(), timeline.clone());
+        timeline
     };
-    by_album.entry(album.id()).or_insert_with(make).clone()
+    let known = by_album().get(&album.id()).filter(|timeline| timeline.source == source).cloned();
+    known.unwrap_or_else(make)
 }
 
 pub fn film_lengths(node: &Node) -> Arc<FilmLengths> {

@@ -95,6 +95,15 @@ pub struct CentralState {
 }
 
 impl CentralState {
+    /// What the central has said, without the connection.
+    pub(crate) fn snapshot(&self) -> Self {
+        Self {
+            listed_albums: self.listed_albums.clone(),
+            uninvited: self.uninvited.clone(),
+            ..Self::default()
+        }
+    }
+
     /// Makes the task update the lists, because members, the account or the albums have changed.
     pub fn request_update(&self) {
         self.update_request.notify_one();

@@ -44,7 +44,7 @@ fn is_encoder(id: &str) -> bool {
 
 /// Which versions were as stated and which were not, also from earlier runs. Versions that cannot be checked here
 /// (`CheckResult::Unknown`) are not among them; the audit remembers those until the program ends.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub struct Findings(BTreeMap<Claim, bool>);
 
 impl Findings {
