@@ -22,6 +22,31 @@ use crate::run::Node;
 /// change of a role is reported.
 const REPORTED_CHANGES_MAX: usize = 2000;
 
+/// Notices a *flood*: large batches of changes without a pause, as when a whole album arrives. Past its beginning they are only
+/// counted. Nobody reads that many, and wording them took a fifth of a newcomer's time.
+#[derive(Default)]
+pub(crate) struct Flood {
+    changes: usize,
+    last_at: u64,
+}
+
+impl Flood {
+    /// A smaller batch, such as a line of chat, is always told.
+    const BATCH_MIN: usize = 200;
+    const TOLD_MAX: usize = 20_000;
+    const PAUSE_MS: u64 = 10_000;
+
+    /// Takes note of a batch, and returns how many of its changes are told one by one.
+    fn allowance(&mut self, now: u64, batch: usize) -> usize {
+        if batch < Self::BATCH_MIN {
+            return REPORTED_CHANGES_MAX;
+        }
+        let before = if now < self.last_at + Self::PAUSE_MS { self.changes } else { 0 };
+        *self = Flood { changes: before + batch, last_at: now };
+        if before < Self::TOLD_MAX { REPORTED_CHANGES_MAX } else { 0 }
+    }
+}
+
 /// Reports changes to an album that are durable. `by_me` tells whether a command on this device made them.
 pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: bool) {
     if changes.iter().any(|change| matches!(change, Change::Role { .. })) {
@@ -30,7 +55,7 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
         // A new member may have come by a place in an invitation code that somebody else has used too.
         answer::warn_of_doubled_seats(node, id);
     }
-    let me = node.user();
+    let (me, allowance) = (node.user(), node.flood.allowance(node.now(), changes.len()));
     let is_my_role = |change: &Change| matches!(change, Change::Role { user, .. } if Some(*user) == me);
     // The central may have reported the user's removal already. From now on the album's own word counts.
     let central_had_told = changes.iter().any(is_my_role) && node.forget_uninvited(&id);
@@ -50,7 +75,12 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     let (mut reported_count, mut unreported_count) = (0, 0);
     for change in changes {
         let news = match change {
-            Change::Live { .. } | Change::Dead { .. } if reported_count >= REPORTED_CHANGES_MAX => {
+            Change::Live { id }
+                if allowance == 0 && matches!(album.read_fact(id), Some(Fact::Chat { .. })) =>
+            {
+                news_of_fact(node, album, id)
+            }
+            Change::Live { .. } | Change::Dead { .. } if reported_count >= allowance => {
                 unreported_count += u64::from(is_news(album, change));
                 None
             }
@@ -90,7 +120,7 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
 
 /// Whether people are told of such a change. This is quicker than making the news, for changes that are only counted.
 fn is_news(album: &Album, change: &Change) -> bool {
-    let fact = |id| album.fact(id).map(|element| element.fact);
+    let fact = |id| album.read_fact(id);
     match change {
         Change::Live { id } => {
             matches!(fact(id), Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. }))
@@ -103,7 +133,7 @@ fn is_news(album: &Album, change: &Change) -> bool {
 /// The news that a fact has come into force; `None` if people are not told of facts of this kind.
 fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
     let by = node.name_of(&album.user_of_actor(&id.actor)?);
-    match album.fact(id)?.fact {
+    match album.read_fact(id)? {
         Fact::Image(image) => {
             let view = album.image(id)?;
             let guest = album.guest_behind(&image.hash, image.at, view.user);
@@ -144,7 +174,7 @@ fn news_of_rating(
 
 /// The news that `by` removed an image, or that a rating is gone without a new one; `None` for other facts.
 fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> Option<News> {
-    if let Fact::Rating { image, .. } = album.fact(id)?.fact {
+    if let Fact::Rating { image, .. } = album.read_fact(id)? {
         let rater = album.user_of_actor(&id.actor)?;
         let (name, is_replaced) =
             (node.name_of(&rater), album.ratings(&image).any(|(user, _)| user == rater));
@@ -179,6 +209,15 @@ mod tests {
     use super::*;
     use crate::run::Input;
     use crate::run::disk_failure_tests::{say, start};
+
+    #[test]
+    fn a_flood_is_told_until_it_is_long_and_again_after_a_pause() {
+        let mut flood = Flood::default();
+        assert_eq!((0..100).filter(|second| flood.allowance(second * 1000, 1000) > 0).count(), 20);
+        assert!(flood.allowance(100_000, 2) > 0);
+        assert_eq!(flood.allowance(101_000, 1000), 0);
+        assert!(flood.allowance(111_000, 1000) > 0);
+    }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn of_too_many_changes_the_rest_is_counted_and_roles_are_told() {

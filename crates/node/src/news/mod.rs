@@ -15,6 +15,7 @@ use messages::{News, Notice};
 use crate::copied_home::LinkEnd;
 use crate::run::{Node, clock_ms, rfc3339};
 
+pub(crate) use album_changes::Flood;
 pub use album_changes::report_changes;
 pub use held::why_held;
 pub use roles::ToldMembership;

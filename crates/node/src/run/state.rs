@@ -94,6 +94,7 @@ pub struct Node {
     pub(super) copied_homes: CopiedHomes,
     /// What the user was told last about their own membership in each album.
     pub told_membership: BTreeMap<AlbumId, ToldMembership>,
+    pub(crate) flood: crate::news::Flood,
     /// For each album, how many of its ops had arrived when a person at a prompt last looked.
     pub seen_op_counts: BTreeMap<AlbumId, u64>,
     /// For each checked version (an image made from another one with filters), whether it is what its author states.
@@ -265,6 +266,7 @@ impl Node {
             response_times: BTreeMap::new(),
             copied_homes: CopiedHomes::default(),
             told_membership: BTreeMap::new(),
+            flood: Default::default(),
             seen_op_counts: BTreeMap::new(),
             findings: Shared::default(),
             audit: Audit::default(),
