@@ -141,6 +141,11 @@ impl Album {
         self.graph.len()
     }
 
+    /// Number of ops and facts received. Memory, and the time to read the album from its ops, grow with it.
+    pub fn history_size(&self) -> usize {
+        self.graph.len() + self.graph.fact_count
+    }
+
     /// Number of received ops whose JSON is spelt otherwise than this program would write it. Their text is kept whole.
     pub fn odd_count(&self) -> usize {
         self.graph.uncanonical_texts.len()

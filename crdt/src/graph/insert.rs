@@ -164,6 +164,7 @@ impl Graph {
         }
         let block = &mut **self.nodes.last_mut().expect("a block with room is there");
         block.reserve_exact(BLOCK_NODES - block.len());
+        self.fact_count += usize::from(node.fact_count);
         block.push(node);
         self.len += 1;
     }

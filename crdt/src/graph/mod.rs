@@ -66,6 +66,8 @@ pub(crate) struct Graph {
     /// added, and no room is kept for as many nodes again.
     nodes: Vec<Shared<Vec<Node>>>,
     len: u32,
+    /// Number of facts in all ops.
+    pub(crate) fact_count: usize,
     /// If the album was read from a checkpoint, a saved copy of its memory: the bytes of the ops that were in it.
     pub(crate) base: Arc<Vec<u8>>,
     /// The ops by the first 8 bytes of their hash. This is a sorted set and not a hash table, so nobody can make it

@@ -26,7 +26,7 @@ impl Node {
             self.findings.load(key, &value);
         }
         self.load_devices()?;
-        self.load_album_contents()?;
+        crate::run::releasing_memory(|| self.load_album_contents())?;
         self.purging = crate::purge::Purging::load(self.db(), self.now());
         crate::albums::load(self).map_err(explain_read_error)?;
         let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;

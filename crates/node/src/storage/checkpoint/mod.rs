@@ -15,14 +15,14 @@ use crdt::id::AlbumId;
 use crate::run::Node;
 use scrub::UnreadOps;
 
-/// How many new ops make a running node write a checkpoint. A large album needs more: a quarter of the ops that its last
-/// checkpoint covers. So the cost for each op stays small.
-const NEW_OPS_MIN: usize = 4096;
+/// How many new ops and facts make a running node write a checkpoint. A large album needs more: half of what its last
+/// checkpoint covers. So the cost for each stays small.
+const GROWTH_MIN: usize = 8192;
 
 #[derive(Default)]
 pub struct Checkpoints {
-    /// How many ops each album's newest checkpoint covers.
-    covered_ops: BTreeMap<AlbumId, usize>,
+    /// The [`Album::history_size`] of each album's newest checkpoint.
+    covered: BTreeMap<AlbumId, usize>,
     /// The ops that were not read at the start, because a checkpoint covers them.
     unread: Vec<UnreadOps>,
     /// Whether a checkpoint is being written in the background. Only one is at a time.
@@ -49,31 +49,29 @@ impl Node {
             Err(error) => return ignore(&error),
         };
         let count = album.op_count();
-        self.checkpoints.covered_ops.insert(id, count);
+        self.checkpoints.covered.insert(id, album.history_size());
         self.checkpoints.unread.push(UnreadOps { album: id, count, until: next_op });
         Some((album, next_op))
     }
 
     /// Called after each write to an album. Writes a checkpoint if enough ops have come since the last one.
     pub fn checkpoint_if_due(&mut self, id: AlbumId) {
-        let covered = self.checkpoints.covered_ops.get(&id).copied().unwrap_or(0);
+        let covered = self.checkpoints.covered.get(&id).copied().unwrap_or(0);
         let Some(album) = self.engine.album(&id).filter(|_| !self.checkpoints.is_writing) else {
             return;
         };
-        let op_count = album.op_count();
-        if op_count < covered + NEW_OPS_MIN.max(covered / 4) {
+        let size = album.history_size();
+        if size < covered + GROWTH_MIN.max(covered / 2) || self.handle.edit_turns.is_writing(id) {
             return;
         }
         // The checkpoint may cover ops that are not durable yet. If they get lost, it no longer fits the store, and is
         // ignored.
-        let Some(bytes) = album.to_checkpoint() else {
-            return;
-        };
-        self.checkpoints.covered_ops.insert(id, op_count);
+        let snapshot = album.clone();
+        self.checkpoints.covered.insert(id, size);
         self.checkpoints.is_writing = true;
         let (home, handle) = (self.home.clone(), self.handle.clone());
         tokio::task::spawn_blocking(move || {
-            write_checkpoint(&home, id, &bytes);
+            crate::run::releasing_memory(move || write_checkpoint(&home, &snapshot));
             handle.enqueue(|node| node.checkpoints.is_writing = false);
         });
     }
@@ -81,19 +79,20 @@ impl Node {
     /// Called at a clean end. Writes a checkpoint of every album that has more ops than its last one covers.
     pub fn write_checkpoints(&self) {
         for album in self.engine.albums() {
-            if self.checkpoints.covered_ops.get(&album.id()).copied() != Some(album.op_count())
-                && let Some(bytes) = album.to_checkpoint()
+            if self.checkpoints.covered.get(&album.id()).copied() != Some(album.history_size())
+                && album.has_genesis()
+                && !self.handle.edit_turns.is_writing(album.id())
             {
-                write_checkpoint(&self.home, album.id(), &bytes);
+                write_checkpoint(&self.home, album);
             }
         }
     }
 }
 
-fn write_checkpoint(home: &store::Home, album: AlbumId, bytes: &[u8]) {
-    match home.keep_checkpoint(&album.0, bytes) {
-        Ok(()) => tracing::debug!(album = album.hex(), bytes = bytes.len(), "checkpoint written"),
-        Err(error) => tracing::info!(album = album.hex(), "checkpoint not written: {error}"),
+fn write_checkpoint(home: &store::Home, album: &Album) {
+    match home.write_checkpoint(&album.id().0, |file| album.write_checkpoint(file)) {
+        Ok(()) => tracing::debug!(album = album.id().hex(), "checkpoint written"),
+        Err(error) => tracing::info!(album = album.id().hex(), "checkpoint not written: {error}"),
     }
 }
 

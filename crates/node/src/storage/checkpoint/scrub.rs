@@ -5,6 +5,7 @@
 //! album in memory still has every op, so [`Node::repair_ops`] writes the damaged ones anew from there.
 
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use crdt::id::{AlbumId, HeaderHash};
 use store::{Db, Hash, ReadError, Write};
@@ -14,6 +15,11 @@ use crate::run::{Handle, Node, write_of};
 
 /// Largest number of ops that are written anew in one batch.
 const REPAIR_BATCH_OPS: usize = 256;
+
+/// After this many ops of an album, each further slice follows a pause. A life's photos are then read in a quarter of an hour, and
+/// not in the seconds after a start, in which people wait for the same disk.
+const UNPAUSED_OPS: usize = 8192;
+const PAUSE: Duration = Duration::from_secs(3);
 
 /// The first ops of an album, which were not read at the start.
 pub(super) struct UnreadOps {
@@ -81,6 +87,9 @@ fn find_damaged_ops(db: &Weak<Db>, handle: &Handle, unread: Vec<UnreadOps>) {
 fn read_good_ops(db: &Weak<Db>, album: AlbumId, until: u64) -> Option<Result<Vec<Hash>, ReadError>> {
     let (mut good_ops, mut next) = (Vec::new(), 0);
     while next < until {
+        if good_ops.len() >= UNPAUSED_OPS {
+            std::thread::sleep(PAUSE);
+        }
         let (loaded, good_in_slice) = match db.upgrade()?.check_some(&album.0, next) {
             Ok(slice) => slice,
             Err(error) => return Some(Err(error)),
