@@ -12,9 +12,7 @@ pub(crate) struct LaterTwins(BTreeMap<FactId, ImageView>);
 
 impl LaterTwins {
     pub(crate) fn of(album: &Album) -> Self {
-        let mut last = None;
-        let files = album.named_glances().map(|(glance, ..)| glance.file);
-        let repeated: BTreeSet<BlobHash> = files.filter(|file| last.replace(*file) == Some(*file)).collect();
+        let repeated = album.repeated_files();
         let later = repeated.iter().flat_map(|file| {
             let mut names = BTreeSet::new();
             album.images_of_blob(file).into_iter().filter(move |view| !names.insert(view.image.name.clone()))
@@ -28,6 +26,10 @@ impl LaterTwins {
 
     pub(crate) fn has(&self, entry: &FactId) -> bool {
         self.0.contains_key(entry)
+    }
+
+    pub(crate) fn hides(&self, entry: crdt::EntryRef<'_>) -> bool {
+        !self.0.is_empty() && self.has(&entry.id())
     }
 
     pub(crate) fn views(&self) -> impl Iterator<Item = &ImageView> {
@@ -48,7 +50,8 @@ pub(crate) fn glances_once(album: &Album) -> impl Iterator<Item = crdt::Glance<'
 
 /// How many images people see, if that is less than the number of entries.
 pub(crate) fn count_if_fewer(album: &Album) -> Option<u64> {
-    Some(glances_once(album).count() as u64).filter(|count| *count < album.image_count() as u64)
+    let hidden = LaterTwins::of(album).count();
+    (hidden > 0).then(|| (album.image_count() - hidden) as u64)
 }
 
 /// Of twins among these entries, keeps the one that comes first.

@@ -112,10 +112,10 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         for entry in &mut entries {
             let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
             let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
-            let (copies, images) = (node.engine.copies_in(album), album.entries_from(&BlobHash([0; 32])));
+            let (copies, images) = (node.engine.copies_in(album), album.entry_refs());
             entry.album = Some(album.name().to_owned());
             entry.members = album.members().filter(|member| member.role > Role::None).count() as u64;
-            entry.unsafe_images = images.filter(|(_, image, _)| copies.count(&image.hash) < 2).count() as u64;
+            entry.unsafe_images = images.filter(|entry| copies.count(&entry.file()) < 2).count() as u64;
         }
         entries
     };

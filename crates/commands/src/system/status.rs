@@ -129,6 +129,56 @@ impl LostImages {
     }
 }
 
+/// Those fields of [`NodeState`] that take a look at each image.
+#[derive(Default)]
+struct CopyCounts {
+    only_copies: u64,
+    safe_images: u64,
+    unsafe_images: u64,
+    unlocated_images: u64,
+    previews_only: u64,
+    lost: Vec<LostImages>,
+}
+
+impl CopyCounts {
+    /// Without `losses` the album is a hidden one, and counts for `only_copies` alone.
+    fn add(&mut self, engine: &engine::Engine, node: &Handle, album: &Album, losses: Option<&Losses<'_>>) {
+        let (copies, twins, mut names) = (engine.copies_in(album), LaterTwins::of(album), Vec::new());
+        for entry in album.entry_refs().filter(|entry| !twins.hides(*entry)) {
+            let crdt::Outline { file, size, media, .. } = entry.outline();
+            let is_here = engine.is_here(&file);
+            self.only_copies += u64::from(
+                is_here
+                    && !engine.held_elsewhere(&file)
+                    && engine.bytes_only_here(&album.id(), &file, size) > 0,
+            );
+            let Some(losses) = losses else { continue };
+            match u32::from(is_here) + copies.count_elsewhere(&file) {
+                // An entry that was added without a file.
+                0 if media.is_none() => continue,
+                0 if node.vaults.hold(&file) => self.unsafe_images += 1,
+                0 => {
+                    self.unsafe_images += 1;
+                    if let Some(view) = entry.view().filter(|view| losses.is_lost(view)) {
+                        names.push(view.name);
+                        continue;
+                    }
+                    self.unlocated_images += 1;
+                }
+                1 => self.unsafe_images += 1,
+                _ => self.safe_images += 1,
+            }
+            self.previews_only += u64::from(!is_here && engine.is_left_out(&file));
+        }
+        if !names.is_empty() {
+            let count = names.len() as u64;
+            names.sort();
+            names.truncate(LOST_NAMED);
+            self.lost.push(LostImages { album: album.name().to_owned(), count, names });
+        }
+    }
+}
+
 impl Command for Status {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -144,57 +194,25 @@ impl Command for Status {
         let current = node.with(|node| node.current_album).await?;
         let vaults = crate::vaults::waiting::first_look(node, current).await?;
         let blobs = node.blobs.clone();
-        let (disk_bytes, room) = blocking(move || (blobs.total_bytes().unwrap_or(0), blobs.room())).await;
+        let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
         let phones = crate::connections::warnings(node).await?;
+        let count = |node: &Node| {
+            let mut counts = CopyCounts::default();
+            for album in node.engine.albums() {
+                let losses = Losses::new(&node.engine, &node.known_devices, album);
+                let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
+                counts.add(&node.engine, &node.handle, album, losses);
+            }
+            (Transfers::of(node, node.engine.albums()), counts)
+        };
+        let (Transfers { missing, coming, unsent, has_new_images }, counts) = node.read(count).await?;
+        let CopyCounts { only_copies, safe_images, unsafe_images, unlocated_images, previews_only, lost } =
+            counts;
         let read_state = move |node: &mut Node| {
-            let Transfers { missing, coming, unsent, has_new_images } =
-                Transfers::of(node, node.engine.albums());
             let download_rate =
                 Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
-            let only_copies = node.engine.albums().flat_map(|album| {
-                let twins = LaterTwins::of(album);
-                album.images().filter(move |view| !twins.has(&view.id)).filter(|view| {
-                    let (engine, blob) = (&node.engine, &view.image.hash);
-                    engine.is_here(blob)
-                        && !engine.held_elsewhere(blob)
-                        && engine.bytes_only_here(&album.id(), blob, view.image.size) > 0
-                })
-            });
-            let (mut safe_images, mut unsafe_images, mut previews_only) = (0, 0, 0);
-            let (mut unlocated_images, mut lost) = (0, Vec::new());
-            for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
-                let copies = node.engine.copies_in(album);
-                let losses = Losses::new(&node.engine, &node.known_devices, album);
-                let mut names = Vec::new();
-                let twins = LaterTwins::of(album);
-                for (id, image, _) in album.entries_from(&BlobHash([0; 32])).filter(|(id, ..)| !twins.has(id))
-                {
-                    match copies.count(&image.hash) {
-                        // An entry that was added without a file.
-                        0 if image.shape.is_none() => continue,
-                        0 if node.handle.vaults.hold(&image.hash) => unsafe_images += 1,
-                        0 => {
-                            unsafe_images += 1;
-                            if let Some(view) = album.image(&id).filter(|view| losses.is_lost(view)) {
-                                names.push(view.name);
-                                continue;
-                            }
-                            unlocated_images += 1;
-                        }
-                        1 => unsafe_images += 1,
-                        _ => safe_images += 1,
-                    }
-                    previews_only += u64::from(node.engine.is_left_out(&image.hash));
-                }
-                if !names.is_empty() {
-                    let count = names.len() as u64;
-                    names.sort();
-                    names.truncate(LOST_NAMED);
-                    lost.push(LostImages { album: album.name().to_owned(), count, names });
-                }
-            }
             let (refused, refused_from) = refused::refusals(node);
             let account = node.account.as_ref().filter(|_| node.signed_in);
             let album = node.current_album.and_then(|id| node.engine.album(&id));
@@ -212,7 +230,7 @@ impl Command for Status {
                 vaults,
                 disk_bytes,
                 disk_full: no_room_for(node, room),
-                only_copies: only_copies.count() as u64,
+                only_copies,
                 safe_images,
                 unsafe_images,
                 unlocated_images,

@@ -52,10 +52,19 @@ impl Transfers {
     pub(crate) fn of<'a>(node: &Node, albums: impl Iterator<Item = &'a Album>) -> Self {
         let (engine, me) = (&node.engine, node.user());
         let (mut transfers, mut counted) = (Self::default(), BTreeSet::new());
+        let (albums, started_ms): (Vec<&Album>, _) = (albums.collect(), node.started_ms());
+        for blob in engine.missing(&albums) {
+            transfers.missing.add(blob.is_original, blob.bytes);
+            if blob.may_come {
+                transfers.coming.add(blob.is_original, blob.bytes);
+            }
+        }
+        let lacks_room = engine.lacks_room_for_any();
         for album in albums {
             let is_anybody_linked = !engine.standing(&album.id()).is_empty();
             let is_shared = is_anybody_linked || has_other_members(node, album);
-            let has_new_images = is_shared && album.images().any(|view| is_new(node, &view));
+            let has_new_images = is_shared
+                && album.entry_refs().rev().any(|it| Some(it.user()) == me && it.outline().at >= started_ms);
             transfers.has_new_images |= has_new_images;
             let is_members = |device| {
                 let user = node.known_devices.get(&device).map(|known| known.certificate.user());
@@ -68,23 +77,17 @@ impl Transfers {
                 true => 0,
                 false => engine.bytes_only_here(&album.id(), &blob, size),
             };
-            for view in album.images() {
-                let is_sent_now = (is_anybody_linked || has_new_images) && Some(view.user) == me;
-                let preview = view.image.preview.map(|preview| (preview.hash, preview.size, false));
-                for (blob, size, is_image) in
-                    [(view.image.hash, view.image.size, true)].into_iter().chain(preview)
-                {
+            let is_sending = is_anybody_linked || has_new_images;
+            for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {
+                let (image, is_sent_now) = (entry.outline(), is_sending && Some(entry.user()) == me);
+                let preview = image.preview.map(|preview| (preview.hash, preview.size, false));
+                for (blob, size, is_image) in [(image.file, image.size, true)].into_iter().chain(preview) {
                     if !engine.is_here(&blob) {
-                        if is_pending(node, &blob) && counted.insert(blob) {
-                            let bytes =
-                                if engine.lacks_room(&blob) { size } else { engine.missing_bytes(&blob) };
-                            transfers.missing.add(is_image, bytes);
-                            if engine.may_come(&blob) {
-                                transfers.coming.add(is_image, bytes);
-                            }
+                        if keep::waits_for_disk(node, &blob) && counted.insert(blob) {
+                            transfers.missing.add(is_image, size);
                         }
                     // An older program is not asked which previews it had before this node started.
-                    } else if is_sent_now && (is_image || is_new(node, &view)) {
+                    } else if is_sent_now && (is_image || image.at >= started_ms) {
                         let bytes = unsent_bytes(blob, size);
                         if bytes > 0 && counted.insert(blob) {
                             transfers.unsent.add(is_image, bytes);

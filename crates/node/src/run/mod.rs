@@ -95,6 +95,11 @@ impl Node {
         u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
+    /// When this node started, in milliseconds since 1970, and rather too early: both clocks are cut to whole milliseconds.
+    pub fn started_ms(&self) -> u64 {
+        clock_ms().saturating_sub(self.now() + 2)
+    }
+
     /// Passes an event to the engine, and carries out what the engine wants then.
     pub fn feed(&mut self, event: Event) {
         if matches!(

@@ -31,8 +31,7 @@ pub type ImageFilter = fn(&Node, &ImageView) -> bool;
 
 /// Whether this home's user has added the image since the node started.
 pub fn is_new(node: &Node, view: &ImageView) -> bool {
-    // Both clocks are cut to whole milliseconds.
-    Some(view.user) == node.user() && view.image.at.saturating_add(node.now() + 2) >= clock_ms()
+    view.image.at >= node.started_ms() && Some(view.user) == node.user()
 }
 
 /// An image whose original is here.

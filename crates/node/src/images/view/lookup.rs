@@ -5,7 +5,7 @@
 //! exactly, a former name counts, and then one in another letter case.
 
 use crdt::id::AlbumId;
-use crdt::{Album, Found, ImageView};
+use crdt::{Album, Found, ImageView, ShownNames};
 use messages::{Code, Failure};
 use terminal::reads_as;
 use unicode_normalization::UnicodeNormalization as _;
@@ -134,8 +134,10 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
         }
         Found::None => {
             // The name may be copied from a list, which shows names cleaned and shortened.
-            let mut images_shown_so: Vec<ImageView> =
-                album.images().filter(|view| reads_as(&view.name, name)).collect();
+            let shown = ShownNames::of(album);
+            let alike = album.entry_refs().filter(|entry| reads_as(shown.name(*entry), name));
+            let mut images_shown_so: Vec<ImageView> = alike.filter_map(|entry| shown.view(entry)).collect();
+            images_shown_so.sort_by(|one, other| one.image.name.cmp(&other.image.name));
             match images_shown_so.len() {
                 0 => {}
                 1 => return Ok(images_shown_so.swap_remove(0)),
@@ -144,7 +146,9 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
                     return Err(ambiguous_name_failure(name, hashes.collect()));
                 }
             }
-            let names: Vec<String> = album.images().map(|view| view.name).collect();
+            let mut names: Vec<String> =
+                album.entry_refs().map(|entry| shown.name(entry).to_owned()).collect();
+            names.sort_unstable();
             let hint = match album.files_named(name).iter().flat_map(|file| album.images_of_blob(file)).next()
             {
                 Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)),
