@@ -124,7 +124,12 @@ impl ShownNames {
 
     /// The name of an entry of that album.
     pub fn name<'a>(&'a self, entry: EntryRef<'a>) -> &'a str {
-        self.0.get(&entry.entry).map_or_else(|| entry.name(), String::as_str)
+        self.with_digits(entry).unwrap_or_else(|| entry.name())
+    }
+
+    /// The same, unless that is [`EntryRef::name`].
+    pub fn with_digits(&self, entry: EntryRef<'_>) -> Option<&str> {
+        self.0.get(&entry.entry).map(String::as_str)
     }
 
     /// As [`EntryRef::view`].

@@ -75,8 +75,10 @@ impl ImageChoice {
             true => list_all(),
             false => self.find_by_names(album, list_all, find_one)?,
         };
-        let mut seen_ids = BTreeSet::new();
-        views.retain(|view| seen_ids.insert(view.id));
+        if self.names.len() > 1 {
+            let mut seen_ids = BTreeSet::new();
+            views.retain(|view| seen_ids.insert(view.id));
+        }
         let named_count = views.len();
         let selected = self.select.select_from(node, album, views)?.views;
         if selected.is_empty() {
@@ -99,22 +101,23 @@ impl ImageChoice {
     ) -> Result<Vec<ImageView>> {
         // Filled only when the first pattern needs it.
         let all_images = OnceCell::new();
-        let mut views = Vec::new();
+        let (mut named, mut patterns) = (Vec::new(), Vec::new());
         for name in &self.names {
             match (find_one(name), parse_pattern(name)) {
                 // No image has this name, so it is taken as a pattern.
                 (Err(failure), Some(pattern)) if failure.code == Code::NotFound => {
-                    let is_match = |view: &&ImageView| name_matches(view, &pattern);
-                    let count_before = views.len();
-                    views.extend(all_images.get_or_init(&list_all).iter().filter(is_match).cloned());
-                    if views.len() == count_before {
+                    if !all_images.get_or_init(&list_all).iter().any(|view| name_matches(view, &pattern)) {
                         let message = format!("no image in {} matches {name:?}", album.name());
                         return Err(Failure { message, ..failure });
                     }
+                    patterns.push(pattern);
                 }
-                (view, _) => views.push(view?),
+                (view, _) => named.push(view?),
             }
         }
+        let mut views = all_images.into_inner().unwrap_or_default();
+        views.retain(|view| patterns.iter().any(|pattern| name_matches(view, pattern)));
+        views.append(&mut named);
         Ok(views)
     }
 }

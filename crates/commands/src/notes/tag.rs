@@ -41,7 +41,7 @@ impl Command for Tag {
             .refuse_if_empty("/tag beach sunset.jpg")?;
         write_notes(node, self.album, Field::Tag, move |node, album, plan| {
             // The album keeps one spelling.
-            let mut known = album.glances().flat_map(|image| album.tags(&image.file));
+            let mut known = album.entry_refs().flat_map(|entry| album.tags(&entry.file()));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
             let views = which.find_stacked(node, album, Reach::Beneath).map_err(|failure| {
                 match album.image_named(tag) {

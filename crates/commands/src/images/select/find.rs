@@ -9,12 +9,10 @@ use std::collections::HashMap;
 
 use crdt::fact::Image;
 use crdt::note::is_same_tag;
-use crdt::{Glance, ImageView, RatingView};
+use crdt::{ImageView, RatingView, ShownNames};
 use node::pattern::Pattern;
-use node::stacks::Stacks;
 
 use super::{FilterChoice, SelectFlags, Sort};
-use crate::images::twins::LaterTwins;
 use crate::prelude::*;
 
 /// The images that the flags select.
@@ -37,40 +35,11 @@ impl SelectFlags {
     /// Finds the images of an album that these flags select.
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
-        let SelectFlags { reverse, limit, offset, stacks, twins, .. } = *self;
         self.check_people(album)?;
-        let (taken, tags, people) = (self.taken.clone(), self.tags.clone(), self.people.clone());
-        let asks_only_glances =
-            *self == (Self { reverse, limit, offset, stacks, twins, taken, tags, people, ..Self::default() });
-        let hidden = self.hidden_twins(album);
-        if hidden.count() > 0 {
-            return match asks_only_glances && !self.asks_date_or_tags() {
-                true => Ok(self.page_without(album, &self.stacks_that_count(node, album), &hidden)),
-                false => self.select_from(node, album, self.possible_images(album)),
-            };
+        match self.quick_page(album, &self.stacks_that_count(node, album))? {
+            Some(page) => Ok(page),
+            None => self.select_from(node, album, self.possible_images(album)),
         }
-        if stacks && asks_only_glances {
-            let stacks = node::stacks::current(node, album);
-            if stacks.entries_beneath() > 0 {
-                return Ok(self.page_of_stacks(album, &stacks));
-            }
-        }
-        // If the flags only ask for a page of all images, the album finds it without looking at the other images.
-        if let Some(limit) = limit
-            && asks_only_glances
-            && !self.asks_date_or_tags()
-        {
-            let views = album.images_page(reverse, offset, limit);
-            return Ok(SelectedImages { views, total: album.image_count() as u64, offset: offset as u64 });
-        }
-        // So it does for dates and tags.
-        if asks_only_glances && self.asks_date_or_tags() {
-            let is_wanted =
-                |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
-            let (views, total) = album.images_where(&is_wanted, reverse, offset, limit.unwrap_or(usize::MAX));
-            return Ok(SelectedImages { views, total: total as u64, offset: offset as u64 });
-        }
-        self.select_from(node, album, self.possible_images(album))
     }
 
     /// As `find`, among these files, and in their order unless `--sort` asks for another.
@@ -115,27 +84,14 @@ impl SelectFlags {
         Ok(SelectedImages { views, total, offset: offset as u64 })
     }
 
-    /// The page of all images, without what lies beneath a top and without these twins.
-    fn page_without(&self, album: &Album, stacks: &Stacks, hidden: &LaterTwins) -> SelectedImages {
-        let twin_count = hidden.views().filter(|view| !stacks.is_beneath(&view.image.hash)).count();
-        let limit = self.limit.unwrap_or(usize::MAX);
-        let end = self.offset.saturating_add(limit).saturating_add(twin_count);
-        let (views, total) =
-            album.images_where(&|image| !stacks.is_beneath(&image.file), self.reverse, 0, end);
-        let views =
-            views.into_iter().filter(|view| !hidden.has(&view.id)).skip(self.offset).take(limit).collect();
-        SelectedImages { views, total: (total - twin_count) as u64, offset: self.offset as u64 }
-    }
-
-    /// The page of the images with the date and the tags, without those whose top has them too.
-    fn page_of_stacks(&self, album: &Album, stacks: &Stacks) -> SelectedImages {
-        let matches = |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
-        let top_matches = |top| !self.asks_date_or_tags() || album.glances_of(&top).any(|top| matches(&top));
-        let is_wanted =
-            |image: &Glance<'_>| matches(image) && !stacks.top_above(&image.file).is_some_and(top_matches);
-        let (views, total) =
-            album.images_where(&is_wanted, self.reverse, self.offset, self.limit.unwrap_or(usize::MAX));
-        SelectedImages { views, total: total as u64, offset: self.offset as u64 }
+    pub(super) fn pattern(&self) -> Result<Option<Pattern>> {
+        let read = |text: &String| {
+            Pattern::new(text).map_err(|why| {
+                let message = format!("{text:?} is not a pattern for names: {why}");
+                Failure::new(Code::Usage, message, "for example: --name 'IMG*'")
+            })
+        };
+        self.name.as_ref().map(read).transpose()
     }
 
     fn check_people(&self, album: &Album) -> Result<()> {
@@ -143,11 +99,11 @@ impl SelectFlags {
     }
 
     /// People count as tags here: both are known without a view of the image.
-    fn asks_date_or_tags(&self) -> bool {
+    pub(super) fn asks_date_or_tags(&self) -> bool {
         self.taken.is_some() || !self.tags.is_empty() || !self.people.is_empty()
     }
 
-    fn has_date_and_tags(&self, album: &Album, file: &BlobHash, taken: Option<&str>) -> bool {
+    pub(super) fn has_date_and_tags(&self, album: &Album, file: &BlobHash, taken: Option<&str>) -> bool {
         self.taken.as_ref().is_none_or(|choice| choice.selects(taken))
             && self.tags.iter().all(|wanted| album.tags(file).any(|tag| is_same_tag(tag, wanted)))
             && self.people.iter().all(|name| album.people().named(name).is_some_and(|it| it.is_in(file)))
@@ -160,13 +116,14 @@ impl SelectFlags {
             return files.iter().flat_map(|file| album.images_of_blob(file)).collect();
         }
         match &self.ids {
-            None if self.asks_date_or_tags() => {
-                let is_wanted =
-                    |image: &Glance<'_>| self.has_date_and_tags(album, &image.file, image.taken.as_deref());
-                let (reverse, offset) = (false, 0);
-                album.images_where(&is_wanted, reverse, offset, usize::MAX).0
+            None => {
+                let names = ShownNames::of(album);
+                album
+                    .entry_refs()
+                    .filter(|it| self.fits_date_and_tags(album, *it))
+                    .filter_map(|it| names.view(it))
+                    .collect()
             }
-            None => album.images().collect(),
             Some(ids) => {
                 let hashes: BTreeSet<&BlobHash> = ids.iter().map(|(hash, _)| hash).collect();
                 hashes.into_iter().flat_map(|hash| album.images_of_blob(hash)).collect()
@@ -182,13 +139,7 @@ impl SelectFlags {
         images: impl IntoIterator<Item = ImageView>,
     ) -> Result<SelectedImages> {
         self.check_people(album)?;
-        let pattern = match &self.name {
-            Some(text) => Some(Pattern::new(text).map_err(|why| {
-                let message = format!("{text:?} is not a pattern for names: {why}");
-                Failure::new(Code::Usage, message, "for example: --name 'IMG*'")
-            })?),
-            None => None,
-        };
+        let pattern = self.pattern()?;
         let authors = match &self.by {
             Some(name) => {
                 let no_member = format!("no member {name:?} in {}", album.name());
@@ -234,6 +185,9 @@ impl SelectFlags {
         let order =
             self.sort(node, &|_| album, &views, by_age.into_iter().map(|(_, position)| position).collect());
         let total = views.len() as u64;
+        if self.offset == 0 && self.limit.is_none() && order.is_sorted() {
+            return Ok(SelectedImages { views, total, offset: 0 });
+        }
         let wanted = order.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX));
         let mut views: Vec<Option<ImageView>> = views.into_iter().map(Some).collect();
         let views = wanted.filter_map(|position| views[position].take()).collect();

@@ -6,6 +6,7 @@
 
 mod across;
 mod find;
+mod page;
 mod stacks;
 
 use std::sync::Arc;
