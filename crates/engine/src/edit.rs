@@ -132,6 +132,7 @@ impl Engine {
     /// Receives and publishes ops of this device that are on the disk. An album that was read again meanwhile has them already.
     pub fn take_stored(&mut self, now: u64, album: AlbumId, mut ops: Vec<Arc<Op>>) {
         let Some(replica) = self.albums.get_mut(&album) else { return };
+        self.further_actors.extend(ops.first().map(|op| op.header.actor));
         ops.retain(|op| matches!(replica.album.receive(op.clone(), Trust::Stored), Receipt::Received(_)));
         self.follow_own_ops(now, album, ops);
     }

@@ -60,7 +60,7 @@ pub mod wire;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, PublicKey};
+use crdt::id::{ActorId, AlbumId, BlobHash, PublicKey};
 use rand::{Rng as _, SeedableRng as _};
 
 pub use cost::{Cost, Sizes};
@@ -85,6 +85,8 @@ pub struct Engine {
     config: Config,
     rng: rand_chacha::ChaCha12Rng,
     me: Option<Me>,
+    /// The actors of the ops that [`Engine::take_stored`] got.
+    further_actors: BTreeSet<ActorId>,
     albums: BTreeMap<AlbumId, Replica>,
     /// Albums with a failed write. Each is read again from the store once none of its writes is under way.
     failed_albums: BTreeSet<AlbumId>,
@@ -142,6 +144,7 @@ impl Engine {
             config,
             rng: rand_chacha::ChaCha12Rng::from_seed(seed),
             me: None,
+            further_actors: BTreeSet::new(),
             albums: BTreeMap::new(),
             failed_albums: BTreeSet::new(),
             is_receiving_paused: false,
@@ -163,6 +166,7 @@ impl Engine {
     pub fn snapshot(&self) -> Self {
         Self {
             me: self.me.clone(),
+            further_actors: self.further_actors.clone(),
             albums: self.albums.clone(),
             links: self.links.clone(),
             neighbours: self.neighbours.clone(),
@@ -233,6 +237,11 @@ impl Engine {
     /// Who edits.
     pub fn me(&self) -> Option<&Me> {
         self.me.as_ref()
+    }
+
+    /// Whether this device writes as this actor, or has written a large edit as it since the start.
+    pub fn is_own_actor(&self, actor: &ActorId) -> bool {
+        self.further_actors.contains(actor) || self.me.as_ref().is_some_and(|me| me.author.actor() == *actor)
     }
 
     /// Starts to replicate an album of which nothing is here yet.

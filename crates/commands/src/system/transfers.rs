@@ -52,7 +52,7 @@ impl Transfers {
     pub(crate) fn of<'a>(node: &Node, albums: impl Iterator<Item = &'a Album>) -> Self {
         let (engine, me) = (&node.engine, node.user());
         let (mut transfers, mut counted) = (Self::default(), BTreeSet::new());
-        let (albums, started_ms): (Vec<&Album>, _) = (albums.collect(), node.started_ms());
+        let (albums, started_ms): (Vec<&Album>, _) = (albums.collect(), node::run::started_ms(node.now()));
         for blob in engine.missing(&albums) {
             transfers.missing.add(blob.is_original, blob.bytes);
             if blob.may_come {

@@ -47,7 +47,7 @@ pub enum Progress {
 }
 
 /// What the shell has to do.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq, Clone)]
 pub struct Sweep {
     /// Blobs to delete with their parts and copies, each followed by [`crate::Event::BlobGone`]. This must happen before an album
     /// changes; what is left is named again by the next step.
@@ -57,7 +57,7 @@ pub struct Sweep {
 }
 
 /// What an album says about purges. Each part is read again when an op has concerned it.
-#[derive(Default)]
+#[derive(Default, Clone)]
 struct AlbumPurges {
     read_at: PurgeMark,
     by_op: BTreeMap<HeaderHash, Vec<Purge>>,
@@ -100,7 +100,7 @@ impl AlbumPurges {
 }
 
 /// The purges of all albums on this device.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub struct Purger {
     /// The purge delay in milliseconds. Until the shell has told it, no delay ends.
     delay_ms: Option<u64>,
@@ -250,10 +250,9 @@ impl Purger {
 
     fn update_timers(&mut self, engine: &Engine) -> bool {
         // A restored home writes as a new actor. This is judged once, as the actor also changes for other reasons.
-        let actor = engine.me().map(|me| me.author.actor());
         let mut has_changed = false;
         for (op, purges) in self.albums.values().flat_map(|it| &it.by_op) {
-            if purges.iter().all(|purge| Some(purge.id.actor) != actor) {
+            if purges.iter().all(|purge| !engine.is_own_actor(&purge.id.actor)) {
                 has_changed |= self.timers.start_received(*op);
             }
         }

@@ -15,3 +15,9 @@ pub fn rfc3339(ms: u64) -> String {
     let ms = if ms < YEAR_10000_MS { ms } else { 0 };
     humantime::format_rfc3339_millis(SystemTime::UNIX_EPOCH + Duration::from_millis(ms)).to_string()
 }
+
+/// When a node started whose own time is `now`, in milliseconds since 1970. It is rather too early: both clocks are cut to whole
+/// milliseconds.
+pub fn started_ms(now: u64) -> u64 {
+    clock_ms().saturating_sub(now + 2)
+}

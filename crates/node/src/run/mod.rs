@@ -35,7 +35,7 @@ use crate::small_blobs::SmallBlob;
 use crate::{albums, blobs, disk_room, news, swarm, version_audit};
 
 pub use beat::{BEAT, sleep_to_beat};
-pub use clock::{clock_ms, rfc3339};
+pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
 pub(crate) use snapshot::releasing_memory;
@@ -93,11 +93,6 @@ impl Node {
     /// Milliseconds since this node started. The engine uses this as its time.
     pub fn now(&self) -> u64 {
         u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    /// When this node started, in milliseconds since 1970, and rather too early: both clocks are cut to whole milliseconds.
-    pub fn started_ms(&self) -> u64 {
-        clock_ms().saturating_sub(self.now() + 2)
     }
 
     /// Passes an event to the engine, and carries out what the engine wants then.

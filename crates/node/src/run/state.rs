@@ -198,9 +198,16 @@ impl Node {
         let engine_config =
             engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };
         let engine = Engine::new(engine_config, seed);
-        let blank =
-            Self::blank(home, config, engine, handle, Arc::new(db), net_events_sender, peer_inputs_sender);
-        (Self { account, incarnation, ..blank }, InputQueues { inputs, peer_inputs, net_events })
+        let wiring = Wiring {
+            home,
+            config,
+            engine,
+            handle,
+            db: Arc::new(db),
+            net_events: net_events_sender,
+            peer_inputs: peer_inputs_sender,
+        };
+        (Self { account, incarnation, ..wiring.into_node() }, InputQueues { inputs, peer_inputs, net_events })
     }
 
     /// What [`Handle::read`] gives to its closure. Large tables are shared, not copied.
@@ -230,20 +237,27 @@ impl Node {
             started_at: self.started_at,
             disk_room: self.disk_room.clone(),
             keep: self.keep.clone(),
-            ..Self::blank(home, config, self.engine.snapshot(), handle, db, net_events, peer_inputs)
+            ..Wiring { home, config, engine: self.engine.snapshot(), handle, db, net_events, peer_inputs }
+                .into_node()
         }
     }
+}
 
-    fn blank(
-        home: Home,
-        config: Config,
-        engine: Engine,
-        handle: Handle,
-        db: Arc<Db>,
-        net_events: mpsc::Sender<net::Event>,
-        peer_inputs: mpsc::Sender<Input>,
-    ) -> Self {
-        Self {
+/// The fields of a node that have no default.
+struct Wiring {
+    home: Home,
+    config: Config,
+    engine: Engine,
+    handle: Handle,
+    db: Arc<Db>,
+    net_events: mpsc::Sender<net::Event>,
+    peer_inputs: mpsc::Sender<Input>,
+}
+
+impl Wiring {
+    fn into_node(self) -> Node {
+        let Wiring { home, config, engine, handle, db, net_events, peer_inputs } = self;
+        Node {
             home,
             config,
             lan_address: None,

@@ -31,7 +31,7 @@ impl Node {
     pub(super) fn persist(&mut self, token: Token, album: AlbumId, ops: &[Arc<Op>]) {
         let (incarnation_callback, incarnation_write) = match self.is_incarnation_on_disk {
             true => (None, None),
-            false => (Some(self.incarnation_callback()), Some(self.incarnation_write())),
+            false => (Some(self.incarnation_callback()), Some(incarnation_write(self.incarnation))),
         };
         let handle = self.handle.clone();
         let on_written = move |result: Result<(), CommitError>| {
@@ -136,12 +136,8 @@ impl Node {
     pub(super) fn adopt_incarnation(&mut self, incarnation: Incarnation) {
         self.incarnation = incarnation;
         self.is_incarnation_on_disk = false;
-        let write = self.incarnation_write();
+        let write = incarnation_write(self.incarnation);
         self.db.commit_urgent(vec![write], Box::new(self.incarnation_callback()));
-    }
-
-    fn incarnation_write(&self) -> Write {
-        Write::Put { space: "node", key: b"incarnation".to_vec(), value: self.incarnation.0.to_vec() }
     }
 
     /// The function to call with the result of a batch that contains the incarnation.
@@ -153,6 +149,10 @@ impl Node {
             Err(error) => tracing::warn!("who this device is will be kept with its next op: {error}"),
         }
     }
+}
+
+fn incarnation_write(incarnation: Incarnation) -> Write {
+    Write::Put { space: "node", key: b"incarnation".to_vec(), value: incarnation.0.to_vec() }
 }
 
 pub(super) fn adds_nothing(op: &Op) -> bool {

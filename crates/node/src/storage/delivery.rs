@@ -17,7 +17,7 @@ use net::Net;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Node, started_ms};
 
 /// Shortest pause between two rounds of questions to a device.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -31,7 +31,7 @@ pub type ImageFilter = fn(&Node, &ImageView) -> bool;
 
 /// Whether this home's user has added the image since the node started.
 pub fn is_new(node: &Node, view: &ImageView) -> bool {
-    view.image.at >= node.started_ms() && Some(view.user) == node.user()
+    view.image.at >= started_ms(node.now()) && Some(view.user) == node.user()
 }
 
 /// An image whose original is here.

@@ -60,7 +60,8 @@ impl<'a> Losses<'a> {
         // A file that began here leaves with a receipt. To get further unseen it needs a third machine, which then takes its
         // receipt back: over a link that is later than the file, and than the last one with the absent machine.
         let was_out_of_reach = |absent_since: u64| {
-            (view.id.actor, view.added_by) == (me.actor(), me.user())
+            engine.is_own_actor(&view.id.actor)
+                && view.added_by == me.user()
                 && !machines.absent_users.contains(&view.added_by)
                 && machines.last_link <= absent_since.max(view.image.at)
         };
