@@ -3,6 +3,12 @@
 //!
 //! It takes two steps. [`write_edit`] changes the album in memory, and returns the id of the command and a `Durable`: a future
 //! that ends when the edit is on disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
+//!
+//! A command that chooses among all images, or may be about thousands, goes by [`plan_edit`] instead, which leaves the loop free.
+
+use std::ops::ControlFlow;
+
+use node::run::{EditTurn, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
 
 use crate::prelude::*;
 
@@ -26,17 +32,99 @@ pub fn write_edit(
     if facts.is_empty() && removes.is_empty() {
         return Ok(None);
     }
-    // A long command found its album before.
-    if node::albums::has_quit(node, &album) {
-        return Err(Failure::new(
-            Code::NotFound,
-            "you have quit this album meanwhile",
-            "/list shows your albums",
-        ));
-    }
+    refuse_if_quit(node, album)?;
     let now = node.now();
     let written = node.engine.write(now, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
     Ok(Some(Edit { command: written.command, durable: node.durable(written.token) }))
+}
+
+/// A long command found its album before.
+fn refuse_if_quit(node: &Node, album: AlbumId) -> Result<()> {
+    match node::albums::has_quit(node, &album) {
+        true => {
+            Err(Failure::new(Code::NotFound, "you have quit this album meanwhile", "/list shows your albums"))
+        }
+        false => Ok(()),
+    }
+}
+
+/// An edit that was planned on a snapshot. No other is planned until it is written or dropped.
+pub(crate) struct PlannedEdit {
+    wish: Wish,
+    /// The album as the plan saw it.
+    seen: Box<Album>,
+    author: Option<crdt::Author>,
+    turn: EditTurn,
+}
+
+/// Calls `plan` off the loop. It returns whatever the command needs later, the album, and what to write there.
+pub(crate) async fn plan_edit<T: Send + 'static>(
+    node: &Handle,
+    plan: impl FnOnce(&Node) -> Result<(T, AlbumId, Wish)> + Send + 'static,
+) -> Result<(T, PlannedEdit)> {
+    let turn = node.edit_turns.wait().await;
+    let read = move |node: &Node| {
+        let (outcome, album, wish) = plan(node)?;
+        let (seen, author) =
+            (Box::new(album_here(node, album)?.clone()), node.engine.me().map(|me| me.author.clone()));
+        Ok((outcome, PlannedEdit { wish, seen, author, turn }))
+    };
+    node.read(read).await?
+}
+
+impl PlannedEdit {
+    pub(crate) fn album(&self) -> AlbumId {
+        self.seen.id()
+    }
+
+    /// Writes it as one command, and waits until that is on disk. `None` if the draft is empty.
+    pub(crate) async fn write(self, node: &Handle) -> Result<Option<CommandId>> {
+        self.write_if(node, BTreeSet::new(), Box::new(|_, _| Ok(()))).await
+    }
+
+    /// As [`PlannedEdit::write`], for an edit that needs files to stay here, or whose plan may have ceased to hold.
+    pub(crate) async fn write_if(
+        self,
+        node: &Handle,
+        files: BTreeSet<BlobHash>,
+        check: LastCheck,
+    ) -> Result<Option<CommandId>> {
+        if self.wish.size() == 0 && matches!(self.wish, Wish::Draft(_)) {
+            return Ok(None);
+        }
+        let id = self.album();
+        let check: LastCheck =
+            Box::new(move |node, files| refuse_if_quit(node, id).and_then(|()| check(node, files)));
+        let write_if_small = move |node: &mut Node| {
+            if !self.fits_one_turn(album_here(node, id)?) {
+                return Ok(ControlFlow::Continue((self, files, check)));
+            }
+            check(node, &files)?;
+            drop(self.seen);
+            Ok::<_, Failure>(ControlFlow::Break(match self.wish {
+                Wish::Draft(draft) => write_edit(node, id, draft.facts, draft.removes)?,
+                Wish::Revision(revision) => Some(write_revision(node, id, &revision)?),
+            }))
+        };
+        let (PlannedEdit { wish, seen, author, turn }, files, check) =
+            match node.with(write_if_small).await?? {
+                ControlFlow::Break(edit) => return stored_command(edit).await,
+                ControlFlow::Continue(large) => large,
+            };
+        let sign = move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?);
+        blocking(sign).await.map_err(edit_failure)?.write(node, turn, files, check).await.map(Some)
+    }
+
+    /// A purge covers the entries that it has seen, and what is brought back outlives the purges that it has seen. So these must
+    /// not build on ops that came after their plan, and are then signed on the snapshot, however small they are.
+    fn fits_one_turn(&self, album_now: &Album) -> bool {
+        let goes_by_its_past = || match &self.wish {
+            Wish::Draft(draft) => draft.facts.iter().any(|fact| matches!(fact, Fact::Purge { .. })),
+            Wish::Revision(revision) => !revision.again.is_empty(),
+        };
+        self.wish.size() <= FACTS_PER_TURN
+            && (album_now.op_count() == self.seen.op_count() || !goes_by_its_past())
+    }
 }
 
 /// Takes a command back, or brings images back from the trash, as one command of this user.

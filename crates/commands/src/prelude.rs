@@ -12,7 +12,7 @@ pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
 pub use messages::{Code, Failure, Secret};
 pub use node::blobs::blocking;
-pub use node::run::{Durable, Handle, Node, clock_ms, rfc3339};
+pub use node::run::{Durable, Handle, Node, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::{Deserialize, Serialize};
@@ -23,6 +23,7 @@ pub use crate::api::{Reply, Request, Result};
 pub(crate) use crate::check;
 pub(crate) use crate::command::selects_by;
 pub use crate::command::{Access, Command, Show};
+pub(crate) use crate::edits::plan_edit;
 pub use crate::edits::{
     CommandId, Edit, album_here, edit, edit_failure, stored_command, wait_until_stored, write_edit,
     write_revision,

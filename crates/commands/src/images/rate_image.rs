@@ -149,11 +149,13 @@ pub(crate) async fn rate_images(
         let message = format!("{stars} stars are more than there are");
         return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: /rateImage NAME 4"));
     }
-    let write_ratings = move |node: &mut Node| {
+    let plan_ratings = move |node: &Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Viewer)?;
         let images = which.find(node, album)?.into_iter().map(|view| (view.name, view.image.hash));
-        let images: Vec<(String, BlobHash)> = images.collect();
+        let mut images: Vec<(String, BlobHash)> = images.collect();
+        // It has taken over the memory of the views.
+        images.shrink_to_fit();
         let (id, me) = (album.id(), node.user());
         // Images with the same bytes share their rating, whatever their names.
         let files: BTreeSet<BlobHash> = images.iter().map(|(_, hash)| *hash).collect();
@@ -166,18 +168,20 @@ pub(crate) async fn rate_images(
             Some(stars) => files.iter().map(|hash| Fact::Rating { image: *hash, stars, at: now }).collect(),
             None => Vec::new(),
         };
-        let album = album.name().to_owned();
-        // Writes nothing if there was no rating to take back.
-        let edit = write_edit(node, id, new_ratings, former_ratings)?;
+        Ok(((images, album.name().to_owned()), id, Wish::draft(new_ratings, former_ratings)))
+    };
+    let ((images, album), edit) = plan_edit(node, plan_ratings).await?;
+    // Writes nothing if there was no rating to take back.
+    let (id, command) = (edit.album(), edit.write(node).await?);
+    let read_ratings = move |node: &Node| {
         let album_now = album_here(node, id)?;
         let rated = images.into_iter().map(|(name, hash)| {
             let rating = node.rating(album_now, &hash);
             RatedEntry { name, hash: hash.hex(), rating }
         });
-        Ok::<_, Failure>((RatedImages { album, stars, rated: rated.collect() }, edit))
+        Ok((RatedImages { album, stars, rated: rated.collect() }, command))
     };
-    let (rated_images, edit) = node.with(write_ratings).await??;
-    Ok((rated_images, stored_command(edit).await?))
+    node.read(read_ratings).await?
 }
 
 impl Show for RatedImage {

@@ -153,7 +153,7 @@ pub(crate) async fn remove_images(
     album_label: Option<String>,
     which: ImageChoice,
 ) -> Result<(RemovedImages, Option<CommandId>)> {
-    let write_removal = move |node: &mut Node| {
+    let plan_removal = move |node: &Node| {
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
         rights::require_role(node, album, Role::Viewer)?;
@@ -169,11 +169,10 @@ pub(crate) async fn remove_images(
         let left = left.into_iter().map(|view| view.name).collect();
         let removal =
             RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect(), left };
-        let edit = write_edit(node, album.id(), Vec::new(), ids)?;
-        Ok::<_, Failure>((removal, edit))
+        Ok((removal, album.id(), Wish::draft(Vec::new(), ids)))
     };
-    let (removal, edit) = node.with(write_removal).await??;
-    Ok((removal, stored_command(edit).await?))
+    let (removal, edit) = plan_edit(node, plan_removal).await?;
+    Ok((removal, edit.write(node).await?))
 }
 
 /// What goes out of the album for some chosen images.
@@ -189,11 +188,15 @@ impl Removal {
         node: &Node,
         album: &Album,
         select: &SelectFlags,
-        chosen: Vec<ImageView>,
+        mut chosen: Vec<ImageView>,
     ) -> Result<Self> {
         let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
         let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
         let (mut views, mut left) = (Vec::new(), Vec::new());
+        // Without twins the list stays as it is, and so is not in memory twice.
+        if !select.twins || album.repeated_files().is_empty() {
+            views = std::mem::take(&mut chosen);
+        }
         for view in chosen {
             let mut twins = select.unfold_twins(album, view);
             if twins.iter().any(may_remove) {

@@ -34,20 +34,33 @@ pub struct NotedImages {
 pub(crate) struct Plan {
     reply: NotedImages,
     notes: Vec<Note>,
-    /// The files and keys of `notes`.
-    slots: BTreeSet<(BlobHash, String)>,
+    /// For each of `notes` that [`Plan::write`] has planned: its position, and the name of its image. The reply is made of
+    /// these when the views of the images are gone, which halves the memory of a command about all.
+    written: Vec<(usize, String)>,
     at: u64,
 }
 
 impl Plan {
     /// Plans a note about an image. A second one for the same file and key is passed over.
     pub(crate) fn write(&mut self, view: &ImageView, key: &str, value: Option<String>) {
-        if self.slots.insert((view.image.hash, key.to_owned())) {
-            let (image, field) = (Some(view.image.hash), self.reply.field);
-            let note = Note { image, field, key: key.to_owned(), value, at: self.at };
-            self.reply.changed.push(NamedNote { name: view.name.clone(), ..note.clone().into() });
-            self.notes.push(note);
+        let (image, field) = (Some(view.image.hash), self.reply.field);
+        self.written.push((self.notes.len(), view.name.clone()));
+        self.notes.push(Note { image, field, key: key.to_owned(), value, at: self.at });
+    }
+
+    fn finish(self) -> (NotedImages, Vec<Fact>) {
+        let Plan { mut reply, notes, written, .. } = self;
+        let (mut slots, mut is_repeated) = (BTreeSet::new(), vec![false; notes.len()]);
+        for (position, name) in written {
+            let note = &notes[position];
+            match slots.insert((&note.image, &note.key)) {
+                true => reply.changed.push(NamedNote { name, ..note.clone().into() }),
+                false => is_repeated[position] = true,
+            }
         }
+        drop(slots);
+        let kept = notes.into_iter().zip(is_repeated).filter(|(_, is_repeated)| !is_repeated);
+        (reply, kept.map(|(note, _)| Fact::Note(note)).collect())
     }
 
     /// Plans finished notes. The reply tells of those of its own field.
@@ -89,7 +102,7 @@ pub(crate) async fn write_notes(
     field: Field,
     make_plan: impl FnOnce(&Node, &Album, &mut Plan) -> Result<()> + Send + 'static,
 ) -> Result<Reply> {
-    let write = move |node: &mut Node| {
+    let plan_notes = move |node: &Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(
             node,
@@ -99,13 +112,13 @@ pub(crate) async fn write_notes(
         let (id, changed, unchanged, undated, places) = Default::default();
         let reply =
             NotedImages { album: album.name().to_owned(), field, id, changed, unchanged, undated, places };
-        let mut plan = Plan { reply, notes: Vec::new(), slots: BTreeSet::new(), at: clock_ms() };
+        let mut plan = Plan { reply, notes: Vec::new(), written: Vec::new(), at: clock_ms() };
         make_plan(node, album, &mut plan)?;
-        let (id, facts) = (album.id(), plan.notes.into_iter().map(Fact::Note).collect());
-        Ok::<_, Failure>((plan.reply, write_edit(node, id, facts, Vec::new())?))
+        let (reply, facts) = plan.finish();
+        Ok((reply, album.id(), Wish::draft(facts, Vec::new())))
     };
-    let (reply, edit) = node.with(write).await??;
-    let id = stored_command(edit).await?.map(|command| command.hex());
+    let (reply, edit) = plan_edit(node, plan_notes).await?;
+    let id = edit.write(node).await?.map(|command| command.hex());
     Ok(Reply::Noted(NotedImages { id, ..reply }))
 }
 

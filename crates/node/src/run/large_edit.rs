@@ -30,6 +30,10 @@ pub enum Wish {
 }
 
 impl Wish {
+    pub fn draft(facts: Vec<crdt::fact::Fact>, removes: Vec<crdt::FactId>) -> Self {
+        Wish::Draft(Draft { facts, removes })
+    }
+
     /// How many facts it adds and removes.
     pub fn size(&self) -> usize {
         match self {

@@ -216,14 +216,14 @@ async fn keep_copies(
     };
     let (chosen, find_groups) = node.with(find_chosen).await??;
     let origins = Origins::read(node, id, chosen).await?;
-    let write = move |node: &mut Node| {
+    let make_plan = move |node: &Node| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
         let (reply, draft) = plan(node, album, find_groups(node, album)?, &origins)?;
-        Ok::<_, Failure>((reply, write_edit(node, id, draft.facts, draft.removes)?))
+        Ok((reply, id, Wish::Draft(draft)))
     };
-    let (reply, edit) = node.with(write).await??;
-    Ok(KeptBest { id: stored_command(edit).await?.map(|command| command.hex()), ..reply })
+    let (reply, edit) = plan_edit(node, make_plan).await?;
+    Ok(KeptBest { id: edit.write(node).await?.map(|command| command.hex()), ..reply })
 }
 
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none.
