@@ -2,9 +2,11 @@
 
 use crdt::story::GoneView;
 use crdt::{FactId, Found, ImageView};
+use node::run::LastCheck;
 use node::stacks::{Reach, Stacks};
 use node::view::ambiguous_name_failure;
 
+use crate::edits::PlannedEdit;
 use crate::history::without_copy::{WithoutCopy, ask_members};
 use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::keep::holders::LOST_HINT;
@@ -87,24 +89,64 @@ impl Command for RestoreImages {
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let write = move |node: &mut Node| {
-            Ok::<_, Failure>((node.album(self.album.as_deref())?.id(), self.restore(node)?))
-        };
-        let (album, (mut restored, edit)) = node.with(write).await??;
-        wait_until_stored(edit.durable).await?;
+        let (album, mut restored, _) = self.restore(node).await?;
         ask_members(node, album, &mut restored.restored).await?;
         Ok(Reply::Restored(restored))
     }
 }
 
+/// The files of the images that a command brings back.
+pub(crate) enum Returning {
+    Removed(Vec<BlobHash>),
+    Purged(BTreeSet<BlobHash>, LastCheck),
+}
+
+type Restored = (AlbumId, RestoredImages, Option<CommandId>);
+
+impl Returning {
+    /// Writes that command, and lists the images.
+    pub(crate) async fn write(self, node: &Handle, edit: PlannedEdit) -> Result<Restored> {
+        let (id, were_purged) = (edit.album(), matches!(self, Returning::Purged(..)));
+        let (files, command) = match self {
+            Returning::Removed(files) => (files, edit.write(node).await?),
+            Returning::Purged(files, check) => {
+                (files.iter().copied().collect(), edit.write_if(node, files, check).await?)
+            }
+        };
+        let list = move |node: &Node| {
+            let (album, me) = (album_here(node, id)?, node.user());
+            let entries = files.iter().map(|file| album.images_of_blob(file).into_iter());
+            let mut views: Vec<_> = match were_purged {
+                true => entries.flatten().collect(),
+                // A restored image is a new entry, of this user's.
+                false => entries.filter_map(|mut views| views.rfind(|view| Some(view.user) == me)).collect(),
+            };
+            if were_purged {
+                views.sort_by_cached_key(|view| view.name.clone());
+            }
+            Ok((
+                id,
+                RestoredImages { album: album.name().to_owned(), restored: node.image_entries(album, views) },
+                command,
+            ))
+        };
+        node.read(list).await?
+    }
+}
+
 impl RestoreImages {
-    pub(crate) fn restore(self, node: &mut Node) -> Result<(RestoredImages, Edit)> {
+    pub(crate) async fn restore(self, node: &Handle) -> Result<Restored> {
+        let (returning, edit) = plan_edit(node, move |node| self.plan(node)).await?;
+        returning.write(node, edit).await
+    }
+
+    fn plan(self, node: &Node) -> Result<(Returning, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
         let removed_images = album.gone();
         if let Some(purges) = call_back::named_purges(album, &removed_images, &which)? {
-            return call_back::call_back(node, album.id(), &purges);
+            return call_back::plan(node, album, &purges);
         }
         let find_named = |name: &str| find_in_trash(album, &removed_images, name);
         let mut chosen =
@@ -122,17 +164,11 @@ impl RestoreImages {
             let hint = "/trash lists what can be restored";
             return Err(Failure::new(Code::Usage, "no image is named", hint));
         };
-        let id = album.id();
-        let edit = write_revision(node, id, &revision)?;
-        let album = album_here(node, id)?;
-        let me = node.user();
-        // A restored image is a new entry, of this user's.
-        let views = chosen.iter().filter_map(|removed| {
-            let mut views = album.images_of_blob(&removed.image.hash).into_iter();
-            views.rfind(|view| Some(view.user) == me)
-        });
-        let restored = node.image_entries(album, views.collect());
-        Ok((RestoredImages { album: album.name().to_owned(), restored }, edit))
+        Ok((
+            Returning::Removed(chosen.iter().map(|view| view.image.hash).collect()),
+            album.id(),
+            Wish::Revision(revision),
+        ))
     }
 }
 

@@ -88,8 +88,22 @@ impl Command for Undo {
 impl Undo {
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
-        let (mut report, durable, album, mut absent) = node.with(move |node| self.undo(node)).await??;
-        wait_until_stored(durable).await?;
+        let ((mut report, mut files, check), edit) = plan_edit(node, move |node| self.prepare(node)).await?;
+        let album = edit.album();
+        let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
+        (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
+        let describe = move |node: &Node| {
+            let album = album_here(node, album)?;
+            (report.album, report.did) = (album.name().to_owned(), effects_of(node, album, command));
+            files.retain(|file| !node.engine.is_here(file));
+            let trash = if files.is_empty() { Vec::new() } else { album.gone() };
+            let in_trash =
+                trash.iter().filter(|it| files.contains(&it.image.hash) && !album.names_blob(&it.image.hash));
+            let views =
+                files.iter().flat_map(|file| album.images_of_blob(file)).chain(in_trash.map(view_of_removed));
+            Ok::<_, Failure>((report, node.image_entries(album, views.collect())))
+        };
+        let (mut report, mut absent) = node.read(describe).await??;
         ask_members(node, album, &mut absent).await?;
         report.did.extend(WithoutCopy::among(&absent).map(Effect::WithoutCopy));
         Ok(report)
@@ -116,8 +130,7 @@ impl Undo {
         Ok((album, undo.map_err(|error| undo_failure(node, album, error))?))
     }
 
-    /// Also returns the images that came back and whose files are not here.
-    fn undo(self, node: &mut Node) -> Result<(UndoReport, Durable, AlbumId, Vec<ImageEntry>)> {
+    fn prepare(self, node: &Node) -> Result<(Prepared, AlbumId, Wish)> {
         let (album, mut undo) = self.plan(node)?;
         let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
@@ -134,31 +147,26 @@ impl Undo {
         let mut left_entries: Vec<LeftEntry> = left_entries.chain(purged_entries).collect();
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
-        let mut undone_entry = describe_command(node, album, &undo.command);
-        let mut files = returning_files(album, &undo.revision);
-        files.retain(|file| !node.engine.is_here(file));
-        let album_id = album.id();
-        let Edit { command, durable } = write_revision(node, album_id, &undo.revision)?;
-        let album = album_here(node, album_id)?;
-        let (id, effects) = (command.hex(), effects_of(node, album, command));
-        undone_entry.undone_by = Some(id.clone());
+        let undone = describe_command(node, album, &undo.command);
         let report = UndoReport {
-            album: album.name().to_owned(),
-            id,
-            undone: undone_entry,
-            did: effects,
+            album: String::new(),
+            id: String::new(),
+            undone,
+            did: Vec::new(),
             left: left_entries,
             also: None,
         };
-        let trash = if files.is_empty() { Vec::new() } else { album.gone() };
-        let in_trash =
-            trash.iter().filter(|it| files.contains(&it.image.hash) && !album.names_blob(&it.image.hash));
-        let views =
-            files.iter().flat_map(|file| album.images_of_blob(file)).chain(in_trash.map(view_of_removed));
-        let absent = node.image_entries(album, views.collect());
-        Ok((report, durable, album_id, absent))
+        let check = crate::purge::call_back::still_in_time(album, &undo.revision);
+        Ok((
+            (report, returning_files(album, &undo.revision), check),
+            album.id(),
+            Wish::Revision(undo.revision),
+        ))
     }
 }
+
+/// The report as far as it is known before the undo, the files that come back, and what must still hold.
+type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck);
 
 /// The command that [`Album::undo`] chooses by default, if it also passes over the confirmations of quits.
 fn last_typed_command(album: &Album, user: &UserId, device: &PublicKey) -> Option<HeaderHash> {

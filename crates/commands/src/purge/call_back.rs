@@ -4,12 +4,13 @@
 use crdt::purge::Purge;
 use crdt::story::GoneView;
 use crdt::{Found, Revision};
+use node::run::LastCheck;
 use node::view::ambiguous_name_failure;
 
 use super::{purged_images, purged_named};
 use crate::image_choice::{ImageChoice, removed_image_named};
 use crate::prelude::*;
-use crate::restore::RestoredImages;
+use crate::restore::Returning;
 use crate::undo::LeftEntry;
 
 /// The purges of the images that `restore` is given by name; `None` if none of them is purged. Patterns never mean purged images.
@@ -48,18 +49,20 @@ pub(crate) fn named_purges(
     Ok(Some(purges))
 }
 
-pub(crate) fn call_back(node: &mut Node, id: AlbumId, purges: &[Purge]) -> Result<(RestoredImages, Edit)> {
-    let album = album_here(node, id)?;
+/// The files of the images that come back, and what calls these purges back.
+pub(crate) fn plan(node: &Node, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
     require_right_and_time(node, album, purges)?;
-    let files: BTreeSet<BlobHash> = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
+    let files = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
     let nothing = || Failure::new(Code::NotFound, "no purge is named", "/purges lists them");
     let revision = album.call_back(purges).ok_or_else(nothing)?;
-    let edit = write_revision(node, id, &revision)?;
-    let album = album_here(node, id)?;
-    let views = files.iter().flat_map(|file| album.images_of_blob(file));
-    let mut restored = node.image_entries(album, views.collect());
-    restored.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok((RestoredImages { album: album.name().to_owned(), restored }, edit))
+    Ok((Returning::Purged(files, still_in_time(album, &revision)), album.id(), Wish::Revision(revision)))
+}
+
+/// Refuses a revision if the delay of a purge that it calls back has ended since it was planned.
+pub(crate) fn still_in_time(album: &Album, revision: &Revision) -> LastCheck {
+    let (id, removes, mut purges) = (album.id(), BTreeSet::from_iter(&revision.removes), album.purges());
+    purges.retain(|purge| removes.contains(&purge.id));
+    Box::new(move |node, _| require_right_and_time(node, album_here(node, id)?, &purges))
 }
 
 /// Checks the purges that an undo calls back. Takes the images that stay purged out of what it brings back, and returns them.

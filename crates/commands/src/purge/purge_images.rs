@@ -129,8 +129,8 @@ impl Purge {
         Self { consent: Consent::Listed(question.fingerprint.clone()), ..self }
     }
 
-    /// Returns the reply without its devices, and the edit if there is one.
-    fn write(self, node: &mut Node) -> Result<(Reply, Option<(AlbumId, Edit)>)> {
+    /// Returns the reply without its id and its devices, and what is to be written.
+    fn plan(self, node: &Node) -> Result<(Reply, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -157,7 +157,8 @@ impl Purge {
             Consent::Ask if !plans.is_empty() => {
                 return Ok((
                     Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint }),
-                    None,
+                    id,
+                    Wish::draft(Vec::new(), Vec::new()),
                 ));
             }
             Consent::Listed(listed) if listed != fingerprint => {
@@ -166,18 +167,9 @@ impl Purge {
             }
             _ => {}
         }
-        let edit = write_edit(node, id, draft.facts, draft.removes)?;
-        let command = edit.as_ref().map(|edit| edit.command.hex());
-        let purged = PurgedImages {
-            album,
-            id: command,
-            purged: images,
-            left,
-            last_copies,
-            delay,
-            devices: Vec::new(),
-        };
-        Ok((Reply::Purged(purged), edit.map(|edit| (id, edit))))
+        let purged =
+            PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
+        Ok((Reply::Purged(purged), id, Wish::Draft(draft)))
     }
 }
 
@@ -189,9 +181,10 @@ impl Command for Purge {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (mut reply, edit) = node.with(move |node| self.write(node)).await??;
-        if let (Reply::Purged(purged), Some((album, Edit { command, durable }))) = (&mut reply, edit) {
-            wait_until_stored(durable).await?;
+        let (mut reply, edit) = plan_edit(node, move |node| self.plan(node)).await?;
+        let (album, command) = (edit.album(), edit.write(node).await?);
+        if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
+            purged.id = Some(command.hex());
             // By name too, as the original may not be here to compare with, or was added without its place.
             let (blobs, names) =
                 (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());

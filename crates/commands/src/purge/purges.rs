@@ -131,7 +131,7 @@ impl Command for CallBack {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let write = move |node: &mut Node| {
+        let plan = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let (commands, mut purges) = (album.ops_named(&self.digits), album.purges());
@@ -140,11 +140,10 @@ impl Command for CallBack {
                 let message = format!("{} has no purge {:?}", album.name(), self.digits);
                 return Err(Failure::new(Code::NotFound, message, "/purges lists them with their digits"));
             }
-            let id = album.id();
-            Ok((id, call_back::call_back(node, id, &purges)?))
+            call_back::plan(node, album, &purges)
         };
-        let (album, (mut restored, edit)) = node.with(write).await??;
-        wait_until_stored(edit.durable).await?;
+        let (returning, edit) = plan_edit(node, plan).await?;
+        let (album, mut restored, _) = returning.write(node, edit).await?;
         without_copy::ask_members(node, album, &mut restored.restored).await?;
         Ok(Reply::Restored(restored))
     }

@@ -136,9 +136,8 @@ impl Command for GalleryAct {
             }
             GalleryChange::Restore { images, stacks } => {
                 let which = report.find_images(node, id, images, Section::Trash).await?.with_stacks(stacks);
-                let (restored, edit) =
-                    node.with(|node| RestoreImages { album, which }.restore(node)).await??;
-                (Ok(Reply::Restored(restored)), stored_command(edit).await?)
+                let (_, restored, command) = RestoreImages { album, which }.restore(node).await?;
+                (Ok(Reply::Restored(restored)), command)
             }
             GalleryChange::Remove { images, stacks } => {
                 let which = report.find_images(node, id, images, Section::Album).await?.with_stacks(stacks);
