@@ -13,6 +13,7 @@ use crdt::fact::Image;
 use node::stacks::Reach;
 
 use crate::image_choice::ImageChoice;
+use crate::images::adding::stored_files;
 use crate::prelude::*;
 use crate::remove_image::{Removal, RemovedEntry, left_note, require_right_to_remove};
 use crate::select::{NoStacksFlag, SelectFlags};
@@ -111,8 +112,8 @@ impl Plan {
         Ok(files.filter(|file| !node.engine.is_here(file)).collect())
     }
 
-    /// Writes the entries and notes in the other album, as one command.
-    fn write_copies(&self, node: &mut Node) -> Result<(CopiedImages, Option<Edit>)> {
+    /// The entries and notes for the other album, with the report and the files that they name.
+    fn copies(&self, node: &Node) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
         let (from, to) = (album_here(node, self.from)?, album_here(node, self.to)?);
         rights::require_role(node, to, Role::Contributor)?;
         let (mut facts, mut copied, mut already, mut files) =
@@ -133,29 +134,29 @@ impl Plan {
             words::Words { node, from, to, file, is_new, now }.add_to(&mut draft);
         }
         let (album, to) = (from.name().to_owned(), to.name().to_owned());
-        let edit = write_edit(node, self.to, draft.facts, draft.removes)?;
-        let id = edit.as_ref().map(|edit| edit.command.hex());
-        Ok((
-            CopiedImages {
-                album,
-                to,
-                to_id: self.to.hex(),
-                moved: false,
-                id,
-                copied,
-                already,
-                left: self.left.clone(),
-            },
-            edit,
-        ))
+        let report = CopiedImages {
+            album,
+            to,
+            to_id: self.to.hex(),
+            moved: false,
+            id: None,
+            copied,
+            already,
+            left: self.left.clone(),
+        };
+        let images = draft
+            .facts
+            .iter()
+            .filter_map(|fact| if let Fact::Image(image) = fact { Some(image) } else { None });
+        Ok(((report, stored_files(images)), self.to, Wish::Draft(draft)))
     }
 
-    /// Removes those of the images that are still in their album.
-    fn write_removal(&self, node: &mut Node) -> Result<Option<Edit>> {
+    /// The removal of those of the images that are still in their album.
+    fn removal(&self, node: &Node) -> Result<((), AlbumId, Wish)> {
         let from = album_here(node, self.from)?;
         require_right_to_remove(node, from, &self.removed)?;
         let ids = self.removed.iter().map(|view| view.id).filter(|id| from.is_fact_live(id)).collect();
-        write_edit(node, self.from, Vec::new(), ids)
+        Ok(((), self.from, Wish::draft(Vec::new(), ids)))
     }
 }
 
@@ -192,14 +193,21 @@ async fn copy(
     if !missing_files.is_empty() {
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }
-    let (written, plan) = node.with(move |node| (plan.write_copies(node), plan)).await?;
-    let (report, edit) = written?;
-    let copy = stored_command(edit).await?;
+    let make_copies =
+        move |node: &Node| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
+    let (((mut report, files), plan), edit) = plan_edit(node, make_copies).await?;
+    let are_still_here = |node: &Node, files: &BTreeSet<BlobHash>| {
+        let message = "one of these files was freed while it was being copied; nothing was changed";
+        let is_so = files.iter().all(|file| node.engine.is_here(file) && !node.engine.is_being_freed(file));
+        is_so.then_some(()).ok_or_else(|| Failure::new(Code::Busy, message, "type the command again"))
+    };
+    let copy = edit.write_if(node, files, Box::new(are_still_here)).await?;
+    report.id = copy.map(|command| command.hex());
     if !is_move {
         return Ok(Reply::Copied(report));
     }
     let (from, to) = (plan.from, plan.to);
-    let remove = async { stored_command(node.with(move |node| plan.write_removal(node)).await??).await };
+    let remove = async { plan_edit(node, move |node| plan.removal(node)).await?.1.write(node).await };
     let removal = remove.await.map_err(|failure| {
         let message = format!("they were copied, but stay in {} too: {}", report.album, failure.message);
         Failure {

@@ -104,21 +104,54 @@ pub fn start_adding_with_words(
     if_known: IfKnown,
     words: Vec<Fact>,
 ) -> Result<(AddOutcome, Option<Durable>)> {
+    let files = stored_files(images.iter().map(|(_, image)| image));
+    let (mut outcome, mut facts) = plan_adding(node, album_id, images, if_known)?;
+    note_stored(node, files)?;
+    facts.extend(words);
+    let no_removes = Vec::new();
+    let edit = write_edit(node, album_id, facts, no_removes)?;
+    outcome.command = edit.as_ref().map(|edit| edit.command);
+    Ok((outcome, edit.map(|edit| edit.durable)))
+}
+
+/// The files and previews of images. An entry that was typed as NAME HASH SIZE has no shape (media type, width and height), and
+/// its file need not be here.
+pub(crate) fn stored_files<'a>(images: impl Iterator<Item = &'a Image>) -> BTreeSet<BlobHash> {
+    let with_files = images.filter(|image| image.shape.is_some());
+    with_files.flat_map(|image| image.preview.map(|it| it.hash).into_iter().chain([image.hash])).collect()
+}
+
+/// Tells the node that these files are here, so that it need not download them.
+pub(crate) fn note_stored(node: &mut Node, files: BTreeSet<BlobHash>) -> Result<()> {
+    refuse_if_taken(node, &files)?;
+    node.feed(engine::Event::BlobsHere { blobs: files.into_iter().collect() });
+    Ok(())
+}
+
+pub(crate) fn refuse_if_taken(node: &Node, files: &BTreeSet<BlobHash>) -> Result<()> {
+    if files.iter().any(|file| node::purge::has_taken(node, file)) {
+        let message =
+            "a purge or a quit deleted one of these files while it was being added; nothing was added";
+        return Err(Failure::new(Code::Busy, message, "add them again"));
+    }
+    Ok(())
+}
+
+/// The entries for those of the images that are new.
+pub(crate) fn plan_adding(
+    node: &Node,
+    album_id: AlbumId,
+    images: Vec<(String, Image)>,
+    if_known: IfKnown,
+) -> Result<(AddOutcome, Vec<Fact>)> {
     let album = album_here(node, album_id)?;
     rights::refuse_if_deleted(node, album)?;
     let mut outcome = AddOutcome { added: Vec::new(), known: Vec::new(), command: None };
     let mut facts = Vec::new();
     // The names of the images that are new. The same image may be among them twice.
     let mut new_names: BTreeMap<BlobHash, String> = BTreeMap::new();
-    let mut stored_blobs = Vec::new();
     for (source, image) in images {
         let hash = image.hash;
-        // An entry that was typed as NAME HASH SIZE has no shape (media type, width and height), and its file need not be here.
-        // The files of all others are stored by now.
-        if image.shape.is_some() {
-            stored_blobs.push(hash);
-            stored_blobs.extend(image.preview.map(|preview| preview.hash));
-        }
         let known_name = match if_known {
             IfKnown::LeaveOut => album.images_of_blob(&hash).into_iter().next().map(|view| view.name),
             IfKnown::AddAgain => None,
@@ -132,18 +165,7 @@ pub fn start_adding_with_words(
             }
         }
     }
-    if stored_blobs.iter().any(|blob| node::purge::has_taken(node, blob)) {
-        let message =
-            "a purge or a quit deleted one of these files while it was being added; nothing was added";
-        return Err(Failure::new(Code::Busy, message, "add them again"));
-    }
-    // Tells the node that these files are here, so that it need not download them.
-    node.feed(engine::Event::BlobsHere { blobs: stored_blobs });
-    facts.extend(words);
-    let no_removes = Vec::new();
-    let edit = write_edit(node, album_id, facts, no_removes)?;
-    outcome.command = edit.as_ref().map(|edit| edit.command);
-    Ok((outcome, edit.map(|edit| edit.durable)))
+    Ok((outcome, facts))
 }
 
 fn turns_of_sources(album: &Album, images: &[(String, Image)]) -> Vec<Fact> {

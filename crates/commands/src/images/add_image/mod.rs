@@ -25,9 +25,7 @@ pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
-use crate::images::adding::{
-    IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_with_words,
-};
+use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
 use crate::vaults::arriving::will_contribute;
 
@@ -307,7 +305,7 @@ impl AddedImages {
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
-        let start_adding = move |node: &mut Node| {
+        let plan = move |node: &Node| {
             let (mut facts, lost) =
                 Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
             let counts = WordCounts::of(&facts);
@@ -315,10 +313,17 @@ impl AddedImages {
                 let guest = crdt::note::Guest { link, browser: "", name: label };
                 facts.extend(images.iter().map(|(_, image)| Fact::Note(guest.note(image.hash, image.at))));
             }
-            Ok::<_, Failure>((start_adding_with_words(node, id, images, if_known, facts)?, counts, lost))
+            let files = adding::stored_files(images.iter().map(|(_, image)| image));
+            let (outcome, mut entries) = adding::plan_adding(node, id, images, if_known)?;
+            entries.extend(facts);
+            Ok(((outcome, files, counts, lost), id, Wish::draft(entries, Vec::new())))
         };
-        let ((outcome, durable), counts, lost) = node.with(start_adding).await??;
-        wait_until_stored(durable).await?;
+        let ((mut outcome, files, counts, lost), edit) = plan_edit(node, plan).await?;
+        for part in Vec::from_iter(files.iter().copied()).chunks(node::run::FACTS_PER_TURN) {
+            let part = part.iter().copied().collect();
+            node.with(move |node| adding::note_stored(node, part)).await??;
+        }
+        outcome.command = edit.write_if(node, files, Box::new(adding::refuse_if_taken)).await?;
         self.words = counts;
         self.words_left_out.extend(lost);
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));
