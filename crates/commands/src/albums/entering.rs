@@ -18,6 +18,8 @@ const LIST_WAIT: Duration = Duration::from_secs(1);
 const LIST_INTERVAL: Duration = Duration::from_millis(20);
 /// Time between two searches for the album's members.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
+/// How long an album's history may stand still while it arrives.
+const HISTORY_PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// Asks the central which albums this user may enter, since its last list may be older than an invitation. If the
 /// central does not answer soon, the command goes on without it.
@@ -90,7 +92,12 @@ pub fn knows_own_role(node: &Node, album: &Album) -> bool {
 
 /// Looks for the album's members until its history gives this user a role, and makes it the current album. `name` is the
 /// album's name, for the failure.
-pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instant) -> Result<EnteredAlbum> {
+pub async fn open_album(
+    node: &Handle,
+    id: AlbumId,
+    name: &str,
+    mut deadline: Instant,
+) -> Result<EnteredAlbum> {
     let start_sync = move |node: &mut Node| {
         node::swarm::require_room_for_album(node, Some(id))?;
         // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
@@ -104,7 +111,13 @@ pub async fn open_album(node: &Handle, id: AlbumId, name: &str, deadline: Instan
     node.with(start_sync).await??;
     let has_arrived =
         move |node: &mut Node| node.engine.album(&id).is_some_and(|album| knows_own_role(node, album));
+    let count_ops = move |node: &mut Node| node.engine.album(&id).map_or(0, Album::op_count);
+    let mut op_count = node.with(count_ops).await?;
     while !node.with(has_arrived).await? {
+        // A newcomer's role stands at the end of the history, which may take minutes.
+        if std::mem::replace(&mut op_count, node.with(count_ops).await?) < op_count {
+            deadline = deadline.max(Instant::now() + HISTORY_PAUSE_MAX);
+        }
         if Instant::now() >= deadline {
             let message = format!("no member of {name} is online");
             let hint = "the album comes by itself as soon as one of them is; then try again";
