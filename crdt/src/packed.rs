@@ -303,6 +303,11 @@ impl<'a> Packed<'a> {
         (self.class() == Class::Note).then(|| self.read_note_start().0)
     }
 
+    pub(crate) fn note_field(self) -> Option<Field> {
+        let number = self.0.get(1 + BlobHash::LEN).filter(|_| self.class() == Class::Note)?;
+        Field::ALL.get(usize::from(*number)).copied()
+    }
+
     fn read_note_start(self) -> (NoteKeys<'a>, Cursor<'a>) {
         let mut from = Cursor(self.0.get(1..).unwrap_or_default());
         let file = BlobHash(from.hash());

@@ -73,6 +73,15 @@ pub enum Deed {
         /// The user's rating before the command.
         before: Option<u8>,
     },
+    /// In [`Album::deeds_in_brief`]: gave many files the same rating, or withdrew theirs.
+    RatedMany {
+        /// The first file.
+        image: BlobHash,
+        /// The new rating; `None` where they were withdrawn.
+        stars: Option<u8>,
+        /// How many files in all.
+        count: usize,
+    },
     /// Wrote notes of one field, or took them back.
     Noted {
         /// Their field.
@@ -150,6 +159,15 @@ pub struct Entry {
 impl Album {
     /// What a command did.
     pub fn deeds(&self, command: &Command) -> Vec<Deed> {
+        self.tally(command).into_deeds(command, usize::MAX)
+    }
+
+    /// As [`Album::deeds`], but the ratings of more than [`HISTORY_NAMES_MAX`] files are summed up.
+    pub fn deeds_in_brief(&self, command: &Command) -> Vec<Deed> {
+        self.tally(command).into_deeds(command, HISTORY_NAMES_MAX)
+    }
+
+    fn tally(&self, command: &Command) -> Tally {
         let mut tally = Tally::default();
         for op in &command.ops {
             // The op lists them in the order of receipt. Sorted, they read the same on all devices.
@@ -164,7 +182,7 @@ impl Album {
         }
         // They only tell more of the command's dates and places.
         tally.notes.retain(|(_, field), _| *field != Field::Source);
-        tally.into_deeds(command)
+        tally
     }
 
     /// Whether a command added, removed, rated or noted something of these files.
@@ -216,7 +234,8 @@ struct Tally {
     deeds: Vec<Deed>,
     added: ImageList,
     removed: ImageList,
-    ratings: BTreeMap<BlobHash, RatingChange>,
+    /// One for each rating that came or went.
+    ratings: Vec<(BlobHash, RatingChange)>,
     /// By whether they were removed and by their field: the first notes, and how many in all.
     notes: BTreeMap<(bool, Field), (Vec<Note>, usize)>,
     /// The name that the command gave to the album.
@@ -237,12 +256,13 @@ impl Tally {
             Class::Image => self.removed.add(album, fact),
             Class::Rating => match album.graph.read_fact(fact) {
                 Fact::Rating { image, stars, .. } => {
-                    self.ratings.entry(image).or_default().before = Some(stars)
+                    self.ratings.push((image, RatingChange { before: Some(stars), after: None }))
                 }
                 _ => self.other_facts += 1,
             },
             Class::Album => self.has_removed_name = true,
             Class::Chat => {}
+            Class::Note if self.only_counts(album, fact, true) => {}
             Class::Member | Class::Note | Class::Other => match album.graph.read_fact(fact) {
                 Fact::Note(note) => self.count_note(album.with_names_then(note, Some(fact)), true),
                 Fact::Purge { image, .. } => self.called_back.push(image),
@@ -259,8 +279,13 @@ impl Tally {
         if album.graph.packed(fact).class() == Class::Image {
             return self.added.add(album, fact);
         }
+        if self.only_counts(album, fact, false) {
+            return;
+        }
         match album.graph.read_fact(fact) {
-            Fact::Rating { image, stars, .. } => self.ratings.entry(image).or_default().after = Some(stars),
+            Fact::Rating { image, stars, .. } => {
+                self.ratings.push((image, RatingChange { before: None, after: Some(stars) }))
+            }
             Fact::Album { name, .. } => self.new_name = Some(name),
             Fact::Genesis { name, .. } => self.deeds.push(Deed::Created { name }),
             // To people, a grant for somebody who is a member already is a change of role.
@@ -287,6 +312,16 @@ impl Tally {
         }
     }
 
+    /// Counts a note without reading it, if the list of its field is full. Returns whether it did.
+    fn only_counts(&mut self, album: &Album, fact: FactPosition, is_taken_back: bool) -> bool {
+        let list = album
+            .graph
+            .packed(fact)
+            .note_field()
+            .and_then(|field| self.notes.get_mut(&(is_taken_back, field)));
+        list.filter(|(_, count)| *count >= HISTORY_NAMES_MAX).map(|(_, count)| *count += 1).is_some()
+    }
+
     fn count_note(&mut self, note: Note, is_taken_back: bool) {
         let (notes, count) = self.notes.entry((is_taken_back, note.field)).or_default();
         *count += 1;
@@ -295,7 +330,7 @@ impl Tally {
         }
     }
 
-    fn into_deeds(self, command: &Command) -> Vec<Deed> {
+    fn into_deeds(self, command: &Command, ratings_max: usize) -> Vec<Deed> {
         let mut deeds = self.deeds;
         let first_files = |files: &[BlobHash]| files.iter().copied().take(HISTORY_NAMES_MAX).collect();
         if !self.called_back.is_empty() {
@@ -321,9 +356,7 @@ impl Tally {
         if self.new_name.is_some() || self.has_removed_name {
             deeds.push(Deed::Renamed { name: self.new_name });
         }
-        for (image, RatingChange { before, after }) in self.ratings {
-            deeds.push(Deed::Rated { image, stars: after, before });
-        }
+        deeds.extend(rating_deeds(self.ratings, ratings_max));
         for ((is_taken_back, field), (notes, count)) in self.notes {
             deeds.push(Deed::Noted { field, notes, count, is_taken_back });
         }
@@ -332,6 +365,24 @@ impl Tally {
         }
         deeds
     }
+}
+
+/// A deed for each file; or, if these are more than `most`, for each number of stars.
+fn rating_deeds(mut ratings: Vec<(BlobHash, RatingChange)>, most: usize) -> Vec<Deed> {
+    ratings.sort_by(|(file, _), (other, _)| file.cmp(other));
+    ratings.dedup_by(|(file, later), (kept_file, kept)| {
+        if file == kept_file {
+            *kept = RatingChange { before: later.before.or(kept.before), after: later.after.or(kept.after) };
+        }
+        file == kept_file
+    });
+    if ratings.len() <= most {
+        let rated = |(image, RatingChange { before, after })| Deed::Rated { image, stars: after, before };
+        return ratings.into_iter().map(rated).collect();
+    }
+    let mut by_stars = BTreeMap::new();
+    ratings.iter().for_each(|(file, change)| by_stars.entry(change.after).or_insert((*file, 0)).1 += 1);
+    by_stars.into_iter().map(|(stars, (image, count))| Deed::RatedMany { image, stars, count }).collect()
 }
 
 /// Images of a [`Deed`].
@@ -353,7 +404,6 @@ impl ImageList {
 }
 
 /// A user's stars for a file, before a command and after it.
-#[derive(Default)]
 struct RatingChange {
     before: Option<u8>,
     after: Option<u8>,

@@ -65,6 +65,9 @@ pub enum Effect {
         stars: Option<u8>,
         /// The stars of the user's rating before.
         before: Option<u8>,
+        /// In a brief log: how many images got these stars, of which this is the first.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        count: Option<u64>,
     },
     /// Wrote captions, tags, comments or the like.
     Noted(Notes),
@@ -174,8 +177,9 @@ fn effect_text(effect: &Effect) -> String {
             format!("let the trash expire after {}", period::text(Duration::from_secs(*seconds)))
         }
         Effect::Expiry { after: None } => "ended the expiry of the trash".to_owned(),
-        Effect::Rated { name: image, stars, before, .. } => {
-            let image = short_name(image);
+        Effect::Rated { name: image, stars, before, count, .. } => {
+            let image =
+                count.map_or_else(|| short_name(image), |count| human::count(count, "image", "images"));
             let rating_text = match stars {
                 Some(stars) => format!("rated {image} {}", human::count((*stars).into(), "star", "stars")),
                 None => format!("took back the rating of {image}"),

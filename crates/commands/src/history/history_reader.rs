@@ -21,11 +21,13 @@ pub struct HistoryReader<'a> {
     pub album: &'a Album,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
+    /// Whether the ratings of many images are summed up.
+    pub(crate) is_brief: bool,
 }
 
 impl<'a> HistoryReader<'a> {
     pub fn new(node: &'a Node, album: &'a Album) -> Self {
-        HistoryReader { node, album, names: BTreeMap::new() }
+        HistoryReader { node, album, names: BTreeMap::new(), is_brief: false }
     }
 
     /// The name of a user.
@@ -35,7 +37,8 @@ impl<'a> HistoryReader<'a> {
 
     /// Describes a command. The names of rated images are missing: see [`HistoryReader::fill_rated_names`].
     pub fn entry(&mut self, command: &Command) -> LogEntry {
-        let deeds = self.album.deeds(command);
+        let deeds =
+            if self.is_brief { self.album.deeds_in_brief(command) } else { self.album.deeds(command) };
         LogEntry {
             id: command.id.hex(),
             user: self.name(&command.user),
@@ -82,8 +85,15 @@ impl<'a> HistoryReader<'a> {
             Deed::Restored { images, count } => Effect::Restored(image_names(images, count)),
             Deed::Removed { images, count } => Effect::Removed(image_names(images, count)),
             Deed::Rated { image, stars, before } => {
-                Effect::Rated { name: String::new(), hash: image.hex(), stars, before }
+                Effect::Rated { name: String::new(), hash: image.hex(), stars, before, count: None }
             }
+            Deed::RatedMany { image, stars, count } => Effect::Rated {
+                name: String::new(),
+                hash: image.hex(),
+                stars,
+                before: None,
+                count: Some(count as u64),
+            },
             Deed::Noted { field, notes, count, is_taken_back } => {
                 let notes =
                     Notes { field, count: count as u64, notes: notes.into_iter().map(Into::into).collect() };
@@ -104,7 +114,7 @@ impl<'a> HistoryReader<'a> {
         }
     }
 
-    /// Fills in the names of rated, noted and purged images, since such facts have only the file's hash. It reads the whole album, so call
+    /// Fills in the names of rated, noted and purged images, since such facts have only the file's hash. It may read the whole album, so call
     /// it once for all entries.
     pub fn fill_rated_names(&self, entries: &mut [LogEntry]) {
         // The hash of each rated file, and where its name belongs.

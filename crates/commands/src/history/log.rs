@@ -35,6 +35,10 @@ pub struct Log {
     /// Only what was done about this image, here or gone
     #[arg(long, value_name = "IMAGE")]
     pub image: Option<String>,
+    /// Whether a command that rated many images is summed up. Scripts that read JSON get each rating.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub brief: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -72,9 +76,15 @@ impl Command for Log {
 }
 
 impl Log {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (album, limit) = (context.album(), self.limit.or(context.lines_per_page()));
+        Ok(DoorTask::Ask(Log { album, limit, brief: !context.flags.json, ..self }.into()))
+    }
+
     fn read_history(self, node: &Node) -> Result<(AlbumId, History)> {
         let album = node.album(self.album.as_deref())?;
         let mut reader = HistoryReader::new(node, album);
+        reader.is_brief = self.brief;
         let author = self.by.map(|name| {
             let not_found = format!("{name:?} was never a member of {}", album.name());
             users_named(node, album, &name, not_found, "/getMetadata lists the members")

@@ -150,7 +150,7 @@ commands! {
 
     // The history of an album.
     undo: typed Undo(Undo) changes Undo answers Undone(UndoReport);
-    log: in_pages Log asks Log answers Log(History);
+    log: typed Log(Log) asks Log answers Log(History);
     why: in_album Why asks Why answers Why(Story);
     trash: typed Trash(Arguments) asks Trash answers Trash(TrashList);
     expiry: changes ExpireTrash;

@@ -109,6 +109,7 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
 /// Whether the line's author was removed by hand since, and so is a member by a new invitation.
 fn is_outdated(album: &Album, line: &ChatLine) -> bool {
     let later_commands = album.history().take_while(|command| command.lamport > line.lamport);
-    let mut deeds = later_commands.filter(|command| !command.is_held()).flat_map(|it| album.deeds(&it));
+    let mut deeds =
+        later_commands.filter(|command| !command.is_held()).flat_map(|it| album.deeds_in_brief(&it));
     deeds.any(|deed| deed == Deed::Limited { user: line.user, role: Role::None })
 }

@@ -47,7 +47,7 @@ fn entry(user: &str, did: Vec<Effect>) -> LogEntry {
 }
 
 fn rated(stars: Option<u8>, before: Option<u8>) -> Effect {
-    Effect::Rated { name: "sunset.jpg".into(), hash: HASH.into(), stars, before }
+    Effect::Rated { name: "sunset.jpg".into(), hash: HASH.into(), stars, before, count: None }
 }
 
 fn log() -> History {

@@ -207,6 +207,7 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             offset: page.get("offset")?,
             by: page.get("by")?,
             image: None,
+            brief: true,
         }
         .into(),
         "held" => Held {
