@@ -117,7 +117,7 @@ impl Command for QuitAlbum {
         }
         // Later lists tell whether the quit was confirmed.
         refresh_album_list(node).await?;
-        let question = node.with(move |node| QuitQuestion::about(node, id)).await?;
+        let question = node.read(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             QuitConsent::Ask => return Ok(Reply::QuitQuestion(question)),
             QuitConsent::CannotAsk => return Err(question.unasked_failure()),

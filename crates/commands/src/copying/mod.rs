@@ -185,11 +185,11 @@ async fn copy(
     is_move: bool,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
-    let make_plan = move |node: &mut Node| {
+    let make_plan = move |node: &Node| {
         let plan = Plan::make(node, from.as_deref(), &which, &to, is_move)?;
         Ok::<_, Failure>((plan.missing_files(node)?, plan))
     };
-    let (missing_files, plan) = node.with(make_plan).await??;
+    let (missing_files, plan) = node.read(make_plan).await??;
     if !missing_files.is_empty() {
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }

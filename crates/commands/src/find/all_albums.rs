@@ -66,26 +66,25 @@ impl Meant {
         node.with(find).await?
     }
 
-    /// Calls `read` on the node's loop.
+    /// Calls `read` with a snapshot of the node.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         node: &Handle,
         read: impl FnOnce(&Shelf<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let (Self { scope, is_all }, handle) = (self.clone(), node.clone());
-        let on_loop = move |node: &mut Node| {
-            let node = &*node;
+        let off_loop = move |node: &Node| {
             let albums = scope.albums().iter().map(|id| album_here(node, *id)).collect::<Result<_>>()?;
             read(&Shelf { node, handle, albums, is_all, timelines: OnceCell::new(), merged: OnceCell::new() })
         };
-        node.with(on_loop).await?
+        node.read(off_loop).await?
     }
 }
 
 /// An entry, with the position of its album on a [`Shelf`].
 pub(crate) type Shelved = (usize, ImageView);
 
-/// The albums of a scope, during one turn of the node's loop.
+/// The albums of a scope, at one moment.
 pub(crate) struct Shelf<'a> {
     pub node: &'a Node,
     pub albums: Vec<&'a Album>,

@@ -37,16 +37,16 @@ impl Command for Seen {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let mark_seen = move |node: &mut Node| {
+        let mark_seen = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             let (id, op_count) = (album.id(), album.received());
             // At the first visit everything is new, so there is nothing that the person has missed.
             let seen_op_count = node.seen_op_counts.get(&id).copied();
             let changes = changes_since(node, album, seen_op_count.unwrap_or(op_count));
-            node::note_seen(node, id, op_count);
+            node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
             Ok(Reply::Away(changes))
         };
-        node.with(mark_seen).await?
+        node.read(mark_seen).await?
     }
 }
 

@@ -91,7 +91,7 @@ impl Command for Trash {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut trash) = node.with(move |node| self.read_trash(node)).await??;
+        let (album_id, mut trash) = node.read(move |node| self.read_trash(node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
         Ok(Reply::Trash(trash))

@@ -44,12 +44,12 @@ impl Command for ExportRound {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
-        let choose = move |node: &mut Node| {
+        let choose = move |node: &Node| {
             let album = node.album(album.as_deref())?;
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.id(), album.name().to_owned(), album.received(), images))
         };
-        let (id, album, ops, mut images) = node.with(choose).await??;
+        let (id, album, ops, mut images) = node.read(choose).await??;
         // The ledger knows a file by one name.
         images.iter_mut().for_each(|image| image.file.former_name.clone_from(&image.file.name));
         let mut report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
@@ -58,7 +58,7 @@ impl Command for ExportRound {
         };
         let (leftovers, mut folder, images) = blocking(open).await?;
         let (spare, leftovers) =
-            node.with(move |node| (spare_among(node, id, &leftovers), leftovers)).await?;
+            node.read(move |node| (spare_among(node, id, &leftovers), leftovers)).await?;
         let (spare, blobs) = (spare?, node.blobs.clone());
         let clear = move || {
             let cleared = folder.clear(&blobs, leftovers, &spare);

@@ -133,11 +133,11 @@ pub async fn means_one_image(node: &Handle, label: Option<&str>, name: &str) -> 
         return Ok(true);
     }
     let (label, name) = (label.map(str::to_owned), name.to_owned());
-    let has_image = move |node: &mut Node| {
+    let has_image = move |node: &Node| {
         let album = node.album(label.as_deref())?;
         Ok(image_named(album, &name).is_ok())
     };
-    node.with(has_image).await?
+    node.read(has_image).await?
 }
 
 /// The removed image that is meant by a name or by the first digits of its hash. If there is none, a name that reads alike

@@ -105,7 +105,7 @@ impl Command for RemoveImage {
         let which = ImageChoice { names: vec![self.name.clone()], select };
         let removal = match remove_images(node, self.album.clone(), which).await {
             Err(failure) if failure.code == Code::NotFound && self.stacks => {
-                node.with(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
+                node.read(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
             }
             result => result?.0,
         };

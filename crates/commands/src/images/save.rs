@@ -120,7 +120,7 @@ impl Command for Save {
         let request = self.clone();
         let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
             true => StackOfOne::default(),
-            false => node.with(move |node| request.find_stack(node)).await??,
+            false => node.read(move |node| request.find_stack(node)).await??,
         };
         if is_pattern || (self.is_into_folder() && !left.is_empty()) {
             let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
@@ -185,12 +185,12 @@ impl Command for SaveImages {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (album_label, which) = (self.album, self.which);
-        let find_images = move |node: &mut Node| {
+        let find_images = move |node: &Node| {
             let album = node.album(album_label.as_deref())?;
             let chosen = which.find_stacked(node, album, Reach::Beneath)?;
             Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, chosen)))
         };
-        let (album, images) = node.with(find_images).await??;
+        let (album, images) = node.read(find_images).await??;
         let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
         write_images(node, progress_sender, images, move || FolderWriter::open(self.dir, self.force), report)
             .await

@@ -43,7 +43,7 @@ impl Command for FreeSpace {
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &mut Node| {
+        let find = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             let views = match self.names.is_empty() {
                 true => self.select.find(node, album)?.views,
@@ -52,7 +52,7 @@ impl Command for FreeSpace {
             let images: Vec<_> = views.into_iter().map(|view| (view.name, view.image.hash)).collect();
             Ok::<_, Failure>((album.name().to_owned(), images))
         };
-        let (album, images) = node.with(find).await??;
+        let (album, images) = node.read(find).await??;
         let freed =
             keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
         let is_stopped = progress_sender.is_closed();

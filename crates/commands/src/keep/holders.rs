@@ -177,7 +177,7 @@ impl Command for Holders {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         node.vaults.loaded().await?;
-        let read = move |node: &mut Node| {
+        let read = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             let selected = match self.names.is_empty() {
                 true => self.select.find(node, album)?,
@@ -221,7 +221,7 @@ impl Command for Holders {
                 in_album: self.select.count_in(album),
             }))
         };
-        node.with(read).await?
+        node.read(read).await?
     }
 }
 

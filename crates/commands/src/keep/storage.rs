@@ -208,7 +208,7 @@ impl Command for Storage {
         let (other_bytes, disk_room) =
             blocking(move || (blobs.other_bytes(), blobs.room_for_originals())).await;
         let set_aside = SetAsideFolder::all(node).await;
-        let read = move |node: &mut Node| {
+        let read = move |node: &Node| {
             let all: Vec<&Album> = node.engine.albums().collect();
             let mut bytes = other_bytes;
             let mut albums: Vec<AlbumUse> =
@@ -218,7 +218,7 @@ impl Command for Storage {
             let other_bytes = other_bytes.saturating_sub(set_aside.iter().map(|folder| folder.bytes).sum());
             Reply::Storage(StorageUse { bytes, limit, copies, other_bytes, disk_room, albums, set_aside })
         };
-        node.with(read).await
+        node.read(read).await
     }
 }
 

@@ -135,12 +135,12 @@ impl Command for LastCopies {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { of, fetch } = self;
-        let list = move |node: &mut Node| of.list(node);
+        let list = move |node: &Node| of.list(node);
         if fetch {
-            let (_, files) = node.with(list.clone()).await??;
+            let (_, files) = node.read(list.clone()).await??;
             pin_and_download(node, files, progress_sender).await?;
         }
-        Ok(Reply::LastCopies(node.with(list).await??.0))
+        Ok(Reply::LastCopies(node.read(list).await??.0))
     }
 }
 

@@ -53,7 +53,7 @@ impl Command for Members {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.with(move |node| list_members(node, self.album.as_deref())).await?
+        node.read(move |node| list_members(node, self.album.as_deref())).await?
     }
 }
 

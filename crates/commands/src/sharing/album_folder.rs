@@ -58,7 +58,7 @@ impl Command for AlbumFolder {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let list = move |node: &mut Node| {
+        let list = move |node: &Node| {
             if node.engine.me().is_none_or(|me| me.author.user().hex() != self.maker) {
                 return Err(edit_failure(EditError::NoUser));
             }
@@ -83,7 +83,7 @@ impl Command for AlbumFolder {
                 .map(|it| FolderEntries { album_id: it.id().hex(), entries: entries_in(node, it, folder) })
                 .unwrap_or_default())
         };
-        node.with(list).await?.map(Reply::AlbumFolder)
+        node.read(list).await?.map(Reply::AlbumFolder)
     }
 }
 

@@ -108,7 +108,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
     let read =
         move || record.connections.iter().map(|it| ConnectionEntry::read(&folder, &record, it)).collect();
     let mut entries: Vec<ConnectionEntry> = blocking(read).await;
-    let add_albums = move |node: &mut Node| {
+    let add_albums = move |node: &Node| {
         for entry in &mut entries {
             let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
             let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
@@ -119,7 +119,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         }
         entries
     };
-    node.with(add_albums).await
+    node.read(add_albums).await
 }
 
 impl ConnectionEntry {

@@ -45,7 +45,7 @@ impl Command for Names {
         let begin = self.begin.to_lowercase();
         let mut names = match self.kind {
             NameKind::Place => place_names(node, self.album).await?,
-            _ => node.with(move |node| self.album_names(node)).await??,
+            _ => node.read(move |node| self.album_names(node)).await??,
         };
         names.retain(|name| name.to_lowercase().starts_with(&begin));
         let names = limit_names(names, NAMES_MAX);

@@ -140,7 +140,7 @@ impl Command for Sync {
         let (mut most_coming, mut most_unsent, mut most_behind) = (Amount::default(), Amount::default(), 0);
         let (mut compared_at, mut compare_again) = (Instant::now(), COMPARE_AGAIN);
         loop {
-            let mut state = node.with(move |node| read_state(node, id)).await?;
+            let mut state = node.read(move |node| read_state(node, id)).await?;
             if !state.report.awaited.is_empty() && compared_at.elapsed() >= compare_again {
                 (compared_at, compare_again) = (Instant::now(), 2 * compare_again);
                 node.enqueue(move |node| node.engine.compare(node.now(), id));
@@ -176,7 +176,7 @@ impl Command for Sync {
             }
             if is_done || gives_up_quietly || (one_copy && is_copy_out) {
                 if one_copy {
-                    node.with(move |node| refuse_lost(node, id)).await??;
+                    node.read(move |node| refuse_lost(node, id)).await??;
                 }
                 let wait =
                     if quiet { PUBLISH_WAIT } else { deadline.saturating_duration_since(Instant::now()) };
@@ -283,12 +283,12 @@ fn refuse_lost(node: &Node, id: AlbumId) -> Result<()> {
 /// The user's originals that no other machine has, and that those online do not have among them in parts.
 fn only_here(node: &Node, album: &Album) -> Amount {
     let (copies, me, mut amount) = (node.engine.copies_in(album), node.user(), Amount::default());
-    for image in album.images().filter(|view| Some(view.user) == me).map(|view| view.image) {
-        if node.engine.is_here(&image.hash)
-            && copies.count_elsewhere(&image.hash) == 0
-            && !node.handle.vaults.hold_away(&image.hash)
+    for image in album.entry_refs().filter(|entry| Some(entry.user()) == me).map(|entry| entry.outline()) {
+        if node.engine.is_here(&image.file)
+            && copies.count_elsewhere(&image.file) == 0
+            && !node.handle.vaults.hold_away(&image.file)
         {
-            let bytes = node.engine.bytes_only_here(&album.id(), &image.hash, image.size);
+            let bytes = node.engine.bytes_only_here(&album.id(), &image.file, image.size);
             amount.images += u64::from(bytes > 0);
             amount.bytes = amount.bytes.saturating_add(bytes);
         }
@@ -312,7 +312,7 @@ pub(crate) fn has_other_members(node: &Node, album: &Album) -> bool {
     album.members().any(|member| member.role > Role::None && Some(member.user) != node.user())
 }
 
-fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
+fn read_state(node: &Node, id: AlbumId) -> SyncState {
     // For each connected device of a member, whether its album is the same.
     let standing = node.engine.standing(&id);
     // Files that are missing here, and that can come now.
@@ -333,7 +333,7 @@ fn read_state(node: &mut Node, id: AlbumId) -> SyncState {
         names.dedup();
         names
     };
-    let pending_images = album.images().filter(|view| is_pending(node, &view.image.hash)).count() as u64;
+    let pending_images = album.entry_refs().filter(|entry| is_pending(node, &entry.file())).count() as u64;
     let report = SyncReport {
         stale_links: Vec::new(),
         album: album.name().to_owned(),

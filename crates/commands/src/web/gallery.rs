@@ -216,7 +216,7 @@ impl Command for Details {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_details = move |node: &mut Node| {
+        let read_details = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
             let mut details = details_of(node, album, &view);
@@ -225,7 +225,7 @@ impl Command for Details {
             }
             Ok(Reply::Details(Box::new(details)))
         };
-        node.with(read_details).await?
+        node.read(read_details).await?
     }
 }
 

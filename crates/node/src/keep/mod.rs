@@ -131,7 +131,7 @@ pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
 
 /// Whether links with members who are online may still be missing.
 pub fn is_starting(node: &Node) -> bool {
-    node.net.is_some() && node.now() < FIRST_LINKS_MS
+    node.signed_in && node.now() < FIRST_LINKS_MS
 }
 
 /// The keys under which a policy is stored: a letter for the kind, then the ids.

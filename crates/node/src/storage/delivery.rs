@@ -104,24 +104,25 @@ impl Delivery {
     /// Takes in which images are here and which members are linked now.
     pub async fn update(&mut self) -> Result<(), Failure> {
         let (album, filter, read_at) = (self.album, self.filter, self.read_at);
-        let read = move |node: &mut Node| {
-            let now_at = node.engine.album(&album).map(|album| (album.digest(), node.engine.pending()));
+        let read = move |node: &Node| {
+            let now_at = node.engine.album(&album).map(|album| (album.heads_root(), node.engine.pending()));
             let images = (now_at != read_at).then(|| images_here(node, album, filter));
-            (now_at, images, linked_members(node, album), node.net.clone())
+            (now_at, images, linked_members(node, album))
         };
-        let (read_at, images, linked, net) = self.node.with(read).await?;
+        let (read_at, images, linked) = self.node.read(read).await?;
+        let net = self.node.with(|node| node.net.clone()).await?;
         self.read_at = read_at;
         if let Some(images) = images.filter(|images| *images != *self.images.borrow()) {
             self.images.send_replace(images);
         }
         let images = self.images.borrow().clone();
-        let find_spread = move |node: &mut Node| {
+        let find_spread = move |node: &Node| {
             let is_spread = |(blob, size): &(BlobHash, u64)| {
                 !node.engine.held_elsewhere(blob) && node.engine.bytes_only_here(&album, blob, *size) == 0
             };
             (0..images.len()).filter(|position| is_spread(&images[*position].blobs[0])).collect()
         };
-        self.spread = self.node.with(find_spread).await?;
+        self.spread = self.node.read(find_spread).await?;
         self.devices.retain(|peer, _| linked.contains_key(peer));
         let Some(net) = net else { return Ok(()) };
         for (peer, user) in linked {
@@ -192,7 +193,11 @@ impl Delivery {
 
 fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]> {
     let Some(album) = node.engine.album(&album) else { return Arc::from([]) };
-    let views = album.images();
+    let names = crdt::ShownNames::of(album);
+    let views = album
+        .entry_refs()
+        .filter(|entry| node.engine.is_here(&entry.file()))
+        .filter_map(|entry| names.view(entry));
     let image = |view: ImageView| {
         let preview = view.image.preview.filter(|preview| node.engine.is_here(&preview.hash));
         // An older program never fetches a late preview, and does not say so.
@@ -201,7 +206,7 @@ fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]>
             [(view.image.hash, view.image.size)].into_iter().chain(preview.map(|it| (it.hash, it.size)));
         Image { blobs: blobs.collect(), is_new: is_new(node, &view) }
     };
-    views.filter(|view| filter(node, view) && node.engine.is_here(&view.image.hash)).map(image).collect()
+    views.filter(|view| filter(node, view)).map(image).collect()
 }
 
 /// The linked devices of an album's members, with their users' names.

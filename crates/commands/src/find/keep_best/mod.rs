@@ -112,13 +112,13 @@ impl Command for KeepBest {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: label, which, keep } = self;
-        let look_up = move |node: &mut Node| {
+        let look_up = move |node: &Node| {
             let album = node.album(label.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let keep: Result<Vec<_>> = keep.iter().map(|name| image_named(album, name)).collect();
             Ok::<_, Failure>((album.id(), keep?, GroupChoice::new(node, album, which)?))
         };
-        let (id, keep, choice) = node.with(look_up).await??;
+        let (id, keep, choice) = node.read(look_up).await??;
         let found = duplicates::find(node, id, progress_sender).await?;
         if found.compared.stopped || progress_sender.is_closed() {
             return Err(Failure::new(
@@ -206,7 +206,7 @@ async fn keep_copies(
     id: AlbumId,
     find_groups: impl Fn(&Node, &Album) -> Result<Vec<Group>> + Send + 'static,
 ) -> Result<KeptBest> {
-    let find_chosen = move |node: &mut Node| {
+    let find_chosen = move |node: &Node| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
         // The best copy has the place and the camera of all others.
@@ -214,7 +214,7 @@ async fn keep_copies(
         let copies = chosen.flat_map(|group| group.others.into_iter().chain([group.kept]));
         Ok::<_, Failure>((copies.map(|view| view.image.hash).collect(), find_groups))
     };
-    let (chosen, find_groups) = node.with(find_chosen).await??;
+    let (chosen, find_groups) = node.read(find_chosen).await??;
     let origins = Origins::read(node, id, chosen).await?;
     let make_plan = move |node: &Node| {
         let album = album_here(node, id)?;

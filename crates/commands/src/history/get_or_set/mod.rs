@@ -151,13 +151,13 @@ impl Command for GetOrSet {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_state = move |node: &mut Node| {
+        let read_state = move |node: &Node| {
             let id = node.album(self.album.as_deref())?.id();
-            let sizes = node.engine.sizes(&id);
+            let sizes = node.engine.snapshot().sizes(&id);
             let album = node.album(self.album.as_deref())?;
             Ok(Reply::OrSet(self.read_or_set(node, album, sizes.as_ref())))
         };
-        node.with(read_state).await?
+        node.read(read_state).await?
     }
 }
 

@@ -327,13 +327,13 @@ impl AddedImages {
         self.words = counts;
         self.words_left_out.extend(lost);
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));
-        let read_entries = move |node: &mut Node| {
+        let read_entries = move |node: &Node| {
             let album = album_here(node, id)?;
             self.album = album.name().to_owned();
             self.added = entries_of(node, album, &outcome.added);
             Ok::<_, Failure>((self, outcome.command))
         };
-        node.with(read_entries).await?
+        node.read(read_entries).await?
     }
 }
 

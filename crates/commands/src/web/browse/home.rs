@@ -78,7 +78,7 @@ impl Command for HomeAlbums {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read = |node: &mut Node| {
+        let read = |node: &Node| {
             let account = node.account.as_ref().filter(|it| it.confirmed).map(|it| it.name.clone());
             let (here, elsewhere): (Vec<_>, Vec<_>) = known_albums(node).into_iter().partition(|it| it.here);
             let invited = |it: AlbumEntry| InvitedAlbum { id: it.album_id, name: it.name, owner: it.owner };
@@ -90,7 +90,7 @@ impl Command for HomeAlbums {
                 names: NamesToShow::of(node.engine.albums(), |user| node.name_of(user)),
             })
         };
-        node.with(read).await
+        node.read(read).await
     }
 }
 

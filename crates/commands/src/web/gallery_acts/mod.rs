@@ -159,7 +159,7 @@ impl Command for GalleryAct {
         // A failure may carry the reply about the part that was done.
         let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
         report.take_reply(reply)?;
-        let describe = move |node: &mut Node| {
+        let describe = move |node: &Node| {
             let album = album_here(node, id)?;
             report.album = album.name().to_owned();
             // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
@@ -169,7 +169,7 @@ impl Command for GalleryAct {
             }
             Ok::<_, Failure>(Reply::Acted(report))
         };
-        node.with(describe).await?
+        node.read(describe).await?
     }
 }
 
@@ -189,7 +189,7 @@ impl ChangeReport {
         images: Vec<PageImage>,
         section: Section,
     ) -> Result<ImageChoice> {
-        let find_entries = move |node: &mut Node| {
+        let find_entries = move |node: &Node| {
             let album = album_here(node, id)?;
             Ok::<_, Failure>(match section {
                 Section::Album => entries_with_hashes(images, |hash| album.images_of_blob(hash)),
@@ -202,7 +202,7 @@ impl ChangeReport {
                 }
             })
         };
-        let (views, missing) = node.with(find_entries).await??;
+        let (views, missing) = node.read(find_entries).await??;
         let message = match section {
             Section::Album => "not in the album any more",
             Section::Trash => "not in the trash any more",
@@ -273,7 +273,7 @@ impl ChangeReport {
         by_visitor: bool,
     ) -> Result<Reply> {
         for command in commands {
-            let find = move |node: &mut Node| {
+            let find = move |node: &Node| {
                 let album = Some(album_with_command(node, id, &command).hex());
                 let undo = Undo { album, command: Some(command) };
                 if by_visitor {
@@ -281,7 +281,7 @@ impl ChangeReport {
                 }
                 Ok::<_, Failure>(undo)
             };
-            let undo = async { node.with(find).await??.run(node, progress_sender).await };
+            let undo = async { node.read(find).await??.run(node, progress_sender).await };
             let undone = match undo.await {
                 Ok(Reply::Undone(undone)) => undone,
                 Ok(_) => return Err(crate::control::unexpected_reply()),
