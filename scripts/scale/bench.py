@@ -1,0 +1,176 @@
+"""Measures programs on one large album, one after the other, and prints a Markdown table with the last one's ratio to the first.
+
+    python3 scripts/scale/bench.py [--entries N] [--under COMMAND] [--loop] PROGRAM…
+
+The album's entries have no files; each is rated and tagged. Times are the node's processor time. Everything is on loopback.
+"""
+
+import argparse
+import hashlib
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).parent.parent / "bench"))
+from loopback import Peers
+
+QUESTIONS = [
+    "status",
+    "log --limit 20",
+    "get-images -n 40 --sort name",
+    "get-images -n 40 --tag beach",
+    "search image-012345",
+]
+# Each leaves the album fit for the next.
+LONG_COMMANDS = [
+    "get-images --json", "get-images -n 40 --sort rating", "log -n 20 --json", "info no-such-image", "timeline", "tags", "storage",
+    "holders -n 40", "members", "duplicates", "places", "search beach -n 40", "get-or-set", "sync", "pin image-012345.jpg",
+    "rate-image * 5", "undo", "remove-image *", "trash -n 40", "undo",
+]  # fmt: skip
+
+
+class Nodes(Peers):
+    """`under` is put before the command of each node."""
+
+    under: list[str] = []
+
+    def command(self, user: str, *words: str | Path) -> list[str | Path]:
+        return [*(self.under if words[:1] == ("up",) else []), *super().command(user, *words)]
+
+    def seconds(self, user: str) -> float:
+        # The clock that clock_getcpuclockid(3) gives on Linux. /proc counts only in steps of 10 ms.
+        return time.clock_gettime((~self.running[user].pid << 3) | 2)
+
+    def peak_mb(self, user: str) -> float:
+        status = Path(f"/proc/{self.running[user].pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) / 1000
+
+    def says(self, user: str, *words: str) -> str:
+        return self.run(user, *words, stdout=subprocess.PIPE).stdout.decode()
+
+    def restart(self) -> None:
+        """Without a password, as a service starts."""
+        ready = self.at / "a.ready"
+        ready.unlink()
+        self.running["a"] = self.start("a", "up", "--ready-file", ready)
+        self.wait_until(ready.exists, 0.005)
+
+    def wait_until(self, holds: Callable[[], bool], pause: float) -> None:
+        deadline = time.monotonic() + 1800
+        while not holds():
+            assert time.monotonic() < deadline and all(node.poll() is None for node in self.running.values()), "a node hangs or has ended"
+            time.sleep(pause)
+
+
+def fill(nodes: Nodes, entries: int) -> dict[str, float]:
+    nodes.up("a")
+    nodes.run("a", "create-album", "trip")
+    nodes.down("a")
+    # Names in no order.
+    lines = (f"/addImage image-{n * 7919 % entries:06}.jpg {hashlib.sha256(b'%d' % n).hexdigest()} 1000\n" for n in range(entries))
+    (nodes.at / "script").write_text("".join(lines))
+    before = os.times()
+    with open(nodes.at / "script") as script:
+        nodes.run("a", stdin=script)
+    _, _, user, system, elapsed = (now - then for now, then in zip(os.times(), before))
+    nodes.restart()
+    nodes.run("a", "rate-image", "*", "4")
+    nodes.run("a", "tag", "beach", "*")
+    rows = {
+        "a scripted add, ms": (user + system) * 1000 / entries,
+        "the same by the clock, ms": elapsed * 1000 / entries,
+        "most memory while rating and tagging all, MB": nodes.peak_mb("a"),
+    }
+    nodes.down("a")
+    return rows
+
+
+def ask(nodes: Nodes) -> dict[str, float]:
+    nodes.restart()
+    rows = {"start, s": nodes.seconds("a"), "resident after it, MB": nodes.resident_mb("a")}
+    # What a start leaves to the background is not charged to the first question.
+    time.sleep(5)
+    rows["the 5 s after it, s"] = nodes.seconds("a") - rows["start, s"]
+    for question in QUESTIONS:
+        before = nodes.seconds("a")
+        assert nodes.says("a", *question.split())
+        rows[f"`{question}`, s"] = nodes.seconds("a") - before
+    before = nodes.seconds("a")
+    time.sleep(20)
+    return {**rows, "the 20 s of idling after these, s": nodes.seconds("a") - before, "resident then, MB": nodes.resident_mb("a")}
+
+
+def join(nodes: Nodes) -> dict[str, float]:
+    nodes.up("b")
+    before = nodes.seconds("b")
+    nodes.run("a", "add-user", "b")
+    # A released program gives up waiting before the history has arrived.
+    nodes.wait_until(lambda: nodes.start("b", "enter-album", "trip").wait() == 0, 1)
+    time.sleep(5)
+    rows = {"a newcomer gets it, s": nodes.seconds("b") - before, "the newcomer's most memory, MB": nodes.peak_mb("b")}
+    assert len({json.loads(nodes.says(user, "sync", "--json"))["digest"] for user in "ab"}) == 1
+    return rows
+
+
+def longest_wait(nodes: Nodes, command: str, probe: Callable[[], object]) -> float:
+    """The most milliseconds that `probe` takes while a command runs."""
+    running, longest = nodes.start("a", *command.split()), 0.0
+    while running.poll() is None:
+        began = time.monotonic()
+        probe()
+        longest = max(longest, time.monotonic() - began)
+    assert running.returncode == 0 or "no-such" in command, command
+    return longest * 1000
+
+
+def hold_up(nodes: Nodes) -> dict[str, float]:
+    def chat() -> None:
+        line = f"at {time.monotonic()}"
+        nodes.run("b", "say", line)
+        nodes.wait_until(lambda: line in nodes.says("a", "chat", "-n", "1"), 0)
+
+    rows = {"a member's chat line arrives while all are tagged, ms": longest_wait(nodes, "tag sea *", chat)}
+    for command in ["sync", "tag sun *", *LONG_COMMANDS]:
+        row = f"a whole `chat` beside `{command}`, ms"
+        rows[row] = max(rows.get(row, 0), longest_wait(nodes, command, lambda: nodes.run("a", "chat", "-n", "1")))
+        if "b" in nodes.running:
+            # It would compete for the processor.
+            nodes.run("a", "remove-user", "b", "--yes")
+            nodes.down("b")
+    return rows
+
+
+def measure(program: Path, flags: argparse.Namespace) -> dict[str, float]:
+    with tempfile.TemporaryDirectory() as folder:
+        nodes = Nodes(program.resolve(), Path(folder) / "homes")
+        nodes.under = shlex.split(flags.under)
+        try:
+            rows = fill(nodes, flags.entries) | ask(nodes) | join(nodes)
+            print(program, rows, file=sys.stderr)
+            return rows | (hold_up(nodes) if flags.loop and program == flags.programs[-1] else {})
+        finally:
+            for user in list(nodes.running):
+                nodes.down(user)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("programs", nargs="+", type=Path)
+    parser.add_argument("--entries", type=int, default=300_000, help="more than 12,345")
+    parser.add_argument("--under", default="", help="starts each node, such as 'systemd-run --user --scope -p MemoryMax=512M'")
+    parser.add_argument("--loop", action="store_true", help="also: how long commands hold up the last program's node, by the clock")
+    flags = parser.parse_args()
+    tables = [measure(program, flags) for program in flags.programs]
+    print(f"| {flags.entries:,} entries | {' | '.join(map(str, flags.programs))} | ratio |\n{'|---' * (len(tables) + 2)}|")
+    for row, last in tables[-1].items():
+        cells = [f"{table[row]:.{0 if table[row] >= 20 else 3}f}" if row in table else "" for table in tables]
+        print(f"| {row} | {' | '.join(cells)} | {f'{last / tables[0][row]:.3f}' if tables[0].get(row) else ''} |")
+
+
+main()
