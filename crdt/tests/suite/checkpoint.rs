@@ -1,10 +1,11 @@
 //! Checkpoints: whatever arrived and wherever the checkpoint is taken, it and the ops after it give the same album as
 //! all ops from the beginning. Bytes that are not a checkpoint are refused.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crdt::op::Op;
-use crdt::{Album, CheckpointError, Trust};
+use crdt::{Album, CheckpointError, Outline, ShownNames, Trust};
 use proptest::prelude::*;
 
 use crate::laws::{ops_of, play, script};
@@ -17,11 +18,29 @@ pub fn through_a_checkpoint(album: &Album) -> Album {
     album.check_same(&again).unwrap();
     assert_eq!((again.waiting_count(), again.refused().len()), (0, 0));
     assert_eq!(again.to_checkpoint().unwrap(), bytes, "one album, one checkpoint");
+    check_entry_refs(&again);
     again
 }
 
-/// Receives ops one by one into both; each must do the same to both.
+/// The passes that read little of each entry say what its whole view says.
+fn check_entry_refs(album: &Album) {
+    let mut views: Vec<_> = album.images().collect();
+    views.sort_by_key(|view| (view.lamport, view.id.actor, view.id.header, view.id.seq));
+    let names = ShownNames::of(album);
+    assert_eq!(Vec::from_iter(album.entry_refs().filter_map(|entry| names.view(entry))), views);
+    let outlines = views.iter().map(|view| Outline::from(view.image.clone()));
+    assert!(album.entry_refs().map(|entry| entry.outline()).eq(outlines));
+    let mut seen = BTreeSet::new();
+    assert_eq!(
+        album.repeated_files(),
+        views.iter().map(|view| view.image.hash).filter(|file| !seen.insert(*file)).collect()
+    );
+    assert_eq!(BTreeSet::from_iter(album.blob_hashes()), album.blobs().map(|(blob, _)| blob).collect());
+}
+
+/// Receives ops one by one into both; each must do the same to both, and nothing to a snapshot.
 fn go_on(album: &mut Album, again: &mut Album, ops: &[Arc<Op>]) {
+    let (snapshot, before) = (album.clone(), album.to_checkpoint());
     for op in ops {
         let receipts = [&mut *album, &mut *again].map(|one| {
             let receipt = one.receive(op.clone(), Trust::Stored);
@@ -30,6 +49,7 @@ fn go_on(album: &mut Album, again: &mut Album, ops: &[Arc<Op>]) {
         assert_eq!(receipts[0], receipts[1]);
     }
     album.check_same(again).unwrap();
+    assert_eq!(snapshot.to_checkpoint(), before);
 }
 
 proptest! {

@@ -15,6 +15,7 @@ mod formats;
 mod heal;
 mod history;
 mod imaging;
+mod large;
 mod library;
 mod many;
 mod notes;

@@ -61,8 +61,8 @@ fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
     let album = node.album(label)?;
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
     let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();
-    for view in album.images() {
-        *image_counts.entry(view.added_by).or_default() += 1;
+    for entry in album.entry_refs() {
+        *image_counts.entry(entry.added_by()).or_default() += 1;
     }
     let mut members: Vec<_> = album
         .members()

@@ -522,3 +522,27 @@ fn a_paused_peer_fetches_no_ops_until_it_goes_on() {
     world.settle(album);
     assert_eq!(world.album(1, album).chat().count(), 2);
 }
+
+#[test]
+fn a_large_edit_is_hashed_in_steps_and_then_both_know_that_they_are_equal() {
+    let mut world = World::of(1, 2, Strategy::Op);
+    let album = world.shared_album(Role::Contributor);
+    let rating = |at| Fact::Rating {
+        image: crdt::id::BlobHash(crdt::op::fact_hash(&format!("{at}")).0),
+        stars: 3,
+        at,
+    };
+    let facts = (0..engine::limits::HASHED_AT_ONCE_MAX as u64 + 5_000).map(rating).collect();
+    let unhashed = world.with_engine(0, |engine, now| {
+        engine.edit(now, album, facts, Vec::new()).unwrap();
+        engine.compare(now, album);
+        engine.album(&album).unwrap().unhashed_facts()
+    });
+    assert!(unhashed > engine::limits::HASHED_AT_ONCE_MAX, "the hello did not wait for them");
+    let is_sure = |world: &World, at| {
+        world.album(at, album).unhashed_facts() == 0
+            && world.engine(at).standing(&album)[0].1 == Standing::Equal
+    };
+    assert!(world.run_until(engine::limits::ROUND_MS / 2, |world| is_sure(world, 0) && is_sure(world, 1)));
+    assert_eq!(world.digest(0, album), world.digest(1, album));
+}

@@ -585,3 +585,16 @@ fn a_blob_that_cannot_be_read_is_not_a_bad_one() {
     assert_eq!(child.next_line().as_deref(), Some("0 4 0 0"));
     assert_eq!(Blobs::open(&reopen(&path)).list().unwrap().len(), 5);
 }
+
+#[cfg(unix)]
+#[test]
+fn the_shown_bytes_follow_a_folder_that_was_listed_long_after_its_last_change() {
+    let (_dir, home) = new_home();
+    let blobs = Blobs::open(&home);
+    let hash = blobs.import_many(vec![vec![1; 10], vec![2; 5]]).remove(0).unwrap().hash;
+    let file = blobs.path(&hash).unwrap();
+    fs::File::open(file.parent().unwrap()).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert_eq!([blobs.shown_bytes().unwrap(), blobs.shown_bytes().unwrap()], [15, 15]);
+    fs::remove_file(file).unwrap();
+    assert_eq!(blobs.shown_bytes().unwrap(), 5);
+}
