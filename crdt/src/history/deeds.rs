@@ -369,7 +369,7 @@ impl Tally {
 
 /// A deed for each file; or, if these are more than `most`, for each number of stars.
 fn rating_deeds(mut ratings: Vec<(BlobHash, RatingChange)>, most: usize) -> Vec<Deed> {
-    ratings.sort_by(|(file, _), (other, _)| file.cmp(other));
+    ratings.sort_by_key(|(file, _)| *file);
     ratings.dedup_by(|(file, later), (kept_file, kept)| {
         if file == kept_file {
             *kept = RatingChange { before: later.before.or(kept.before), after: later.after.or(kept.after) };

@@ -1,7 +1,6 @@
 //! What is left to download and to send, in images and bytes, for `status` and `sync`; and the wait for one image that somebody
 //! has opened.
 
-use node::delivery::is_new;
 use node::keep;
 use tokio::time::{Instant, sleep};
 

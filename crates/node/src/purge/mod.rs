@@ -107,7 +107,7 @@ impl Purging {
         let timers = db.get("node", TIMERS_KEY).ok().flatten();
         let timers = timers.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         let purger = Purger::new(now, timers.unwrap_or_default());
-        Purging { purger, reports: reports::Reports::load(db), ..Purging::default() }
+        Purging { purger: purger.into(), reports: reports::Reports::load(db), ..Purging::default() }
     }
 
     pub(crate) fn set_delay(&mut self, delay: Duration) {
