@@ -37,7 +37,7 @@ pub enum Domain {
 
 impl Domain {
     /// The text in front of the signed bytes.
-    const fn prefix(self) -> &'static str {
+    pub(crate) const fn prefix(self) -> &'static str {
         match self {
             Domain::Op => "calotype 1 op\n",
             Domain::Certificate => "calotype 1 device certificate\n",

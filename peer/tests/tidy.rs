@@ -17,8 +17,8 @@ const WALLS: [(&str, &[&str]); 8] = [
     (
         "crdt",
         &[
-            "base64", "blake3", "crdts", "ed25519-dalek", "serde", "serde_json", "thiserror",
-            "unicode-normalization", "zeroize",
+            "base64", "blake3", "crdts", "curve25519-dalek", "ed25519-dalek", "serde", "serde_json", "sha2",
+            "thiserror", "unicode-normalization", "zeroize",
         ],
     ),
     ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),

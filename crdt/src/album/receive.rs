@@ -27,7 +27,8 @@ use crate::waiting::FreedOp;
 pub enum Trust {
     /// From a peer: its signatures are verified.
     Verify,
-    /// From this replica's own store, where it was verified before it was written: signatures are not checked again.
+    /// From this replica's own store, where it was verified before it was written, or verified by the
+    /// caller: signatures are not checked again.
     Stored,
 }
 
