@@ -72,7 +72,7 @@ pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
 pub use view::{
-    ChatLine, DatedFile, Element, EntryRef, Found, Glance, ImageView, MemberView, Outline, RatingView,
+    ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline, RatingView,
     ShownNames,
 };
 

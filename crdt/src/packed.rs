@@ -353,6 +353,16 @@ impl<'a> Packed<'a> {
         self.has_text() || self.0.get(1).is_some_and(|flags| flags & VERSION != 0)
     }
 
+    /// Whether an image may [lack a preview](Image::lacks_preview). None of the [`MEDIA_TYPES`] does.
+    pub(crate) fn may_lack_preview(self) -> bool {
+        if self.has_text() || self.0.get(1).is_none_or(|flags| flags & (SHAPE | PREVIEW) != SHAPE) {
+            return self.has_text();
+        }
+        let mut from = self.read_image_start().rest;
+        let _size_and_time = (from.number(), from.number());
+        from.byte() == 0
+    }
+
     /// The file that a rating is for; `None` for other facts.
     pub(crate) fn rated(self) -> Option<BlobHash> {
         match self.class() {

@@ -75,7 +75,7 @@ pub fn photos(album: &Album) -> Vec<Photo> {
 
 fn linked_files(album: &Album) -> Vec<Vec<BlobHash>> {
     let mut links: BTreeMap<BlobHash, Vec<BlobHash>> = BTreeMap::new();
-    for (file, _, text) in album.words().filter(|(_, field, _)| *field == Field::Comment) {
+    for (file, _, text) in album.words_in(&[Field::Comment]) {
         if let Some(CopyLine { kept, .. }) = CopyLine::read(text) {
             links.entry(file).or_default().push(kept);
             links.entry(kept).or_default().push(file);

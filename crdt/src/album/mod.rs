@@ -30,6 +30,7 @@ use crate::shared::SharedMap;
 use crate::story::RemovedEntries;
 use crate::tree::Tree;
 use crate::view::late_previews::LatePreviews;
+use crate::view::rare_files::RareFiles;
 use crate::waiting::Waiting;
 pub use receive::{Receipt, Trust};
 
@@ -55,6 +56,7 @@ pub struct Album {
     /// Which images are deleted for good.
     pub(crate) purges: Purges,
     pub(crate) late_previews: LatePreviews,
+    pub(crate) rare_files: RareFiles,
     /// Lookup tables over the live facts.
     pub(crate) live: Live,
     /// The last ops of each author (see `is_head`), in the hash tree by which devices find out what the other lacks.
@@ -101,6 +103,7 @@ impl Album {
             removed_entries: RemovedEntries::default(),
             purges: Purges::default(),
             late_previews: LatePreviews::default(),
+            rare_files: RareFiles::default(),
             live: Live::default(),
             heads: Tree::default(),
             held_ops: 0,

@@ -70,7 +70,8 @@ impl Album {
         album.live.derive_new_names(&album.graph);
         album.derive_purges();
         let graph = &album.graph;
-        album.late_previews.receive(graph, graph.numbers().flat_map(|op| graph.facts_of(op)));
+        let facts = graph.numbers().flat_map(|op| graph.facts_of(op));
+        album.late_previews.receive(graph, facts.inspect(|fact| album.rare_files.receive(graph, *fact)));
         Ok(album)
     }
 }

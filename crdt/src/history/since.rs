@@ -10,6 +10,7 @@ use crate::album::{Album, FactId};
 use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::UserId;
+use crate::note::Field;
 use crate::packed::Class;
 use crate::view::Element;
 
@@ -22,10 +23,21 @@ impl Album {
 
     /// The live facts of ops received after the first `count`, with their users, in the order of receipt.
     pub fn live_after(&self, count: u64) -> impl Iterator<Item = (UserId, Element)> + '_ {
-        let is_new = move |fact: &FactPosition| u64::from(fact.op) >= count;
-        let mut facts: Vec<FactPosition> = self.live.tree.all().filter(is_new).collect();
-        facts.sort_unstable();
-        facts.into_iter().map(|fact| (self.user_of(fact), self.element(fact)))
+        self.live_positions_after(count).map(|fact| (self.user_of(fact), self.element(fact)))
+    }
+
+    /// The images and comments among [`Album::live_after`]. Other facts are not unpacked.
+    pub fn live_images_and_comments_after(&self, count: u64) -> impl Iterator<Item = (UserId, Element)> + '_ {
+        let wanted = self.live_positions_after(count).filter(|fact| {
+            let packed = self.graph.packed(*fact);
+            packed.class() == Class::Image || packed.note_keys().is_some_and(|it| it.field == Field::Comment)
+        });
+        wanted.map(|fact| (self.user_of(fact), self.element(fact)))
+    }
+
+    fn live_positions_after(&self, count: u64) -> impl Iterator<Item = FactPosition> + '_ {
+        let ops = self.graph.numbers().skip(count.min(self.received()) as usize);
+        ops.flat_map(|op| self.graph.facts_of(op)).filter(|fact| self.is_live(*fact))
     }
 
     /// Images that were here after the first `count` ops and that later ops removed, each once, with the user who

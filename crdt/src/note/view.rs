@@ -10,6 +10,7 @@ use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::{BlobHash, UserId};
 use crate::packed::NoteKeys;
+use crate::view::passes::read_ahead;
 
 /// How many notes of a slot are weighed against each other, the newest first. Honest members need one for each who wrote
 /// apart from the others; the limit keeps a cheat from making lists slow.
@@ -64,8 +65,13 @@ impl Album {
     /// All captions, tags and comments in one pass, which is much quicker than asking for each file's. They come in the order of
     /// the first seven bytes of their files' hashes, and also for files that are not in the album.
     pub fn words(&self) -> impl Iterator<Item = (BlobHash, Field, &str)> {
-        let notes = self.live.notes.of_fields(&[Field::Caption, Field::Tag, Field::Comment]);
-        self.words_of(notes.map(|(_, note)| (note, note_keys(&self.graph, note))))
+        self.words_in(&[Field::Caption, Field::Tag, Field::Comment])
+    }
+
+    /// [`Album::words`] of some of those fields. Other notes are not read.
+    pub fn words_in(&self, fields: &'static [Field]) -> impl Iterator<Item = (BlobHash, Field, &str)> {
+        let notes = read_ahead(&self.graph, self.live.notes.of_fields(fields).map(|(_, note)| note));
+        self.words_of(notes.map(|note| (note, note_keys(&self.graph, note))))
     }
 
     /// What counts of these notes, which are in the order of their table.

@@ -111,7 +111,7 @@ impl Album {
     /// A glance at each live entry, its name and who first added it, in the order of the files' hashes. Digits that tell equal
     /// names apart are no part of the name.
     pub fn named_glances(&self) -> impl Iterator<Item = (Glance<'_>, &str, UserId)> {
-        let entries = self.live.images.by_file.iter();
+        let entries = super::passes::read_ahead(&self.graph, self.live.images.by_file.iter());
         entries.map(|entry| (self.glance(entry), self.name_now(entry), self.first_adder(entry)))
     }
 

@@ -8,7 +8,6 @@ use crate::album::Album;
 use crate::fact::{Fact, Image, Preview};
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
-use crate::live::image_keys;
 use crate::packed::Class;
 
 /// All that were received, live or not.
@@ -29,6 +28,10 @@ impl LatePreviews {
             list.insert(place, (fact, preview));
             self.by_blob.entry(preview.hash).or_default().push((fact, file));
         }
+    }
+
+    pub(super) fn files_shown_by(&self, blob: &BlobHash) -> impl Iterator<Item = BlobHash> + use<'_> {
+        self.by_blob.get(blob).into_iter().flatten().map(|(_, file)| *file)
     }
 
     fn of(&self, file: &BlobHash) -> &[(FactPosition, Preview)] {
@@ -55,13 +58,6 @@ impl Image {
 }
 
 impl Album {
-    /// The live entries that [lack a preview](Image::lacks_preview), in the order of their files' hashes.
-    pub fn lacking_previews(&self) -> impl Iterator<Item = Image> + '_ {
-        let entries = self.live.images.by_file.iter();
-        let bare = entries.filter(|entry| image_keys(&self.graph, *entry).preview.is_none());
-        bare.filter_map(|entry| self.image_now(entry)).filter(Image::lacks_preview)
-    }
-
     /// The late previews that count, of the files that are in the album.
     pub fn late_previews(&self) -> impl Iterator<Item = Preview> + '_ {
         let files = self.late_previews.by_file.keys();

@@ -11,6 +11,8 @@ mod images;
 mod invites;
 pub(crate) mod late_previews;
 mod members;
+pub(crate) mod passes;
+pub(crate) mod rare_files;
 mod ratings;
 mod shown_names;
 
@@ -22,6 +24,7 @@ pub use by_date::DatedFile;
 pub use entry_refs::{EntryRef, Outline, ShownNames};
 pub use images::{Found, Glance, ImageView};
 pub use members::MemberView;
+pub use passes::FileNumbers;
 pub use ratings::RatingView;
 
 /// A received fact.

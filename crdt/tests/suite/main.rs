@@ -17,6 +17,7 @@ mod limits;
 mod litmus;
 mod naming;
 mod notes;
+mod passes;
 mod people;
 mod plain;
 mod replica;

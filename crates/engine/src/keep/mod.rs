@@ -181,6 +181,11 @@ impl Engine {
             || selection.policy.freed.iter().any(is_freed_here)
     }
 
+    /// The blobs that are here, sorted.
+    pub fn blobs_here(&self) -> impl Iterator<Item = BlobHash> {
+        self.transfer.blobs_here()
+    }
+
     /// Number of blobs that are here.
     pub fn blob_count(&self) -> usize {
         self.transfer.blob_count()

@@ -178,6 +178,10 @@ impl Transfer {
         self.blobs_here.iter().chain(self.left_chunks.keys()).copied()
     }
 
+    pub(crate) fn blobs_here(&self) -> impl Iterator<Item = BlobHash> {
+        self.blobs_here.iter().copied()
+    }
+
     pub(crate) fn blob_count(&self) -> usize {
         self.blobs_here.len()
     }

@@ -93,7 +93,7 @@ impl Node {
 
     pub fn version_counts(&self) -> VersionCounts {
         let mut counts = VersionCounts { rebuilt: self.audit.remade_count, ..VersionCounts::default() };
-        for (_, image, _) in self.engine.albums().flat_map(|album| album.entries_from(&BlobHash([0; 32]))) {
+        for (_, image, _) in self.engine.albums().flat_map(|album| album.versions_from(BlobHash([0; 32]))) {
             let Some(version) = image.version else { continue };
             let cannot_be_checked = || {
                 checkable_recipe(&version).is_err()

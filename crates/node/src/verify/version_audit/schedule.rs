@@ -3,7 +3,7 @@
 //! each step.
 //!
 //! Versions that have just arrived come first, the newest first. All others are found in *rounds*: a round walks through all
-//! entries of all albums, in the order of their files' hashes. This runs on the node's loop, so each call looks at a few entries
+//! versions of all albums, in the order of their files' hashes. This runs on the node's loop, so each call looks at a few entries
 //! only. If a version has to wait for bytes from other members, further rounds follow, with growing pauses.
 
 use std::collections::{BTreeSet, VecDeque};
@@ -120,7 +120,7 @@ impl Node {
         None
     }
 
-    /// Begins a round over all entries of all albums. Each album begins at a random hash, so that nobody can choose
+    /// Begins a round over all versions of all albums. Each album begins at a random hash, so that nobody can choose
     /// when an entry is looked at.
     fn begin_round(&mut self) {
         let start = BlobHash(crate::random_bytes());
@@ -141,7 +141,7 @@ impl Node {
         };
         let is_in_range =
             |(_, image, _): &(FactId, Image, UserId)| range.until.is_none_or(|until| image.hash < until);
-        let entries = album.entries_from(&range.from).take_while(is_in_range).take(ENTRIES_PER_TURN);
+        let entries = album.versions_from(range.from).take_while(is_in_range).take(ENTRIES_PER_TURN);
         let mut visited = 0;
         let mut last_hash = range.from;
         let mut has_waiting = false;
