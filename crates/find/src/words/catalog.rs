@@ -1,6 +1,6 @@
 //! All words of some pictures, laid out to be searched. Pictures are known by their numbers, from 0 on.
 //!
-//! There is no index by word. The texts of 100,000 pictures are a few megabytes in one string, which is read in milliseconds and
+//! There is no index by word. The texts of 100,000 pictures are a few megabytes in a few strings, which are read in milliseconds and
 //! made far sooner than an index.
 
 use std::collections::HashMap;
@@ -11,46 +11,89 @@ use super::forms::is_part;
 
 /// How far the ends of a word are looked for, so that a text of one endless word costs no more than any other.
 const WORD_BYTES_MAX: usize = 100;
+/// Few folded names are longer.
+const USUAL_NAME_BYTES: usize = 32;
 
-/// Texts of pictures, one after the other in one string.
+/// The texts of pictures, folded.
 #[derive(Default)]
 pub struct Texts {
+    columns: [Column; Field::ALL.len()],
+    /// Many pictures have the same tag, so each is kept once, and has a number.
+    tag_numbers: HashMap<String, u32>,
+    pictures_by_tag: Vec<Vec<u32>>,
+}
+
+/// The texts of one field. Each ends with a line break, so that nothing is found across two.
+#[derive(Default)]
+struct Column {
     text: String,
     pieces: Vec<Piece>,
 }
 
 struct Piece {
-    end: usize,
-    picture: u32,
+    length: u32,
+    /// Of its picture, or of the tag.
+    number: u32,
+}
+
+/// Where something was found.
+struct Match<'a> {
+    text: &'a str,
+    start: usize,
     field: Field,
+    pictures: &'a [u32],
+}
+
+impl Column {
+    fn add(&mut self, number: u32, text: &str) {
+        let start = self.text.len();
+        fold_into(text, &mut self.text);
+        self.text.push('\n');
+        self.pieces.push(Piece { length: (self.text.len() - start) as u32, number });
+    }
 }
 
 impl Texts {
-    /// Adds a text as it is. That is only a copy, for callers who are in a hurry.
+    /// With room for the names of so many pictures. Lists that grow leave their old memory behind.
+    pub fn with_capacity(pictures: usize) -> Self {
+        let mut texts = Self::default();
+        let names = &mut texts.columns[Field::Name as usize];
+        names.text.reserve(pictures * USUAL_NAME_BYTES);
+        names.pieces.reserve(pictures);
+        texts
+    }
+
+    /// Adds a text of a picture.
     pub fn add(&mut self, picture: u32, field: Field, text: &str) {
-        self.text.push_str(text);
-        self.pieces.push(Piece { end: self.text.len(), picture, field });
-    }
-
-    fn matches(&self, wanted: &str) -> impl Iterator<Item = (usize, &Piece)> {
-        let mut piece = 0;
-        self.text.match_indices(wanted).map(move |(start, _)| {
-            while self.pieces[piece].end <= start {
-                piece += 1;
-            }
-            (start, &self.pieces[piece])
-        })
-    }
-
-    /// Each text ends with a line break, so that nothing is found across two.
-    fn folded(mut self) -> Self {
-        let (mut folded, mut start) = (String::with_capacity(self.text.len() + 2 * self.pieces.len()), 0);
-        for piece in &mut self.pieces {
-            fold_into(&self.text[start..piece.end], &mut folded);
-            folded.push('\n');
-            start = std::mem::replace(&mut piece.end, folded.len());
+        let column = &mut self.columns[field as usize];
+        if field != Field::Tag {
+            column.add(picture, text);
+        } else if let Some(tag) = self.tag_numbers.get(text) {
+            self.pictures_by_tag[*tag as usize].push(picture);
+        } else {
+            let tag = self.pictures_by_tag.len() as u32;
+            column.add(tag, text);
+            self.tag_numbers.insert(text.to_owned(), tag);
+            self.pictures_by_tag.push(vec![picture]);
         }
-        Self { text: folded, pieces: self.pieces }
+    }
+
+    fn matches<'a>(&'a self, wanted: &str) -> impl Iterator<Item = Match<'a>> {
+        self.columns.iter().zip(Field::ALL).flat_map(move |(Column { text, pieces }, field)| {
+            let (mut passed, mut end) = (0, 0);
+            text.match_indices(wanted).map(move |(start, _)| {
+                while end <= start {
+                    end += pieces[passed].length as usize;
+                    passed += 1;
+                }
+                let number = &pieces[passed - 1].number;
+                let pictures = match field {
+                    Field::Tag => self.pictures_by_tag[*number as usize].as_slice(),
+                    _ => std::slice::from_ref(number),
+                };
+                Match { text, start, field, pictures }
+            })
+        })
     }
 }
 
@@ -80,7 +123,7 @@ impl Catalog {
         Self {
             southern: vec![false; times.len()],
             times,
-            texts: texts.folded(),
+            texts,
             labels: Vec::new(),
             labels_by_name: HashMap::new(),
         }
@@ -125,8 +168,8 @@ impl Catalog {
             None | Some(b' ' | b'\n') => Fit::Whole,
             Some(_) => Fit::Beginning,
         };
-        for (start, piece) in self.texts.matches(folded) {
-            found(piece.picture, piece.field, fit(&self.texts.text, start));
+        for Match { text, start, field, pictures } in self.texts.matches(folded) {
+            pictures.iter().for_each(|picture| found(*picture, field, fit(text, start)));
         }
         for label in &self.labels {
             for (start, _) in label.folded.match_indices(folded) {
@@ -142,17 +185,16 @@ impl Catalog {
         if form.len() < 3 {
             return;
         }
-        let text = &self.texts.text;
-        for (start, piece) in self.texts.matches(form) {
+        for Match { text, start, field, pictures } in self.texts.matches(form) {
             let end = start + form.len();
             let before = text[..start].bytes().rev().take(WORD_BYTES_MAX).position(|byte| byte == b' ');
             let after = text[end..].bytes().take(WORD_BYTES_MAX).position(|byte| byte.is_ascii_whitespace());
             let Some((before, after)) = before.zip(after) else { continue };
             let word = &text[start - before..end + after];
             if word == form {
-                found(piece.picture, piece.field, Fit::Form, word);
+                pictures.iter().for_each(|picture| found(*picture, field, Fit::Form, word));
             } else if before > 0 && is_part(&word[..before], form, &text[end..end + after]) {
-                found(piece.picture, piece.field, Fit::Part, word);
+                pictures.iter().for_each(|picture| found(*picture, field, Fit::Part, word));
             }
         }
     }

@@ -39,7 +39,7 @@ pub(super) enum Fit {
 }
 
 impl Field {
-    const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 11] = [
         Self::Name,
         Self::Caption,
         Self::Tag,
