@@ -1,7 +1,6 @@
 //! Lists over all albums: the flag `--all-albums`, and the albums that a request's label then stands for.
 
 use std::cell::OnceCell;
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use crdt::{DatedFile, ImageView};
@@ -130,7 +129,7 @@ impl<'a> Shelf<'a> {
     }
 
     pub(crate) fn file_count(&self) -> usize {
-        self.albums.iter().flat_map(|album| album.glances()).map(|it| it.file).collect::<HashSet<_>>().len()
+        crdt::FileNumbers::of(&self.albums).count()
     }
 
     /// The entry that speaks for a file.

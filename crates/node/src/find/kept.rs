@@ -31,6 +31,14 @@ impl<K: PartialEq + Send + 'static, V: Send + Sync + 'static> Kept<K, V> {
         Some(used.value.clone())
     }
 
+    pub(crate) fn get_or(&self, key: K, make: impl FnOnce() -> V) -> Arc<V> {
+        self.get(&key).unwrap_or_else(|| {
+            let value = Arc::new(make());
+            self.set(key, value.clone());
+            value
+        })
+    }
+
     pub(crate) fn set(&self, key: K, value: Arc<V>) {
         if lock(&self.0).replace(Used { key, value, at: Instant::now() }).is_none() {
             tokio::spawn(drop_when_idle(Arc::downgrade(&self.0)));

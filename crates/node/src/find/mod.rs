@@ -69,6 +69,15 @@ async fn read_album<T: Send + 'static>(
     handle.with(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(album_gone)
 }
 
+/// As [`read_album`], beside the loop: for work that grows with the album.
+async fn pass_over<T: Send + 'static>(
+    handle: &Handle,
+    album: AlbumId,
+    read: impl FnOnce(&Node, &Album) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    handle.read(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(album_gone)
+}
+
 fn album_gone() -> Failure {
     Failure::new(Code::NotFound, "the album is not here any more", "/list shows the albums you may enter")
 }

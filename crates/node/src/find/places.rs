@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::sync::{Arc, LazyLock};
 
-use crdt::Album;
 use crdt::id::BlobHash;
 use crdt::story::Undos;
+use crdt::{Album, FileNumbers};
 use find::places::{Address, Gazetteer, Level, Names, Town};
 pub use find::places::{Area, Position};
 use find::words::fold;
@@ -17,8 +17,7 @@ use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::Kept;
-use super::index::{self, CameraFacts, Table};
-use super::scope::{Marks, Scope, newest_first};
+use super::scope::{Marks, Scope, marks, newest_first};
 use crate::blobs::blocking;
 use crate::run::{Handle, Node};
 use crate::stacks;
@@ -74,12 +73,7 @@ pub(crate) struct KeptPlaces {
 }
 
 fn towns(handle: &Handle) -> Arc<LazyTowns> {
-    let kept = &handle.finding.caches.places.towns;
-    kept.get(&()).unwrap_or_else(|| {
-        let towns = Arc::new(LazyTowns::new(Gazetteer::load));
-        kept.set((), towns.clone());
-        towns
-    })
+    handle.finding.caches.places.towns.get_or((), || LazyTowns::new(Gazetteer::load))
 }
 
 /// The place of each position; `None` on the open sea.
@@ -97,17 +91,21 @@ pub async fn places_at(handle: &Handle, positions: Vec<Option<Position>>) -> Vec
 
 /// The atlas of a scope, by the camera facts that the index has now.
 pub async fn atlas(handle: &Handle, scope: impl Into<Scope>) -> Result<Arc<Atlas>, Failure> {
-    let (scope, index, towns) = (scope.into(), index::of(handle), towns(handle));
-    let marks = scope.marks(handle, Album::entries_mark).await?;
-    let (kept, state) = (&handle.finding.caches.places.atlas, (marks, index.cameras.mark()));
-    if let Some(atlas) = kept.get(&state) {
-        return Ok(atlas);
-    }
-    let (files, noted) =
-        scope.read(handle, |node, albums| (files_of(node, albums), NotedPlaces::of(albums))).await?;
-    let atlas = Arc::new(blocking(move || Atlas::new(&files, &noted, &index.cameras, towns)).await);
-    kept.set(state, atlas.clone());
-    Ok(atlas)
+    scope.into().read(handle, current_atlas).await
+}
+
+/// This blocks.
+pub(super) fn current_atlas(node: &Node, albums: &[&Album]) -> Arc<Atlas> {
+    let (finding, towns) = (&node.handle.finding, towns(&node.handle));
+    let cameras = &finding.index.cameras;
+    finding.caches.places.atlas.get_or((marks(albums, Album::entries_mark), cameras.mark()), || {
+        let (noted, mut in_files) = (NotedPlaces::of(albums), HashMap::new());
+        cameras
+            .for_each(|row| in_files.extend(row.value.and_then(|facts| Some((row.file, facts.position?)))));
+        let has_positions = !(noted.0.is_empty() && in_files.is_empty());
+        let files = if has_positions { files_of(node, albums) } else { Vec::new() };
+        Atlas::new(&files, &noted, &in_files, towns)
+    })
 }
 
 /// The positions that an album's notes give.
@@ -160,14 +158,13 @@ fn files_of(node: &Node, albums: &[&Album]) -> Vec<(BlobHash, Standing)> {
     live.chain(removed.map(|file| (file, Standing::Removed))).collect()
 }
 
-/// Where the files of an album were taken, and with which cameras. Its methods may take a while: do not call them on the loop.
+/// Where the files of an album were taken. Its methods may take a while: do not call them on the loop.
 pub struct Atlas {
     towns: Arc<LazyTowns>,
     /// The files that have a position, the newest first.
     located: Vec<Located>,
-    /// Where each file is in that list.
-    numbers: HashMap<BlobHash, usize>,
-    files_by_camera: BTreeMap<String, Vec<BlobHash>>,
+    /// The places in that list, in the order of their files.
+    by_file: Vec<u32>,
 }
 
 struct Located {
@@ -182,17 +179,9 @@ impl Atlas {
     fn new(
         files: &[(BlobHash, Standing)],
         noted: &NotedPlaces,
-        cameras: &Table<CameraFacts>,
+        positions: &HashMap<BlobHash, Position>,
         towns: Arc<LazyTowns>,
     ) -> Self {
-        let (mut positions, mut files_by_camera) = (HashMap::new(), BTreeMap::<_, Vec<_>>::new());
-        cameras.for_each(|row| {
-            let CameraFacts { position, camera } = row.value.unwrap_or_default();
-            positions.extend(position.map(|position| (row.file, position)));
-            if let Some(camera) = camera {
-                files_by_camera.entry(camera).or_default().push(row.file);
-            }
-        });
         let locate = |&(file, standing): &(BlobHash, Standing)| {
             let in_file = |file: &BlobHash| positions.get(file).copied();
             let top = if let Standing::Beneath(top) = standing { Some(top) } else { None };
@@ -204,12 +193,15 @@ impl Atlas {
         let mut located: Vec<Located> = files.par_iter().filter_map(locate).collect();
         let mut seen = HashSet::with_capacity(located.len());
         located.retain(|located| seen.insert(located.file));
-        let numbers = located.iter().map(|located| located.file).zip(0..).collect();
-        Self { towns, located, numbers, files_by_camera }
+        let mut by_file = Vec::from_iter(0..located.len() as u32);
+        by_file.sort_by_cached_key(|at| located[*at as usize].file);
+        Self { towns, located, by_file }
     }
 
     pub fn place_of(&self, file: &BlobHash) -> Option<Place> {
-        Some(Place::of(&self.towns, self.located[*self.numbers.get(file)?].address.as_ref()?))
+        let located = |at: &u32| &self.located[*at as usize];
+        let found = self.by_file.binary_search_by_key(file, |at| located(at).file).ok()?;
+        Some(Place::of(&self.towns, located(&self.by_file[found]).address.as_ref()?))
     }
 
     /// The photos that have a position, the newest first.
@@ -281,10 +273,11 @@ impl Atlas {
         self.towns.towns().largest_in(area, limit).into_iter().map(label).collect()
     }
 
-    /// The names of each town, region and country that has files, with these files.
-    pub(super) fn files_by_names(&self) -> BTreeMap<Names<'_>, Vec<BlobHash>> {
+    /// The names of each town, region and country that has files, with the numbers of these.
+    pub(super) fn files_by_names(&self, numbers: &FileNumbers) -> BTreeMap<Names<'_>, Vec<u32>> {
         let mut by_names = BTreeMap::<_, Vec<_>>::new();
         for (address, files) in self.files_by_address() {
+            let files = Vec::from_iter(files.iter().filter_map(|file| numbers.number_of(file)));
             for (_, names) in self.towns.parts(address) {
                 by_names.entry(names).or_default().extend(&files);
             }
@@ -292,13 +285,9 @@ impl Atlas {
         by_names
     }
 
-    pub(super) fn southern_files(&self) -> Vec<BlobHash> {
-        self.located.iter().filter(|it| it.position.latitude() < 0.0).map(|it| it.file).collect()
-    }
-
-    /// It has the files of other albums too.
-    pub(super) fn files_by_camera(&self) -> &BTreeMap<String, Vec<BlobHash>> {
-        &self.files_by_camera
+    pub(super) fn southern_files(&self, numbers: &FileNumbers) -> Vec<u32> {
+        let southern = self.located.iter().filter(|it| it.position.latitude() < 0.0);
+        southern.filter_map(|it| numbers.number_of(&it.file)).collect()
     }
 
     fn files_by_address(&self) -> BTreeMap<&Address, Vec<BlobHash>> {

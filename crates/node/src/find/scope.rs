@@ -82,35 +82,37 @@ impl Scope {
         Ok(())
     }
 
-    /// Calls `read` on the node's loop. Fails: `not_found` if an album was quit meanwhile.
+    /// Calls `read` beside the node's loop. Fails: `not_found` if an album was quit meanwhile.
     pub(super) async fn read<T: Send + 'static>(
         &self,
         handle: &Handle,
         read: impl FnOnce(&Node, &[&Album]) -> T + Send + 'static,
     ) -> Result<T, Failure> {
         let ids = self.0.clone();
-        let result = handle.with(move |node| {
+        let result = handle.read(move |node| {
             let albums: Option<Vec<_>> = ids.iter().map(|id| node.engine.album(id)).collect();
             Some(read(node, &albums?))
         });
         result.await?.ok_or_else(super::album_gone)
     }
 
-    pub(super) async fn marks(&self, handle: &Handle, mark: fn(&Album) -> u64) -> Result<Marks, Failure> {
-        self.read(handle, move |_, albums| albums.iter().map(|album| (album.id(), mark(album))).collect())
-            .await
-    }
-
     /// Sorted.
     pub(super) async fn files(&self, handle: &Handle) -> Result<Vec<BlobHash>, Failure> {
-        let mut files = Vec::new();
-        for album in self.albums() {
-            files.extend(index::files_of(handle, *album).await?);
-        }
-        files.sort();
-        files.dedup();
-        Ok(files)
+        self.read(handle, |_, albums| files_of(albums)).await
     }
+}
+
+pub(super) fn marks(albums: &[&Album], mark: fn(&Album) -> u64) -> Marks {
+    albums.iter().map(|album| (album.id(), mark(album))).collect()
+}
+
+/// Sorted.
+pub(super) fn files_of(albums: &[&Album]) -> Vec<BlobHash> {
+    let mut files = Vec::with_capacity(albums.iter().map(|album| album.image_count()).sum());
+    files.extend(albums.iter().flat_map(|album| album.files()));
+    files.sort();
+    files.dedup();
+    files
 }
 
 /// The first entry of a file in each album that has it, with the album's position. The one that speaks for the file comes first.
@@ -127,7 +129,7 @@ pub fn merged_timeline(
     albums: &[&Album],
     timelines: &[Arc<Timeline>],
 ) -> Arc<Vec<DatedFile>> {
-    let marks: Marks = albums.iter().map(|album| (album.id(), album.entries_mark())).collect();
+    let marks = marks(albums, Album::entries_mark);
     let kept = &handle.finding.caches.timeline;
     kept.get(&marks).unwrap_or_else(|| {
         let count = timelines.iter().map(|timeline| timeline.tops().len()).sum();

@@ -1,22 +1,24 @@
 //! Searches an album by words: names, captions, tags, people, comments, members, places, cameras and dates. `find::words` has the method.
 //!
-//! The loop only copies the album's texts. They are folded and searched beside it, and kept until the album or the camera facts change.
+//! The texts are folded in one pass beside the loop, and kept until the album or the camera facts change. Files are known by their
+//! numbers, since their hashes would take as much memory as all the rest.
 
-use std::collections::{BTreeMap, HashSet};
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use crdt::id::BlobHash;
-use crdt::{Album, note};
+use crdt::{Album, FileNumbers, note};
 use find::words::{Catalog, Quality, QueryError, Texts};
 pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
 
-use super::places::{self, Atlas};
-use super::scope::{Marks, Scope, entries_of};
-use super::{Kept, index};
-use crate::blobs::blocking;
+use super::scope::{Marks, Scope, entries_of, files_of, marks};
+use super::{Kept, places};
 use crate::run::{Handle, Node, clock_ms, rfc3339};
-use crate::stacks::{self, Stacks};
+use crate::stacks;
+
+/// If more than one in so many files is a hit, a list of all hashes is made sooner than each is looked up.
+const FILES_PER_LOOKUP: usize = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Hit {
@@ -56,133 +58,77 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
 
 /// Searches a scope, with the camera facts that the index has now. A file has the words of all its albums.
 pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
-    let scope = scope.into();
-    let marks = scope.marks(handle, Album::received).await?;
-    let (kept, state) = (&handle.finding.caches.words, (marks, index::of(handle).cameras.mark()));
-    let words = match kept.get(&state) {
-        Some(words) => words,
-        None => {
-            // The atlas is made beside the loop while that copies the texts.
-            let (atlas, copied) =
-                tokio::try_join!(places::atlas(handle, scope.clone()), scope.read(handle, Copied::of))?;
-            let words = Arc::new(blocking(move || AlbumWords::new(copied, &atlas)).await);
-            kept.set(state, words.clone());
-            words
-        }
+    let search = move |node: &Node, albums: &[&Album]| {
+        let finding = &node.handle.finding;
+        // An album that was read again after a failed write may have as many ops as before, but other ones.
+        let state = (
+            marks(albums, |album| album.received() ^ album.entries_mark().rotate_left(32)),
+            finding.index.cameras.mark(),
+        );
+        finding.caches.words.get_or(state, || AlbumWords::new(node, albums)).search(node, albums, &query)
     };
-    let mut qualities = BTreeMap::new();
-    for quality in query.qualities() {
-        let files = scope.read(handle, move |node, albums| {
-            albums
-                .iter()
-                .flat_map(|album| files_with(quality, album, &stacks::current(node, album)))
-                .collect()
-        });
-        qualities.insert(quality, files.await?);
-    }
-    Ok(blocking(move || words.search(&query, &qualities)).await)
+    scope.into().read(handle, search).await
 }
 
 /// That reads every entry, so it is done only for a query that asks.
-fn files_with(quality: Quality, album: &Album, stacks: &Stacks) -> HashSet<BlobHash> {
+fn files_with(quality: Quality, node: &Node, album: &Album) -> Vec<BlobHash> {
     let images_where = |has: &dyn Fn(&crdt::fact::Image) -> bool| {
         album.entries().filter(|(image, _)| has(image)).map(|(image, _)| image.hash).collect()
     };
     match quality {
-        Quality::Film => images_where(&|image| {
-            image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("video/"))
-                && stacks.photo_of_pair(&image.hash).is_none()
-        }),
+        Quality::Film => {
+            let stacks = stacks::current(node, album);
+            images_where(&|image| {
+                image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("video/"))
+                    && stacks.photo_of_pair(&image.hash).is_none()
+            })
+        }
         Quality::Raw => images_where(&stacks::is_raw),
         Quality::Stars(stars) => {
             let has_stars =
                 |file: &BlobHash| album.rating(file).and_then(|it| it.mean()) >= Some(stars.into());
-            album.glances().map(|glance| glance.file).filter(has_stars).collect()
+            album.files().filter(has_stars).collect()
         }
     }
 }
 
-/// An album's files, sorted. A file's number is its place among them.
-#[derive(Default)]
-struct Files {
-    hashes: Vec<BlobHash>,
-    /// The first bytes of each hash. These fit the processor's cache, and the hashes do not.
-    prefixes: Vec<u32>,
-}
-
-impl Files {
-    /// Returns whether the file is another than the last one.
-    fn push(&mut self, file: BlobHash) -> bool {
-        let is_new = self.hashes.last() != Some(&file);
-        if is_new {
-            self.hashes.push(file);
-            self.prefixes.push(prefix_of(&file));
+/// What the albums themselves say of their files.
+fn catalog_of(node: &Node, albums: &[&Album], numbers: &FileNumbers) -> Catalog {
+    const UNSEEN: u64 = u64::MAX;
+    let (mut times, mut texts) = (vec![UNSEEN; numbers.count()], Texts::with_capacity(numbers.count()));
+    let mut by_member = BTreeMap::<_, Vec<_>>::new();
+    for (glance, name, member) in albums.iter().flat_map(|album| album.named_glances()) {
+        let Some(number) = numbers.number_of(&glance.file) else { continue };
+        let (time, known) = (glance.taken.as_deref().map_or(0, time_number), &mut times[number as usize]);
+        if *known == UNSEEN {
+            *known = time;
+        } else if *known != time {
+            let first = entries_of(albums, &glance.file).into_iter().next();
+            *known = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
         }
-        is_new
+        texts.add(number, Field::Name, name);
+        by_member.entry(member).or_default().push(number);
     }
-
-    fn number_of(&self, file: &BlobHash) -> Option<u32> {
-        let prefix = prefix_of(file);
-        let first = self.prefixes.partition_point(|other| *other < prefix);
-        let number =
-            if self.hashes.get(first)? == file { first } else { self.hashes.binary_search(file).ok()? };
-        Some(number as u32)
+    for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
+        let field = match field {
+            note::Field::Caption => Field::Caption,
+            note::Field::Tag => Field::Tag,
+            _ => Field::Comment,
+        };
+        if let Some(number) = numbers.number_of(&file) {
+            texts.add(number, field, text);
+        }
     }
-}
-
-fn prefix_of(BlobHash([a, b, c, d, ..]): &BlobHash) -> u32 {
-    u32::from_be_bytes([*a, *b, *c, *d])
-}
-
-/// What an album says of its files.
-#[derive(Default)]
-struct Copied {
-    files: Files,
-    times: Vec<u64>,
-    texts: Texts,
-    /// Each member's name, and what they added.
-    members: Vec<(String, Vec<u32>)>,
-    /// Each person's names, and what they are in.
-    people: Vec<(Vec<String>, Vec<u32>)>,
-}
-
-impl Copied {
-    fn of(node: &Node, albums: &[&Album]) -> Self {
-        let (mut copied, mut by_member) = (Self::default(), BTreeMap::<_, Vec<_>>::new());
-        let mut glances: Vec<_> = albums.iter().flat_map(|album| album.named_glances()).collect();
-        glances.sort_by_key(|(glance, ..)| glance.file);
-        for (glance, name, member) in glances {
-            let time = glance.taken.as_deref().map_or(0, time_number);
-            if copied.files.push(glance.file) {
-                copied.times.push(time);
-            } else if let Some(other) = copied.times.last_mut().filter(|other| **other != time) {
-                let first = entries_of(albums, &glance.file).into_iter().next();
-                *other = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
-            }
-            let number = copied.times.len() as u32 - 1;
-            copied.texts.add(number, Field::Name, name);
-            by_member.entry(member).or_default().push(number);
-        }
-        for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
-            let field = match field {
-                note::Field::Caption => Field::Caption,
-                note::Field::Tag => Field::Tag,
-                _ => Field::Comment,
-            };
-            if let Some(number) = copied.files.number_of(&file) {
-                copied.texts.add(number, field, text);
-            }
-        }
-        for person in albums.iter().flat_map(|album| album.people().all()).filter(|person| !person.is_hidden)
-        {
-            let names = [&person.name[..]].into_iter().chain(person.merged_names()).map(str::to_owned);
-            let numbers = person.files.iter().filter_map(|file| copied.files.number_of(file));
-            copied.people.push((names.collect(), numbers.collect()));
-        }
-        copied.members =
-            by_member.into_iter().map(|(user, numbers)| (node.name_of(&user), numbers)).collect();
-        copied
+    let mut catalog = Catalog::new(times, texts);
+    for (member, added) in by_member {
+        catalog.add_label(Field::Member, [node.name_of(&member).as_str()], added);
     }
+    for person in albums.iter().flat_map(|album| album.people().all()).filter(|person| !person.is_hidden) {
+        let names = [&person.name[..]].into_iter().chain(person.merged_names());
+        let files = person.files.iter().filter_map(|file| numbers.number_of(file));
+        catalog.add_label(Field::Person, names, files.collect());
+    }
+    catalog
 }
 
 /// `YYYY-MM-DDTHH:MM:SS` as the number `YYYYMMDDHHMMSS`.
@@ -194,39 +140,56 @@ fn time_number(text: &str) -> u64 {
 }
 
 pub(crate) struct AlbumWords {
-    files: Vec<BlobHash>,
+    numbers: FileNumbers,
+    /// By number; only after a search with many hits.
+    files: OnceLock<Vec<BlobHash>>,
     catalog: Catalog,
 }
 
 impl AlbumWords {
-    fn new(Copied { files, times, texts, members, people }: Copied, atlas: &Atlas) -> Self {
-        let mut catalog = Catalog::new(times, texts);
-        let numbers_of =
-            |some: &[BlobHash]| Vec::from_iter(some.iter().filter_map(|file| files.number_of(file)));
-        catalog.set_southern(&numbers_of(&atlas.southern_files()));
-        for (name, numbers) in members {
-            catalog.add_label(Field::Member, [name.as_str()], numbers);
+    fn new(node: &Node, albums: &[&Album]) -> Self {
+        let (atlas, numbers) = (places::current_atlas(node, albums), FileNumbers::of(albums));
+        let mut catalog = catalog_of(node, albums, &numbers);
+        catalog.set_southern(&atlas.southern_files(&numbers));
+        for (names, of_place) in atlas.files_by_names(&numbers) {
+            catalog.add_label(Field::Place, names.all(), of_place);
         }
-        for (names, numbers) in people {
-            catalog.add_label(Field::Person, names.iter().map(String::as_str), numbers);
+        let mut by_camera = BTreeMap::<_, Vec<_>>::new();
+        node.handle.finding.index.cameras.for_each_in(albums, &numbers, |number, row| {
+            if let Some(camera) = row.value.and_then(|facts| facts.camera) {
+                by_camera.entry(camera).or_default().push(number as u32);
+            }
+        });
+        for (camera, of_camera) in by_camera {
+            catalog.add_label(Field::Camera, [camera.as_str()], of_camera);
         }
-        for (names, of_place) in atlas.files_by_names() {
-            catalog.add_label(Field::Place, names.all(), numbers_of(&of_place));
-        }
-        for (camera, of_camera) in atlas.files_by_camera() {
-            catalog.add_label(Field::Camera, [camera.as_str()], numbers_of(of_camera));
-        }
-        Self { files: files.hashes, catalog }
+        Self { numbers, files: OnceLock::new(), catalog }
     }
 
-    fn search(&self, query: &Query, qualities: &BTreeMap<Quality, HashSet<BlobHash>>) -> Found {
-        let has = |picture: u32, quality| {
-            qualities.get(&quality).is_some_and(|files| files.contains(&self.files[picture as usize]))
-        };
+    fn search(&self, node: &Node, albums: &[&Album], query: &Query) -> Found {
+        let mut qualities = BTreeMap::new();
+        for quality in query.qualities() {
+            let mut has = vec![false; self.numbers.count()];
+            let files = albums.iter().flat_map(|album| files_with(quality, node, album));
+            files
+                .filter_map(|file| self.numbers.number_of(&file))
+                .for_each(|number| has[number as usize] = true);
+            qualities.insert(quality, has);
+        }
+        let has = |picture: u32, quality| qualities.get(&quality).is_some_and(|has| has[picture as usize]);
         let (find::words::Found { hits, rest, within }, explanation) = self.catalog.search_with(query, &has);
-        let with_file =
-            |hit: find::words::Hit| Hit { file: self.files[hit.picture as usize], matched: hit.matched };
-        let with_files = |hits: Vec<_>| hits.into_iter().map(with_file).collect();
+        let with_files = |hits: Vec<_>| self.with_files(albums, &hits);
         Found { hits: with_files(hits), rest, within: within.map(with_files), explanation }
+    }
+
+    fn with_files(&self, albums: &[&Album], hits: &[find::words::Hit]) -> Vec<Hit> {
+        if hits.len() > self.numbers.count() / FILES_PER_LOOKUP {
+            self.files.get_or_init(|| files_of(albums));
+        }
+        let file = |number: u32| match self.files.get() {
+            Some(files) => files.get(number as usize).copied(),
+            None => self.numbers.file(albums, number),
+        };
+        hits.iter().filter_map(|hit| Some(Hit { file: file(hit.picture)?, matched: hit.matched })).collect()
     }
 }

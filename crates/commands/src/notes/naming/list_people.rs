@@ -69,7 +69,7 @@ impl Command for People {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.with(move |node| self.list(node).map(Reply::People)).await?
+        node.read(move |node| self.list(node).map(Reply::People)).await?
     }
 }
 

@@ -23,7 +23,7 @@ use self::candidate::Candidate;
 use self::sorting::Crowd;
 use super::Kept;
 use super::index::{self, Kind, Table};
-use super::scope::{Marks, Scope};
+use super::scope::{Marks, Scope, marks};
 use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::run::Handle;
@@ -89,7 +89,7 @@ pub async fn find(
     let scope = scope.into();
     let stopped = scope.update_index(handle, Kind::Fingerprint, progress).await?.stopped;
     let index = index::of(handle);
-    let marks = scope.marks(handle, Album::entries_mark).await?;
+    let marks = scope.read(handle, |_, albums| marks(albums, Album::entries_mark)).await?;
     let files_here = handle.with(|node| node.engine.blob_count()).await?;
     let (last, state) = (&handle.finding.caches.duplicates, (marks, files_here, index.fingerprints.mark()));
     if let Some(duplicates) = last.get(&state) {

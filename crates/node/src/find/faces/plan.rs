@@ -8,13 +8,9 @@ use crdt::id::{AlbumId, BlobHash};
 use engine::Engine;
 use messages::Failure;
 
-use crate::find::index::files_of;
-use crate::find::{Kept, read_album};
+use crate::find::{Kept, pass_over, read_album};
 use crate::run::{Handle, Node};
 use crate::stacks::{self, Stacks};
-
-/// Files that one turn of the node's loop looks up.
-pub(super) const FILES_PER_TURN: usize = 1024;
 
 pub(super) type Plan = BTreeMap<BlobHash, Job>;
 pub(super) type KeptPlan = Kept<Stamp, Plan>;
@@ -55,23 +51,13 @@ pub(super) async fn current(handle: &Handle, album: AlbumId) -> Result<Arc<Plan>
     let (stamp, kept) = (stamp(handle, album).await?, &handle.finding.index.faces.plans);
     let plan = match kept.get(&stamp) {
         Some(plan) => plan,
-        None => Arc::new(make(handle, album).await?),
+        None => Arc::new(pass_over(handle, album, make).await?),
     };
     kept.set(stamp, plan.clone());
     super::in_table(handle, album, move |table| table.keep_only(&plan).map(|()| plan)).await
 }
 
-async fn make(handle: &Handle, album: AlbumId) -> Result<Plan, Failure> {
-    let (mut plan, stacks) = (Plan::new(), read_album(handle, album, stacks::current).await?);
-    for files in files_of(handle, album).await?.chunks(FILES_PER_TURN) {
-        let (files, stacks) = (files.to_vec(), stacks.clone());
-        let jobs = move |node: &Node, album: &Album| -> Plan {
-            files
-                .into_iter()
-                .filter_map(|file| Some((file, Job::new(&node.engine, album, &stacks, file)?)))
-                .collect()
-        };
-        plan.extend(read_album(handle, album, jobs).await?);
-    }
-    Ok(plan)
+fn make(node: &Node, album: &Album) -> Plan {
+    let stacks = stacks::current(node, album);
+    album.files().filter_map(|file| Some((file, Job::new(&node.engine, album, &stacks, file)?))).collect()
 }

@@ -10,9 +10,9 @@ use crdt::note::people::{Area, Presence};
 use faces::{Label, Photo, Verdict};
 use messages::Failure;
 
-use super::plan::{self, FILES_PER_TURN};
+use super::plan;
 use super::table::{FaceCounts, FaceTable, Scan};
-use crate::find::read_album;
+use crate::find::pass_over;
 use crate::run::Handle;
 
 #[derive(Default)]
@@ -48,10 +48,9 @@ impl OpenFace {
 
 /// Fails unless faces are on.
 pub async fn sort(handle: &Handle, album: AlbumId) -> Result<SortedFaces, Failure> {
-    let (plan, mut said) = (plan::current(handle, album).await?, Said::default());
-    for files in Vec::from_iter(plan.keys().copied()).chunks(FILES_PER_TURN).map(Vec::from) {
-        said = read_album(handle, album, move |_, album| said.with(album, files)).await?;
-    }
+    let plan = plan::current(handle, album).await?;
+    let read = move |_: &_, album: &Album| (Said::default().with(album, plan.keys().copied()), plan);
+    let (said, plan) = pass_over(handle, album, read).await?;
     super::in_table(handle, album, move |table| {
         Ok(SortedFaces { counts: table.counts(&plan), ..said.sort(table) })
     })
@@ -69,7 +68,7 @@ struct Said {
 }
 
 impl Said {
-    fn with(mut self, album: &Album, files: Vec<BlobHash>) -> Said {
+    fn with(mut self, album: &Album, files: impl Iterator<Item = BlobHash>) -> Said {
         for file in files {
             for (person, presence) in album.presences(&file) {
                 let number = *self.numbers.entry(person.name.clone()).or_insert_with(|| {

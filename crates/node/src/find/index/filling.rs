@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
+use crdt::{Album, FileNumbers};
 use messages::{Failure, Progress};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -16,7 +16,7 @@ use super::{Kind, Row, Source, keep_bytes};
 use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::find::kept::lock;
-use crate::find::{read_album, sharing};
+use crate::find::{pass_over, read_album, sharing};
 use crate::run::{Handle, Node};
 
 /// Files that one turn of the node's loop looks up.
@@ -138,35 +138,44 @@ pub async fn retry_failed(handle: &Handle) -> Result<(), Failure> {
     blocking(move || Kind::ALL.into_iter().try_for_each(retry)).await
 }
 
-/// The files of an album's images, sorted.
-pub(in crate::find) async fn files_of(handle: &Handle, album: AlbumId) -> Result<Vec<BlobHash>, Failure> {
-    let files = read_album(handle, album, |_, album| album.glances().map(|it| it.file).collect()).await?;
-    Ok(blocking(move || sorted(files)).await)
-}
-
-/// Those of the files whose row is still to be made here.
+/// Those of the files whose row is still to be made here, sorted.
 pub(super) async fn lacking(handle: &Handle, kind: Kind, files: Vec<BlobHash>) -> Vec<BlobHash> {
-    survey(handle, kind, sorted(files)).await.1
-}
-
-/// Counts the rows of sorted files. Also returns those whose row is still to be made here.
-async fn survey(handle: &Handle, kind: Kind, mut files: Vec<BlobHash>) -> (Coverage, Vec<BlobHash>) {
     let index = super::of(handle);
     blocking(move || {
-        // For each file with a row: whether that has a value, and whether it is final.
-        let mut rows = vec![None; files.len()];
-        index.rows(kind).for_each_of(&files, |place, row| {
-            // Reading camera facts is cheap, so a member's word counts only until the original is here.
-            rows[place] = Some((row.value.is_some(), kind != Kind::Camera || row.source == Source::Own));
-        });
-        let count = |has_value| rows.iter().flatten().filter(|row| row.0 == has_value).count() as u64;
-        let coverage =
-            Coverage { indexed: count(true), failed: count(false), of: files.len() as u64, stopped: false };
-        let mut rows = rows.into_iter();
-        files.retain(|_| !matches!(rows.next(), Some(Some((_, true)))));
-        (coverage, files)
+        let files = sorted(files);
+        let mut is_done = vec![false; files.len()];
+        index.rows(kind).for_each_of(&files, |place, row| is_done[place] = is_final(kind, row.source));
+        files.into_iter().zip(is_done).filter(|(_, is_done)| !is_done).map(|(file, _)| file).collect()
     })
     .await
+}
+
+/// Reading camera facts is cheap, so a member's word counts only until the original is here.
+fn is_final(kind: Kind, source: Source) -> bool {
+    kind != Kind::Camera || source == Source::Own
+}
+
+/// Counts an album's rows, and finds the files whose row can be made now. It looks at the files without a final row or at the blobs
+/// that are here, whichever are fewer. This blocks.
+fn survey(node: &Node, album: &Album, kind: Kind) -> (Coverage, Vec<BlobHash>) {
+    let numbers = FileNumbers::of(&[album]);
+    let (mut has_value, mut is_open) = (vec![None; numbers.count()], vec![true; numbers.count()]);
+    node.handle.finding.index.rows(kind).for_each_in(&[album], &numbers, |number, row| {
+        (has_value[number], is_open[number]) = (Some(row.value.is_some()), !is_final(kind, row.source));
+    });
+    let count = |wanted| has_value.iter().filter(|it| **it == Some(wanted)).count() as u64;
+    let coverage =
+        Coverage { indexed: count(true), failed: count(false), of: numbers.count() as u64, stopped: false };
+    let open = || (0..).zip(&is_open).filter(|(_, is_open)| **is_open).map(|(number, _)| number);
+    let can_be_made = |file: &BlobHash| Job::new(node, album, kind, *file).is_some();
+    let files = if open().count() <= node.engine.blob_count() {
+        open().filter_map(|number| numbers.file(&[album], number)).filter(can_be_made).collect()
+    } else {
+        let at_hand = node.engine.blobs_here().flat_map(|blob| album.files_shown_by(blob));
+        let open = at_hand.filter(|file| numbers.number_of(file).is_some_and(|it| is_open[it as usize]));
+        sorted(open.filter(can_be_made).collect())
+    };
+    (coverage, files)
 }
 
 fn sorted(mut files: Vec<BlobHash>) -> Vec<BlobHash> {
@@ -218,7 +227,8 @@ impl Filling<'_> {
     }
 
     async fn survey(&self) -> Result<(Coverage, Vec<BlobHash>), Failure> {
-        Ok(survey(self.handle, self.kind, files_of(self.handle, self.album).await?).await)
+        let kind = self.kind;
+        pass_over(self.handle, self.album, move |node, album| survey(node, album, kind)).await
     }
 
     async fn stamp(&self) -> Result<Stamp, Failure> {

@@ -167,8 +167,8 @@ pub(crate) async fn compute_vector(
     }
 }
 
-/// Reads the camera facts of originals that are about to be freed: later only a member could tell them. A failure does not hold
-/// freeing up, which must work on a full disk.
+/// Reads the camera facts of originals that are here: of those about to be freed only a member could tell them later. A failure holds
+/// nothing up, since freeing must work on a full disk.
 pub(crate) async fn read_cameras_of(handle: &Handle, files: Vec<BlobHash>) {
     let read = async {
         let (maker, mut rows) = (Maker::new(handle), Vec::new());
@@ -178,6 +178,6 @@ pub(crate) async fn read_cameras_of(handle: &Handle, files: Vec<BlobHash>) {
         keep_bytes(handle, Kind::Camera, rows).await
     };
     if let Err(failure) = read.await {
-        tracing::info!("originals are freed without their camera facts: {failure}");
+        tracing::info!("camera facts are not read: {failure}");
     }
 }

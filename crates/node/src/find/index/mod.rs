@@ -31,7 +31,7 @@ use crate::run::{Handle, Node};
 
 pub use camera_facts::{CAMERA_BYTES_MAX, CameraFacts, camera_name};
 pub use filling::{Coverage, retry_failed, until_stopped, update, update_files};
-pub(super) use filling::{FillState, files_of, pull_vectors, update_if_few};
+pub(super) use filling::{FillState, pull_vectors, update_if_few};
 pub use find::places::Position;
 pub(crate) use making::{compute_vector, from_samples, picture_of, read_cameras_of};
 pub(crate) use spare_time::{PERIODS_AFTER_FAILURE, period, run, wake};

@@ -11,11 +11,13 @@ use std::marker::PhantomData;
 use std::sync::Mutex;
 
 use crdt::id::{BlobHash, PublicKey};
+use crdt::{Album, FileNumbers};
 use messages::Failure;
 use store::{Blobs, CacheTable, Hash, Home};
 
 use super::{Kind, write_failure};
 use crate::find::kept::lock;
+use crate::find::scope::files_of;
 
 /// Bytes of a row before its value.
 const HEAD_BYTES: usize = 34;
@@ -88,6 +90,16 @@ impl<T: Value> Table<T> {
         self.0.for_each_of(files, |place, row| visit(place, row.map(T::from_bytes)));
     }
 
+    /// The same for the files of some albums, with their numbers.
+    pub(crate) fn for_each_in(
+        &self,
+        albums: &[&Album],
+        numbers: &FileNumbers,
+        mut visit: impl FnMut(usize, Row<T>),
+    ) {
+        self.0.for_each_in(albums, numbers, |number, row| visit(number, row.map(T::from_bytes)));
+    }
+
     /// The rows of the files whose hashes begin with this byte.
     pub fn starting_with(&self, first_byte: u8) -> Vec<Row<T>> {
         let mut rows = Vec::new();
@@ -148,6 +160,22 @@ impl Rows {
         } else {
             drop(self.get(files, visit_if_among))
         }
+    }
+
+    pub(super) fn for_each_in(
+        &self,
+        albums: &[&Album],
+        numbers: &FileNumbers,
+        mut visit: impl FnMut(usize, Row<&[u8]>),
+    ) {
+        if numbers.count() <= LOOKUPS_MAX {
+            return self.for_each_of(&files_of(albums), visit);
+        }
+        self.for_each(|row| {
+            if let Some(number) = numbers.number_of(&row.file) {
+                visit(number as usize, row);
+            }
+        });
     }
 
     pub(super) fn put(&self, rows: Vec<Row<Vec<u8>>>, blobs: &Blobs) -> io::Result<()> {

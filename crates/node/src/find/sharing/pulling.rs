@@ -69,7 +69,7 @@ async fn pull_from<T: Subject>(
         // Small buckets share a request.
         let (mut group, mut lacking) = (Vec::new(), Vec::new());
         while let Some(bucket) = buckets.next_if(|_| lacking.len() < FILES_MAX) {
-            lacking.extend(survey::look_into::<T>(handle, album, bucket).await?.lacking);
+            lacking.extend(survey::lacking_in::<T>(handle, album, bucket).await?);
             group.push(bucket);
         }
         let mut left = Summary::default();

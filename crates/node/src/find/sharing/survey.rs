@@ -1,5 +1,4 @@
-//! Compares an album's files with the index: which have a value, and which lack one. It goes a bucket at a time, so that
-//! neither the loop nor memory ever has a whole album's worth.
+//! Compares an album's files with the index: which have a value, and which lack one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,14 +6,14 @@ use std::time::Instant;
 
 use ::find::exchange::Summary;
 use crdt::id::{AlbumId, BlobHash};
+use crdt::{Album, FileNumbers};
 use messages::Failure;
 use tokio::sync::Mutex;
 
 use super::members;
 use super::subjects::Subject;
 use crate::blobs::blocking;
-use crate::find::content;
-use crate::find::index::{self, Source};
+use crate::find::{content, index};
 use crate::run::{Handle, Node};
 
 /// A survey of more files than this is not made anew for [`REST_FACTOR`] times as long as it took, whoever asks and whatever
@@ -35,6 +34,32 @@ pub(super) struct Survey {
     pub(super) lacking: Summary,
     /// Some of those without a value that members are not asked for.
     pub(super) unasked: Vec<BlobHash>,
+}
+
+impl Survey {
+    /// This blocks. It reads no entry while all files have a row.
+    fn new<T: Subject>(node: &Node, album: &Album, has_model: bool) -> Self {
+        let (mut survey, numbers) = (Self::default(), FileNumbers::of(&[album]));
+        let mut has_row = vec![false; numbers.count()];
+        T::table(&node.handle.finding.index).for_each_in(&[album], &numbers, |number, row| {
+            // A row without a value says that this machine has tried and failed; a member would have too.
+            if !std::mem::replace(&mut has_row[number], true) && row.value.is_some() {
+                survey.held.add(&row.file);
+                if T::is_passed_on(row.source) {
+                    survey.offered.add(&row.file);
+                }
+            }
+        });
+        let without_row = (0..).zip(has_row).filter(|(_, has_row)| !has_row);
+        for file in without_row.filter_map(|(number, _)| numbers.file(&[album], number)) {
+            if T::is_wanted(node, album, &file, has_model) {
+                survey.lacking.add(&file);
+            } else if survey.unasked.len() < UNASKED_MAX {
+                survey.unasked.push(file);
+            }
+        }
+        survey
+    }
 }
 
 /// The last survey of each album and subject. The lock is held while one is made, so there is one at a time.
@@ -59,7 +84,7 @@ struct Basis {
 pub(super) async fn of<T: Subject>(handle: &Handle, album: AlbumId) -> Result<Arc<Survey>, Failure> {
     let mut surveys = members(handle).surveys.0.lock().await;
     let basis = handle.with(move |node| Basis {
-        entries: node.engine.album(&album).map(crdt::Album::entries_mark),
+        entries: node.engine.album(&album).map(Album::entries_mark),
         table: T::table(&index::of(&node.handle)).mark(),
         blobs_here: node.engine.blob_count(),
         has_model: content::has_model(&node.handle),
@@ -68,62 +93,38 @@ pub(super) async fn of<T: Subject>(handle: &Handle, album: AlbumId) -> Result<Ar
     if let Some(last) = surveys.get(&key).filter(|last| last.basis == basis || began < last.rests_until) {
         return Ok(last.survey.clone());
     }
-    let mut survey = Survey::default();
-    let (mut next_bucket, mut count) = (Some(0), 0);
-    while let Some(bucket) = next_bucket {
-        let files = look_into::<T>(handle, album, bucket).await?;
-        files.lacking.iter().for_each(|file| survey.lacking.add(file));
-        for (file, source) in &files.held {
-            survey.held.add(file);
-            if T::is_passed_on(*source) {
-                survey.offered.add(file);
-            }
-        }
-        count += files.held.len() + files.lacking.len() + files.unasked.len();
-        survey.unasked.extend(files.unasked.into_iter().take(UNASKED_MAX - survey.unasked.len()));
-        next_bucket = files.next_bucket;
-    }
+    let has_model = basis.has_model;
+    let make = move |node: &Node| {
+        let album = node.engine.album(&album)?;
+        Some((Survey::new::<T>(node, album, has_model), album.image_count()))
+    };
+    let (survey, count) = handle.read(make).await?.unwrap_or_default();
     let survey = Arc::new(survey);
     let rests_until = if count > FRESH_FILES_MAX { began + began.elapsed() * REST_FACTOR } else { began };
     surveys.insert(key, LastSurvey { survey: survey.clone(), basis, rests_until });
     Ok(survey)
 }
 
-/// An album's files in one bucket, as in a [`Survey`].
-pub(super) struct BucketFiles {
-    held: Vec<(BlobHash, Source)>,
-    pub(super) lacking: Vec<BlobHash>,
-    unasked: Vec<BlobHash>,
-    /// The next bucket in which the album has a file.
-    next_bucket: Option<u8>,
-}
-
-pub(super) async fn look_into<T: Subject>(
+/// The files of one bucket of [`Survey::lacking`].
+pub(super) async fn lacking_in<T: Subject>(
     handle: &Handle,
     album: AlbumId,
     bucket: u8,
-) -> Result<BucketFiles, Failure> {
-    let (mut files, next_bucket) = handle.with(move |node| named_files(node, album, bucket)).await?;
-    let (index, mut held) = (index::of(handle), Vec::new());
+) -> Result<Vec<BlobHash>, Failure> {
+    let (mut files, index) =
+        (handle.with(move |node| named_files(node, album, bucket)).await?, index::of(handle));
     for row in blocking(move || T::table(&index).starting_with(bucket)).await {
-        // A row without a value says that this machine has tried and failed; a member would have too.
-        if files.remove(&row.file) && row.value.is_some() {
-            held.push((row.file, row.source));
-        }
+        files.remove(&row.file);
     }
-    let lacking = wanted::<T>(handle, album, files.iter().copied().collect()).await?;
-    let unasked = files.into_iter().filter(|file| lacking.binary_search(file).is_err()).collect();
-    Ok(BucketFiles { held, lacking, unasked, next_bucket })
+    wanted::<T>(handle, album, files.into_iter().collect()).await
 }
 
-/// The files of an album's live entries in a bucket, and the next bucket that has one.
-fn named_files(node: &Node, album: AlbumId, bucket: u8) -> (BTreeSet<BlobHash>, Option<u8>) {
+/// The files of an album's live entries in a bucket.
+fn named_files(node: &Node, album: AlbumId, bucket: u8) -> BTreeSet<BlobHash> {
     let mut first = BlobHash([0; 32]);
     first.0[0] = bucket;
-    let entries = node.engine.album(&album).into_iter().flat_map(|album| album.entries_from(&first));
-    let mut files = entries.map(|(_, image, _)| image.hash).peekable();
-    let named = std::iter::from_fn(|| files.next_if(|file| file.0[0] == bucket)).collect();
-    (named, files.next().map(|file| file.0[0]))
+    let files = node.engine.album(&album).into_iter().flat_map(|album| album.files_from(first));
+    files.take_while(|file| file.0[0] == bucket).collect()
 }
 
 /// Those of these files without a value that members are asked for.
