@@ -238,6 +238,16 @@ impl Vault {
         Ok(())
     }
 
+    /// False if more has come since these were read.
+    fn forget_news(&self, told: &vault::PackNews) -> bool {
+        let news = &mut self.state().news;
+        let is_all = news == told;
+        if is_all {
+            *news = Default::default();
+        }
+        is_all
+    }
+
     /// Writes all that the log lacks. Returns whether this device is a member's.
     pub(super) async fn write_log(&self) -> Result<bool> {
         let (me, mut has_written) = (self.me().await?, false);
@@ -249,8 +259,11 @@ impl Vault {
             let (certificate, now) = (me.author.certificate.clone(), clock_ms());
             let claim =
                 self.link_key().map(|key| Claim::new(&key, self.album, &certificate, me.name.clone()));
-            let plan = self.with_album(move |album, state| {
-                let (all, is_member) = (links_of(album), vault::is_member(album, &certificate));
+            let copied =
+                self.with_album(|album, state| (album.clone(), state.catalog.clone(), state.news.clone()));
+            let (album, catalog, news) = copied.await?;
+            let plan = blocking(move || {
+                let (all, is_member) = (links_of(&album), vault::is_member(&album, &certificate));
                 let keys = |states: &[LinkState]| {
                     all.iter()
                         .filter(|it| states.contains(&it.state) && now < it.stated.fact.until)
@@ -261,14 +274,13 @@ impl Vault {
                     (keys(&[LinkState::Open]), keys(&[LinkState::Used, LinkState::Closed]));
                 let writer =
                     Writer { certificate, known, links, ended_links, claim, now, merge_at: vault::MERGE_AT };
-                let draft = Survey::new(&state.catalog, album).next_log(album, &writer, &state.news);
-                if draft.is_none() {
-                    state.news = Default::default();
-                }
-                (draft, is_member)
+                (Survey::new(&catalog, &album).next_log(&album, &writer, &news), is_member, news)
             });
-            let (draft, is_member) = plan.await?;
+            let (draft, is_member, told) = plan.await;
             let Some(draft) = draft else {
+                if !self.forget_news(&told) {
+                    continue;
+                }
                 if has_written {
                     self.take_stock().await?;
                 }

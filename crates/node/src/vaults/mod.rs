@@ -13,6 +13,7 @@ mod opening;
 mod sending;
 mod settings;
 mod status;
+mod stock;
 mod visiting;
 
 use std::collections::BTreeMap;

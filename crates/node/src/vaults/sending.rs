@@ -31,17 +31,18 @@ impl Vault {
     /// Sends for one round; with `fills_gaps` also what others are about to send. Returns whether there was anything.
     pub(super) async fn send_packs(&self, fills_gaps: bool) -> Result<bool> {
         let (device, survey, now) = (self.me().await?.author.certificate.device, self.survey(), clock_ms());
-        let mut files = {
+        let (lacking, unsendable) = {
             let state = self.state();
-            let lacking = state.lacking.iter().filter(|file| !state.progress.unsendable.contains(&file.blob));
-            lacking.filter(|file| fills_gaps || survey.is_due(file, device, now)).copied().collect::<Vec<_>>()
+            (state.lacking.clone(), state.progress.unsendable.clone())
         };
-        let here = self.handle.with(move |node| {
-            files.retain(|file| node.engine.is_here(&file.blob));
-            (files, node.rate_limits.upload)
+        let rate = self.handle.with(|node| node.rate_limits.upload).await?;
+        let here = self.handle.read(move |node| {
+            let here = lacking.iter().filter(|file| node.engine.is_here(&file.blob));
+            Vec::from_iter(here.filter(|file| !unsendable.contains(&file.blob)).copied())
         });
-        let ((files, rate), blobs) = (here.await?, self.handle.blobs.clone());
+        let (mut files, blobs) = (here.await?, self.handle.blobs.clone());
         let packs: Vec<Vec<Piece>> = blocking(move || {
+            files.retain(|file| fills_gaps || survey.is_due(file, device, now));
             let kinds = files.chunk_by(|one, next| one.is_preview == next.is_preview).flat_map(|files| {
                 // An album may state any size.
                 Pack::fill(

@@ -16,6 +16,7 @@ use tokio::sync::{Notify, OnceCell};
 use vault::{AlbumFile, Catalog, Name, PackNews, Survey};
 
 use super::settings::Settings;
+use super::stock::LastStock;
 use super::{Key, Place, Result, TICK, lock};
 use crate::blobs::blocking;
 use crate::run::{Handle, clock_ms};
@@ -41,6 +42,7 @@ pub struct Vault {
     pub(super) turn: tokio::sync::Mutex<()>,
     pub(super) loaded: OnceCell<()>,
     pub(super) new_offers: Notify,
+    pub(super) last_stock: tokio::sync::Mutex<LastStock>,
 }
 
 pub(super) struct State {
@@ -51,7 +53,7 @@ pub(super) struct State {
     pub survey: Arc<Survey>,
     /// The album's files that belong into this vault, and those of them that it lacks.
     pub files: Arc<Vec<AlbumFile>>,
-    pub lacking: Vec<AlbumFile>,
+    pub lacking: Arc<Vec<AlbumFile>>,
     /// The number of the album's ops when these were found.
     pub op_count: usize,
     /// What the log has yet to be told.
@@ -111,8 +113,8 @@ impl Vault {
             news,
             progress,
         };
-        let (turn, loaded, new_offers) = Default::default();
-        Vault { handle, album, id, state: Arc::new(Mutex::new(state)), turn, loaded, new_offers }
+        let (turn, loaded, new_offers, last_stock) = Default::default();
+        Vault { handle, album, id, state: Arc::new(Mutex::new(state)), turn, loaded, new_offers, last_stock }
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
@@ -179,19 +181,6 @@ impl Vault {
         }
     }
 
-    /// Compares album and catalog anew.
-    pub(super) async fn take_stock(&self) -> Result<()> {
-        self.with_album(|album, state| {
-            let (survey, mut files) = (Survey::new(&state.catalog, album), vault::album_files(album));
-            files.retain(|file| file.is_preview || !state.settings.previews_only);
-            state.lacking = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
-            (state.survey, state.files) = (Arc::new(survey), Arc::new(files));
-            state.op_count = album.op_count();
-        })
-        .await?;
-        self.offer().await
-    }
-
     /// Tells the engine what can be had from here.
     pub(super) async fn offer(&self) -> Result<()> {
         while !self.try_offering().await? {}
@@ -232,9 +221,9 @@ impl Vault {
 
     pub(super) async fn stamp(&self) -> Result<Stamp> {
         let (id, state) = (self.album, self.state.clone());
+        let sendable = self.count_sendable().await?;
         let stamp = self.handle.with(move |node| {
             let (state, engine) = (lock(&state), &node.engine);
-            let sendable = state.lacking.iter().filter(|file| engine.is_here(&file.blob)).count();
             let purges = node.purging.purger().count_past_delay(&id);
             let others = [sendable, purges, node.known_devices.len(), state.news.lost.len()];
             Stamp { ops: engine.album(&id).map_or(0, Album::op_count), others }

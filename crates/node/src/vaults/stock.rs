@@ -1,0 +1,86 @@
+//! Compares an album with what its vault has. That grows with both, so it is done beside the node's loop.
+
+use std::sync::Arc;
+
+use crdt::fact::Preview;
+use crdt::{Album, FactId};
+use vault::Survey;
+
+use super::{Result, Vault};
+use crate::blobs::blocking;
+use crate::run::Node;
+
+/// Spares work whose result is known. It is locked during that work, so that no older result replaces a newer one.
+#[derive(Default)]
+pub(super) struct LastStock {
+    basis: Option<Basis>,
+    /// A mark of the blobs that were here, and how many of them the vault lacked.
+    sendable: Option<((usize, u64), usize)>,
+}
+
+/// All that decides which files belong into a vault. Chat, stars and tags do not.
+#[derive(Clone, PartialEq)]
+struct Basis {
+    entries: u64,
+    trash: Vec<FactId>,
+    late_previews: Vec<Preview>,
+    previews_only: bool,
+}
+
+impl Basis {
+    fn of(album: &Album, previews_only: bool) -> Self {
+        let trash = album.gone().into_iter().map(|it| it.id).collect();
+        Basis {
+            entries: album.entries_mark(),
+            trash,
+            late_previews: album.late_previews().collect(),
+            previews_only,
+        }
+    }
+}
+
+impl Vault {
+    /// Compares album and catalog anew.
+    pub(super) async fn take_stock(&self) -> Result<()> {
+        let mut last = self.last_stock.lock().await;
+        let copied = self.with_album(|album, state| {
+            (album.clone(), state.catalog.clone(), state.files.clone(), state.settings.previews_only)
+        });
+        let (album, catalog, mut files, previews_only) = copied.await?;
+        let (op_count, last_basis) = (album.op_count(), last.basis.clone());
+        let compare = move || {
+            let (survey, basis) = (Survey::new(&catalog, &album), Some(Basis::of(&album, previews_only)));
+            if basis != last_basis {
+                let mut all = vault::album_files(&album);
+                all.retain(|file| file.is_preview || !previews_only);
+                all.shrink_to_fit();
+                files = Arc::new(all);
+            }
+            let lacking = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
+            (Arc::new(survey), files, Arc::new(lacking), basis)
+        };
+        let (survey, files, lacking, basis) = blocking(compare).await;
+        {
+            let state = &mut *self.state();
+            (state.survey, state.files, state.lacking, state.op_count) = (survey, files, lacking, op_count);
+        }
+        *last = LastStock { basis, sendable: None };
+        drop(last);
+        self.offer().await
+    }
+
+    /// How many of the files that the vault lacks are here.
+    pub(super) async fn count_sendable(&self) -> Result<usize> {
+        let mut last = self.last_stock.lock().await;
+        let lacking = self.state().lacking.clone();
+        if lacking.is_empty() {
+            return Ok(0);
+        }
+        let mark = self.handle.with(|node| (node.engine.blob_count(), node.engine.intake().settled)).await?;
+        if let Some((_, count)) = last.sendable.filter(|(known, _)| *known == mark) {
+            return Ok(count);
+        }
+        let count = move |node: &Node| lacking.iter().filter(|file| node.engine.is_here(&file.blob)).count();
+        Ok(last.sendable.insert((mark, self.handle.read(count).await?)).1)
+    }
+}
