@@ -36,16 +36,13 @@ pub(super) fn report_unreadable(handle: &Handle, blob: BlobHash, error: BlobErro
 
 /// Gives up the files of albums that count as here, although something has deleted them.
 pub(crate) async fn discard_vanished(handle: &Handle) -> Result<(), Failure> {
-    let list_here = |node: &mut Node| {
-        let named = node.engine.albums().flat_map(|album| album.blobs()).map(|(blob, _)| blob);
-        named.filter(|blob| node.engine.is_here(blob)).collect::<Vec<_>>()
-    };
-    let (here, blobs) = (handle.with(list_here).await?, handle.blobs.clone());
-    let vanished = blocking(move || here.into_iter().filter(|blob| !blobs.has(&blob.0)).collect::<Vec<_>>());
-    for blob in vanished.await {
+    let vanished =
+        |node: &Node| Vec::from_iter(node.engine.blobs_here().filter(|blob| !node.handle.blobs.has(&blob.0)));
+    for blob in handle.read(vanished).await? {
         let give_up = move |node: &mut Node| {
             // It may have been freed, or have come again, meanwhile.
             if node.engine.is_here(&blob)
+                && node.engine.albums().any(|album| album.names_blob(&blob))
                 && !node.engine.is_being_freed(&blob)
                 && !node.handle.blobs.has(&blob.0)
             {

@@ -128,17 +128,14 @@ impl Keep {
 
     /// The originals to free now: those that are not kept and not used, and as many more as the limit is passed by.
     fn choose(
-        &self,
+        limits: Limits,
         engine: &Engine,
         now: u64,
         mut excess: u64,
         is_disk_short: bool,
         refused: &BTreeSet<BlobHash>,
     ) -> Vec<Spare> {
-        if excess == 0 && !engine.may_have_unkept() {
-            return Vec::new();
-        }
-        let copies = self.limits.copies.into();
+        let copies = limits.copies.into();
         let mut spares = engine.spare_originals(now);
         spares.retain(|spare| {
             let is_unneeded = !spare.is_kept && (spare.used_at.is_none() || is_disk_short);
@@ -292,12 +289,15 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
     let is_urgent = needed > 0 && (excess > 0 || is_disk_short);
     if is_urgent || tending.freeing.is_due(stamp) {
         let refused = std::mem::take(&mut tending.refused);
-        let plan = move |node: &mut Node| {
+        let glance = |node: &mut Node| (node.engine.may_have_unkept(), node.keep.limits, node.now());
+        let (may_have_unkept, limits, now) = handle.with(glance).await?;
+        let plan = move |node: &Node| {
             let began = Instant::now();
-            let spares = node.keep.choose(&node.engine, node.now(), excess, is_disk_short, &refused);
+            let spares = Keep::choose(limits, &node.engine, now, excess, is_disk_short, &refused);
             (began.elapsed() * PAUSE_PER_WORK, spares, Freed { refused, ..Freed::default() })
         };
-        let (least_pause, spares, mut freed) = handle.with(plan).await?;
+        let (least_pause, spares, mut freed) =
+            if excess > 0 || may_have_unkept { handle.read(plan).await? } else { Default::default() };
         let (began, mut groups) = (Instant::now(), groups(&spares, |spare| spare.size));
         while began.elapsed() < ROUND_MAX
             && let Some(group) = groups.next()

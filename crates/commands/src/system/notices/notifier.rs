@@ -1,8 +1,6 @@
 //! The task that looks at the albums and sends notices. It does not watch the node's news, since the node would take that for a
 //! person who has seen its warnings.
 
-use std::cell::LazyCell;
-
 use node::RunningNode;
 use node::called::NamesToShow;
 use platform::desktop;
@@ -95,10 +93,8 @@ impl Notifier {
     async fn due_texts(&mut self) -> Result<Vec<String>> {
         let mut albums = std::mem::take(&mut self.albums);
         let look = move |node: &mut Node| {
-            let mut texts = Vec::new();
-            let Some(me) = node.user() else { return (albums, texts) };
-            let names = LazyCell::new(|| NamesToShow::of(node.engine.albums(), |user| node.name_of(user)));
-            let name_of = &|user: &UserId| names.get(&node.name_of(user)).to_owned();
+            let mut due = Vec::new();
+            let Some(me) = node.user() else { return (albums, due) };
             albums.retain(|id, _| node.engine.album(id).is_some());
             for album in node.engine.albums() {
                 let followed = albums.entry(album.id()).or_insert_with(|| Followed::new(0, clock_ms()));
@@ -106,19 +102,46 @@ impl Notifier {
                 for (subject, bursts) in &mut followed.subjects {
                     let Some(op_count_before) = bursts.look(album.received()) else { continue };
                     followed.came_ms = 0;
-                    let arrivals = Arrivals { album, op_count_before, since_ms, me, name_of };
-                    if super::are_on(node.db(), album.id())
-                        && let Some(text) = arrivals.text(*subject)
-                    {
-                        texts.push(text);
-                        bursts.note_notice();
+                    if super::are_on(node.db(), album.id()) {
+                        due.push(Due {
+                            album: album.clone(),
+                            subject: *subject,
+                            op_count_before,
+                            since_ms,
+                            me,
+                        });
                     }
                 }
             }
-            (albums, texts)
+            (albums, due)
         };
-        let (albums, texts) = self.node.with(look).await?;
+        let ((albums, due), mut texts) = (self.node.with(look).await?, Vec::new());
         self.albums = albums;
+        for due in due {
+            let (album, subject) = (due.album.id(), due.subject);
+            let Some(text) = self.node.read(move |node| due.text(node)).await? else { continue };
+            texts.push(text);
+            let subjects = self.albums.get_mut(&album).into_iter().flat_map(|it| &mut it.subjects);
+            subjects.filter(|it| it.0 == subject).for_each(|(_, bursts)| bursts.note_notice());
+        }
         Ok(texts)
+    }
+}
+
+/// A burst that has ended, with the album as it was then. It may have any size, so it is read beside the node's loop.
+struct Due {
+    album: Album,
+    subject: Subject,
+    op_count_before: u64,
+    since_ms: u64,
+    me: UserId,
+}
+
+impl Due {
+    fn text(self, node: &Node) -> Option<String> {
+        let Due { album, subject, op_count_before, since_ms, me } = self;
+        let names = NamesToShow::of(node.engine.albums(), |user| node.name_of(user));
+        let name_of = &|user: &UserId| names.get(&node.name_of(user)).to_owned();
+        Arrivals { album: &album, op_count_before, since_ms, me, name_of }.text(subject)
     }
 }

@@ -11,7 +11,7 @@ use crate::stage_video::is_video;
 const NAMES_SHOWN: usize = 3;
 const COMMENT_COLUMNS: usize = 200;
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum Subject {
     Photos,
     Comments,
@@ -36,9 +36,9 @@ impl Arrivals<'_> {
         }
     }
 
-    /// The new facts of other members and of guests, each with its author's name.
+    /// The new images and comments of other members and of guests, each with its author's name.
     fn of_others(&self) -> impl Iterator<Item = (String, Element)> {
-        self.album.live_after(self.op_count_before).filter_map(|(user, element)| {
+        self.album.live_images_and_comments_after(self.op_count_before).filter_map(|(user, element)| {
             let author = match self.album.guest_of(&element.fact, user) {
                 Some(guest) => guest.signature(),
                 None if user == self.me => return None,
