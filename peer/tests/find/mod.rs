@@ -6,6 +6,7 @@ mod faces;
 #[path = "../../../crates/models/siglip/tests/suite/hub.rs"]
 mod hub;
 mod index;
+mod large;
 mod model;
 mod people;
 pub mod places;

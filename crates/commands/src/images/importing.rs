@@ -75,7 +75,7 @@ pub async fn import_part(
         let read_group = Arc::clone(import).read_group(Arc::clone(&files), first);
         (first < total).then(|| AbortOnDropHandle::new(tokio::spawn(read_group)))
     };
-    let mut group_store = GroupStore::new(node, total);
+    let mut group_store = GroupStore::new(node, total, bar.1 > GROUP_FILES);
     let (mut read_count, mut done_count) = (0, 0);
     let mut reading = start_reading(0);
     let mut checks: VecDeque<FileCheck> = VecDeque::new();
@@ -125,12 +125,14 @@ struct GroupStore<'a> {
     storing: Option<tokio::task::JoinHandle<Outcomes>>,
     next_group: Outcomes,
     next_group_bytes: u64,
+    /// A small import leaves the index to spare time: a search hardly waits for its files.
+    fills_index: bool,
 }
 
 impl<'a> GroupStore<'a> {
-    fn new(node: &'a Handle, file_count: usize) -> Self {
+    fn new(node: &'a Handle, file_count: usize, fills_index: bool) -> Self {
         let stored = Vec::with_capacity(file_count);
-        Self { node, stored, storing: None, next_group: Vec::new(), next_group_bytes: 0 }
+        Self { node, stored, storing: None, next_group: Vec::new(), next_group_bytes: 0, fills_index }
     }
 
     async fn add(&mut self, outcome: Result<ImportedFile, FailedFile>) {
@@ -150,8 +152,12 @@ impl<'a> GroupStore<'a> {
         }
         let (node, mut group) = (self.node.clone(), std::mem::take(&mut self.next_group));
         self.next_group_bytes = 0;
+        let fills_index = self.fills_index;
         self.storing = Some(tokio::spawn(async move {
             import::store_files(&node, &mut group).await;
+            if fills_index {
+                import::index_files(&node, &group).await;
+            }
             group
         }));
     }

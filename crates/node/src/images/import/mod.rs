@@ -148,6 +148,15 @@ pub async fn store_files(handle: &Handle, results: &mut [Result<ImportedFile, Fa
     }
 }
 
+/// Reads places and cameras of files that were just stored, while the system still has them in memory. Else the first search would
+/// wait until the disk has given each again.
+pub async fn index_files(handle: &Handle, results: &[Result<ImportedFile, FailedFile>]) {
+    let hash =
+        |file: &ImportedFile| if let ImportedFile::New(file) = file { Some(file.image.hash) } else { None };
+    let files = results.iter().flatten().filter_map(hash).collect();
+    Box::pin(crate::find::index::read_cameras_of(handle, files)).await;
+}
+
 /// A file that did not become an entry, and why.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FailedFile {
