@@ -72,8 +72,8 @@ pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
 pub use view::{
-    ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline, RatingView,
-    ShownNames,
+    ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline,
+    RatingView, ShownNames,
 };
 
 /// Returns `error` if a rule is broken. Checks can then stand one below the other: `fail_if(broken, error)?`.

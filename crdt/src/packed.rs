@@ -355,12 +355,9 @@ impl<'a> Packed<'a> {
 
     /// Whether an image may [lack a preview](Image::lacks_preview). None of the [`MEDIA_TYPES`] does.
     pub(crate) fn may_lack_preview(self) -> bool {
-        if self.has_text() || self.0.get(1).is_none_or(|flags| flags & (SHAPE | PREVIEW) != SHAPE) {
-            return self.has_text();
-        }
-        let mut from = self.read_image_start().rest;
-        let _size_and_time = (from.number(), from.number());
-        from.byte() == 0
+        let is_bare = self.0.get(1).is_some_and(|flags| flags & (SHAPE | PREVIEW) == SHAPE);
+        self.has_text()
+            || (is_bare && self.outline().media.is_some_and(|media| !MEDIA_TYPES.contains(&&*media)))
     }
 
     /// The file that a rating is for; `None` for other facts.

@@ -7,10 +7,11 @@ use crate::album::Album;
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
 use crate::index::key_prefix;
-use crate::live::image_keys;
 
 /// Facts that [`read_ahead`] fetches together.
 const FACTS_AHEAD: usize = 64;
+/// Files that a bucket of [`FileNumbers`] has on average.
+const BUCKET_FILES: usize = 8;
 
 /// The same facts, each in the processor's cache when its turn comes. In the order of their hashes they lie all over the memory, and
 /// a pass would mostly wait for that. In a short loop the processor waits for many at once.
@@ -21,7 +22,7 @@ pub(crate) fn read_ahead(
     let next_batch = move || {
         let mut batch = Vec::with_capacity(FACTS_AHEAD);
         batch.extend(facts.by_ref().take(FACTS_AHEAD));
-        black_box(batch.iter().fold(0, |sum, fact| sum ^ graph.node(fact.op).fact_count));
+        black_box(batch.iter().fold(0, |sum, fact| sum ^ graph.data(fact.op).len()));
         let bytes: Vec<&[u8]> = batch.iter().map(|fact| graph.packed(*fact).0).collect();
         let ends = bytes.iter().filter_map(|bytes| Some(bytes.first()? ^ bytes.last()?));
         black_box(ends.fold(0, |sum, byte| sum ^ byte));
@@ -40,15 +41,13 @@ impl Album {
     pub fn files_from(&self, first: BlobHash) -> impl Iterator<Item = BlobHash> + '_ {
         let (graph, mut last) = (&self.graph, None);
         let entries = read_ahead(graph, self.live.images.files_from(graph, first));
-        entries
-            .map(|entry| image_keys(graph, entry).hash)
-            .filter(move |file| last.replace(*file) != Some(*file))
+        entries.map(|entry| graph.packed(entry).file()).filter(move |file| last.replace(*file) != Some(*file))
     }
 
     /// The files for which a blob may be the picture: itself, and those with it as their preview. Not all need be in the album.
     pub fn files_shown_by(&self, blob: BlobHash) -> impl Iterator<Item = BlobHash> + '_ {
         let entries = self.live.images.by_preview.range_of_prefix(key_prefix(&blob.0), &from_the_first);
-        let files = entries.map(|entry| image_keys(&self.graph, entry).hash);
+        let files = entries.map(|entry| self.graph.packed(entry).file());
         files.chain(self.late_previews.files_shown_by(&blob)).chain([blob])
     }
 }
@@ -59,9 +58,11 @@ fn from_the_first(_: FactPosition) -> std::cmp::Ordering {
 
 /// Numbers the files of some albums from 0 on, in the order of their hashes. It has only the first eight bytes of each, which the
 /// albums' indices give without a look at any entry.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct FileNumbers {
     prefixes: Vec<u64>,
+    /// Where each bucket of prefixes begins, and the last one ends.
+    starts: Vec<u32>,
     /// The files of each prefix that has several, sorted. A member may state any hash.
     crowded: BTreeMap<u64, Vec<BlobHash>>,
 }
@@ -82,7 +83,12 @@ impl FileNumbers {
         prefixes.dedup();
         prefixes.extend(crowded.iter().flat_map(|(prefix, files)| files[1..].iter().map(|_| *prefix)));
         prefixes.sort_unstable();
-        Self { prefixes, crowded }
+        let mut starts = Vec::new();
+        for (number, prefix) in (0..).zip(&prefixes) {
+            starts.resize(bucket_of(*prefix, prefixes.len()) + 1, number);
+        }
+        starts.resize(bucket_of(u64::MAX, prefixes.len()) + 2, prefixes.len() as u32);
+        Self { prefixes, starts, crowded }
     }
 
     /// How many files there are.
@@ -109,13 +115,19 @@ impl FileNumbers {
     }
 
     fn first_with(&self, prefix: u64) -> usize {
-        self.prefixes.partition_point(|other| *other < prefix)
+        let bucket = bucket_of(prefix, self.count());
+        let [start, end] = [bucket, bucket + 1].map(|bucket| self.starts[bucket] as usize);
+        start + self.prefixes[start..end].partition_point(|other| *other < prefix)
     }
+}
+
+fn bucket_of(prefix: u64, file_count: usize) -> usize {
+    (((prefix >> 32) * (file_count / BUCKET_FILES) as u64) >> 32) as usize
 }
 
 fn files_with_prefix(albums: &[&Album], prefix: u64) -> impl Iterator<Item = BlobHash> {
     albums.iter().flat_map(move |album| {
         let entries = album.live.images.by_file.range_of_prefix(prefix, &from_the_first);
-        entries.map(|entry| image_keys(&album.graph, entry).hash)
+        entries.map(|entry| album.graph.packed(entry).file())
     })
 }

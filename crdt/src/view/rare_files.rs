@@ -1,18 +1,17 @@
 //! The few files that may need work in spare time, so that nobody walks through all entries to find them.
 
-use std::collections::BTreeSet;
-
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image};
 use crate::graph::{FactPosition, Graph};
 use crate::id::{BlobHash, UserId};
 use crate::packed::Class;
+use crate::shared::SharedSet;
 
 /// Of all entries that were received, live or not.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RareFiles {
-    versions: BTreeSet<BlobHash>,
-    lacking_previews: BTreeSet<BlobHash>,
+    versions: SharedSet<BlobHash>,
+    lacking_previews: SharedSet<BlobHash>,
 }
 
 impl RareFiles {
@@ -31,7 +30,7 @@ impl RareFiles {
 impl Album {
     /// The versions among [`Album::entries_from`].
     pub fn versions_from(&self, hash: BlobHash) -> impl Iterator<Item = (FactId, Image, UserId)> + '_ {
-        let files = self.rare_files.versions.range(hash..);
+        let files = self.rare_files.versions.starting_at(&hash);
         let entries = files.flat_map(|file| self.entries_from(file).take_while(|it| it.1.hash == *file));
         entries.filter(|(_, image, _)| image.version.is_some())
     }

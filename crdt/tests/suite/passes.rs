@@ -14,7 +14,7 @@ use crate::world::{AT, meet, peers, pull, role};
 /// Three files each have the same first eight bytes.
 fn file(number: u8) -> BlobHash {
     let mut bytes = [number; 32];
-    bytes[..8].fill(number / 3 + 1);
+    bytes[..8].fill((number / 3 + 1).wrapping_mul(37));
     BlobHash(bytes)
 }
 

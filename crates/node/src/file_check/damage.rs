@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use store::BlobError;
 
 use super::{SPACE, stored};
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
 use crate::news;
 use crate::run::{Handle, Node};
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use crdt::id::BlobHash;
-use crdt::{Album, FileNumbers, note};
+use crdt::{Album, FileNumbers, Outline, note};
 use find::words::{Catalog, Quality, QueryError, Texts};
 pub use find::words::{Explanation, Field, Fields, Query, Reading};
 use messages::{Code, Failure};
@@ -97,17 +97,18 @@ fn catalog_of(node: &Node, albums: &[&Album], numbers: &FileNumbers) -> Catalog 
     const UNSEEN: u64 = u64::MAX;
     let (mut times, mut texts) = (vec![UNSEEN; numbers.count()], Texts::with_capacity(numbers.count()));
     let mut by_member = BTreeMap::<_, Vec<_>>::new();
-    for (glance, name, member) in albums.iter().flat_map(|album| album.named_glances()) {
-        let Some(number) = numbers.number_of(&glance.file) else { continue };
-        let (time, known) = (glance.taken.as_deref().map_or(0, time_number), &mut times[number as usize]);
+    for entry in albums.iter().flat_map(|album| album.entry_refs()) {
+        let Outline { file, taken, .. } = entry.outline();
+        let Some(number) = numbers.number_of(&file) else { continue };
+        let (time, known) = (taken.as_deref().map_or(0, time_number), &mut times[number as usize]);
         if *known == UNSEEN {
             *known = time;
         } else if *known != time {
-            let first = entries_of(albums, &glance.file).into_iter().next();
+            let first = entries_of(albums, &file).into_iter().next();
             *known = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
         }
-        texts.add(number, Field::Name, name);
-        by_member.entry(member).or_default().push(number);
+        texts.add(number, Field::Name, entry.name());
+        by_member.entry(entry.added_by()).or_default().push(number);
     }
     for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
         let field = match field {
