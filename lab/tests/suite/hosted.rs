@@ -124,7 +124,9 @@ fn tls_and_passwords_work_as_they_do_for_psql() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sessions_that_the_server_ends_and_a_nul_cause_no_internal_error() {
-    let Some(server) = block_in_place(Server::start) else { return };
+    let Some(server) = block_in_place(Server::start).filter(|_| are_installed(&["psql"])) else {
+        return;
+    };
     let url = block_in_place(|| server.database("lab"));
     psql(&url, "ALTER DATABASE lab SET idle_session_timeout = '150ms'");
     let service = Service::start(0, &["--database", &url]);
