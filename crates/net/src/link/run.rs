@@ -70,6 +70,8 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
         reason = serve_gossip(&shared, peer, registration.id, topics_max, gossip_streams) => reason,
         reason = accept_streams(&shared, &mut link, gossip_stream_sender, link_up.subscribe()) => reason,
     };
+    // The stop can come after its branch was polled, and then one of its effects is seen first.
+    let reason = if shared.stop.is_cancelled() { "shutting down".to_owned() } else { reason };
     tracing::debug!(%peer, reason, "link ends");
     say_goodbye(&shared, &mut link, &mut control_write, &reason, &got_goodbye).await;
     drop(control_write);
