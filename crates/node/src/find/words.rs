@@ -19,6 +19,8 @@ use crate::stacks;
 
 /// If more than one in so many files is a hit, a list of all hashes is made sooner than each is looked up.
 const FILES_PER_LOOKUP: usize = 16;
+/// Numbers and times lie in another order than the entries. In short loops over a batch the processor waits for many at once.
+const BATCH_ENTRIES: usize = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Hit {
@@ -97,18 +99,27 @@ fn catalog_of(node: &Node, albums: &[&Album], numbers: &FileNumbers) -> Catalog 
     const UNSEEN: u64 = u64::MAX;
     let (mut times, mut texts) = (vec![UNSEEN; numbers.count()], Texts::with_capacity(numbers.count()));
     let mut by_member = BTreeMap::<_, Vec<_>>::new();
-    for entry in albums.iter().flat_map(|album| album.entry_refs()) {
-        let Outline { file, taken, .. } = entry.outline();
-        let Some(number) = numbers.number_of(&file) else { continue };
-        let (time, known) = (taken.as_deref().map_or(0, time_number), &mut times[number as usize]);
-        if *known == UNSEEN {
-            *known = time;
-        } else if *known != time {
-            let first = entries_of(albums, &file).into_iter().next();
-            *known = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
+    let mut entries = albums.iter().flat_map(|album| album.entry_refs()).peekable();
+    while entries.peek().is_some() {
+        let dated = entries.by_ref().take(BATCH_ENTRIES).map(|entry| {
+            let Outline { file, taken, .. } = entry.outline();
+            (entry, file, taken.as_deref().map_or(0, time_number))
+        });
+        let dated = Vec::from_iter(dated);
+        let batch = Vec::from_iter(dated.iter().filter_map(|it| Some((numbers.number_of(&it.1)?, it))));
+        for &(number, (_, file, time)) in &batch {
+            let known = &mut times[number as usize];
+            if *known == UNSEEN {
+                *known = *time;
+            } else if *known != *time {
+                let first = entries_of(albums, file).into_iter().next();
+                *known = first.and_then(|(_, view)| view.image.taken).as_deref().map_or(0, time_number);
+            }
         }
-        texts.add(number, Field::Name, entry.name());
-        by_member.entry(entry.added_by()).or_default().push(number);
+        for (number, (entry, ..)) in batch {
+            texts.add(number, Field::Name, entry.name());
+            by_member.entry(entry.added_by()).or_default().push(number);
+        }
     }
     for (file, field, text) in albums.iter().flat_map(|album| album.words()) {
         let field = match field {
