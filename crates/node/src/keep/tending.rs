@@ -191,7 +191,7 @@ pub(crate) async fn run(handle: Handle) {
     let tending = async {
         while Box::pin(round(handle.clone(), Vec::new())).await.is_ok() {
             // Two devices that free the same file at the same moment refuse each other, so they must not keep step.
-            sleep_to_beat(INTERVAL + BEAT * u32::from(random_bytes::<1>()[0] % 2)).await;
+            sleep_to_beat(INTERVAL + 2 * BEAT * u32::from(random_bytes::<1>()[0] % 2)).await;
         }
     };
     tokio::select! {

@@ -19,7 +19,7 @@ use commands::sharing::{DavConnection, Ending, Record};
 use node::blobs::blocking;
 use node::import::IMAGE_ENDINGS;
 
-const TICK: Duration = Duration::from_millis(500);
+const TICK: Duration = Duration::from_secs(1);
 /// Files are added when no further one has come for so long, so that a burst is one line of the log; or after [`WAIT_MAX`].
 const QUIET: Duration = Duration::from_secs(2);
 const WAIT_MAX: Duration = Duration::from_secs(60);

@@ -34,7 +34,7 @@ use commands::sharing::{Audience, Certificate, Claim, Entrance, GalleryFolder, H
 use node::run::{clock_ms, sleep_to_beat};
 
 /// How often the record is looked at, besides at each request.
-const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 /// How often the node is asked to end the guest links of albums that the user has lost.
 const GUEST_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 

@@ -31,11 +31,15 @@ pub(crate) fn wake(handle: &Handle) {
 /// Works until the node ends.
 pub(crate) async fn run(handle: Handle) {
     let period = period();
-    let mut has_warned = false;
+    let (mut has_warned, mut filled_at) = (false, None);
     loop {
-        let _ = tokio::time::timeout(period, handle.finding.caches.filling.wake.notified()).await;
+        let is_woken =
+            tokio::time::timeout(period, handle.finding.caches.filling.wake.notified()).await.is_ok();
         handle.running_commands.wait_for_pause().await;
-        let result = fill_all(&handle).await;
+        let Ok(stamp) = stamp_of_all(&handle).await else { return };
+        let is_due = is_woken || filled_at.as_ref() != Some(&stamp);
+        let result = if is_due { fill_all(&handle).await } else { Ok(()) };
+        filled_at = result.is_ok().then_some(stamp);
         Kind::ALL.iter().for_each(|kind| handle.finding.index.rows(*kind).stored().rest());
         let Err(failure) = result else { continue };
         tracing::info!("the index is not filled: {failure}");
@@ -46,6 +50,19 @@ pub(crate) async fn run(handle: Handle) {
         }
         tokio::time::sleep(period * PERIODS_AFTER_FAILURE).await;
     }
+}
+
+/// Numbers that change when any album may have something to do. Asking each of hundreds would keep an idle node busy.
+async fn stamp_of_all(handle: &Handle) -> Result<Vec<u64>, Failure> {
+    let mut stamp: Vec<u64> =
+        Kind::ALL.iter().map(|kind| handle.finding.index.rows(*kind).stored().mark()).collect();
+    stamp.push(u64::from(handle.finding.model.is_installed()));
+    let read = move |node: &mut Node| {
+        stamp.extend([node.engine.blob_count() as u64, node.engine.intake().settled]);
+        stamp.extend(node.engine.albums().map(Album::received));
+        stamp
+    };
+    handle.with(read).await
 }
 
 async fn fill_all(handle: &Handle) -> Result<(), Failure> {

@@ -7,8 +7,8 @@ use super::Phone;
 use crate::readers::are_installed;
 use crate::world::{World, bmp, wait_for};
 
-/// The node's looks for work read about ten times a second, so these reads include a look at the vault.
-const READS: u64 = 30;
+/// The node's looks for work read about six times a second, so these reads include a look at the vault.
+const READS: u64 = 20;
 
 #[test]
 fn a_node_with_a_vault_and_a_phone_goes_on_looking_for_work_and_writes_nothing() {
