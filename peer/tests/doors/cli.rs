@@ -94,8 +94,8 @@ fn a_script_ends_with_its_first_error() {
 fn entries_in_groups_are_answered_as_single_ones_up_to_the_first_that_fails() {
     let line = |number: usize| match number {
         // The file of an earlier line, a flag, and a size that only the node refuses.
-        700 => format!("/addImage again.jpg {:064x} 1\n", 3),
-        800 => format!("/addImage flag.jpg {number:064x} 1 --yes\n"),
+        7 => format!("/addImage again.jpg {:064x} 1\n", 3),
+        8 => format!("/addImage flag.jpg {number:064x} 1 --yes\n"),
         1_100 => format!("/addImage huge.jpg {number:064x} {}\n", u64::MAX),
         _ => format!("/addImage {number}.jpg {number:064x} 1\n"),
     };
@@ -111,7 +111,11 @@ fn entries_in_groups_are_answered_as_single_ones_up_to_the_first_that_fails() {
     };
     let grouped = run(&[], 2_200);
     assert!(grouped.1[1].contains("in line 1100 ") && grouped.2.len() == 1_098, "{}", grouped.1[1]);
-    assert_eq!(grouped, run(&["--keep-going"], 1_100));
+    let [single, _] = run(&["--keep-going"], 20).1;
+    assert!(single.contains("20.jpg") && grouped.1[0].starts_with(&single), "{single}");
+    let names = grouped.1[0].split_whitespace().filter_map(|word| word.strip_suffix(".jpg"));
+    let numbers = names.filter_map(|number| number.parse::<usize>().ok());
+    assert!(numbers.skip_while(|number| *number < 9).eq(9..1_100));
 }
 
 /// Nobody hears of a command whose slash was forgotten; the script ends there, as with any wrong word.

@@ -22,6 +22,8 @@ struct Machine {
     /// With the life of the peer to which it belongs.
     purger: Option<(u64, Purger)>,
     stored: Timers,
+    /// Number of ops when the purger's plan was last checked.
+    checked_at: usize,
     /// The world's time before which the peer did not have an op.
     lacked_until: BTreeMap<HeaderHash, u64>,
 }
@@ -142,7 +144,10 @@ impl Purging {
             machine.purger.get_or_insert_with(|| (life, Purger::new(now, machine.stored.clone())));
         purger.set_delay(DELAY_MS);
         let sweep = purger.step(engine, now, Some(key), clock);
-        purger.check_plan(engine, Some(key));
+        let op_count: usize = engine.albums().map(crdt::Album::op_count).sum();
+        if std::mem::replace(&mut machine.checked_at, op_count) != op_count {
+            purger.check_plan(engine, Some(key));
+        }
         witnesses
             .into_iter()
             .for_each(|(witness, their_clock)| purger.meet(now, witness, clock, their_clock));

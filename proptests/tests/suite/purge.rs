@@ -103,7 +103,7 @@ fn purges_are_worked_out_again_only_after_an_edit_that_concerns_them() {
     );
     assert_eq!(kept_after(vec![Fact::Rating { image: blob("b.jpg"), stars: 3, at: AT }], None), (true, true));
     assert_eq!(kept_after(vec![], Some("b.jpg")), (true, false));
-    // The purged version's file as a photo of its own. The plan, which each turn checks, must let it stay.
+    // The purged version's file as a photo of its own. The plan, which the next turn checks, must let it stay.
     assert_eq!(kept_after(vec![people::image(PHOTO[1])], None), (true, true));
     assert_eq!(kept_after(vec![people::version("a2.jpg", blob(PHOTO[0]))], None), (false, false));
     assert_eq!(kept_after(vec![people::dated(people::image(PHOTO[0]), AT + 1)], None), (false, false));

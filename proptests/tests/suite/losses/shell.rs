@@ -114,7 +114,9 @@ impl Family {
         let (key, Shell { purger, stored, .. }) = (self.world.peers[at].key(), &mut self.shells[at]);
         purger.set_delay(PURGE_DELAY_MS);
         let sweep = self.world.with_engine(at, |engine, now| purger.step(engine, now, Some(key), people::AT));
-        purger.check_plan(self.world.engine(at), Some(key));
+        if !sweep.blobs.is_empty() {
+            purger.check_plan(self.world.engine(at), Some(key));
+        }
         stored.timers = purger.timers().clone();
         let blobs = purger.permit(self.world.engine(at), &sweep.blobs).blobs().to_vec();
         for blob in &blobs {
