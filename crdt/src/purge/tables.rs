@@ -13,18 +13,19 @@ use crate::graph::{FactPosition, Graph, OpNumber};
 use crate::id::BlobHash;
 use crate::live::ImageIndices;
 use crate::packed::Class;
+use crate::shared::Shared;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Purges {
     /// All received purges, by their files.
-    pub(super) facts: BTreeMap<BlobHash, Vec<FactPosition>>,
+    pub(super) facts: Shared<BTreeMap<BlobHash, Vec<FactPosition>>>,
     /// All received facts that let the trash expire, in the order of receipt.
     pub(super) expiries: Vec<FactPosition>,
     /// All received vaults and invitation links, which the same look finds.
     pub(crate) vault_facts: Vec<FactPosition>,
     /// Made when the first purge arrives.
     pub(super) entries: Option<Entries>,
-    covered: BTreeSet<FactPosition>,
+    covered: Shared<BTreeSet<FactPosition>>,
     /// The covered entries that are live. They count in the digest, but are not in the indices of images.
     hidden: BTreeSet<FactPosition>,
     /// Ends when a purge, what it covers, or an expiry may have changed.
@@ -146,7 +147,7 @@ impl Album {
     pub(crate) fn check_purges(&self) -> Result<(), String> {
         let covered = self.cover_anew(&self.purges());
         let hidden: BTreeSet<_> = covered.iter().copied().filter(|entry| self.is_live(*entry)).collect();
-        let is_same = covered == self.purges.covered && hidden == self.purges.hidden;
+        let is_same = covered == *self.purges.covered && hidden == self.purges.hidden;
         is_same.then_some(()).ok_or_else(|| format!("purged: found {:?}, expected {covered:?}", self.purges))
     }
 
@@ -157,6 +158,9 @@ impl Album {
     }
 
     fn cover_files(&mut self, files: BTreeSet<BlobHash>) -> Vec<FactPosition> {
+        if files.is_empty() {
+            return Vec::new();
+        }
         let mut covered = std::mem::take(&mut self.purges.covered);
         let changed = self
             .purges
