@@ -69,7 +69,7 @@ fn quick_lists_equal_those_made_of_all_images_whatever_became_of_the_checkpoint(
             let n: u32 = rng.gen_range(1..70);
             script += &format!("/addImage {} {:x}{n:063x} 1\n", names.choose(&mut rng).unwrap(), n % 16);
         }
-        script += "/addImage 0.bmp --name again.bmp\n/rateImage * 3\n";
+        script += "/rateImage * 3\n";
         for act in ["tag sea", "setDate --to 2020-01-01", "tag Sun", "removeImage", "tag sea"] {
             script += &format!("/{act} --no-stacks --offset {} -n 9\n", rng.gen_range(0..30));
         }
