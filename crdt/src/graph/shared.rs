@@ -1,17 +1,12 @@
 //! Tables that are cloned at no cost (*copy on write*). A clone shares its memory with the original, and whichever is changed
 //! copies only the block in which it is changed. So another thread can read a snapshot of a large album while edits go on.
-//!
-//! The persistent maps that crates offer allocate a node for each entry, or blocks of a fixed size that stay half empty. With a
-//! million entries that is the larger part of a node's memory.
 
 use std::fmt::{self, Debug};
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-/// Most entries of a block. An insertion moves half of them on average.
-const BLOCK_ENTRIES: usize = 64;
-/// By how many entries a block grows. Doubling would leave a third of all memory unused.
-const GROWTH_ENTRIES: usize = 8;
+/// Most blocks of a group.
+const GROUP_BLOCKS: usize = 64;
 
 /// A value that is copied as a whole when it is changed while a clone exists.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -46,26 +41,28 @@ impl<T: Clone> DerefMut for Shared<T> {
 /// A sorted map, with the methods of a `BTreeMap`. Keys that come in order fill its blocks, and need no search.
 #[derive(Clone)]
 pub struct SharedMap<K, V> {
-    blocks: Shared<Vec<Block<K, V>>>,
+    /// Groups of blocks of entries. No group or block is empty. Each but the first of its list stands under a key that parts it
+    /// from those before.
+    groups: List<K, List<K, List<K, V>>>,
     len: usize,
 }
 
-#[derive(Clone)]
-struct Block<K, V> {
-    /// No key of this block is lower, and all of earlier blocks are.
-    lowest: K,
-    /// Never empty.
-    entries: Shared<Vec<(K, V)>>,
-}
+type List<K, T> = Shared<Vec<(K, T)>>;
+
+/// A group, a block in it, and where a key stands in that, or as an error where it belongs.
+type Place = (usize, usize, Result<usize, usize>);
 
 impl<K, V> Default for SharedMap<K, V> {
     fn default() -> Self {
-        Self { blocks: Shared::default(), len: 0 }
+        Self { groups: Shared::default(), len: 0 }
     }
 }
 
 #[allow(missing_docs)]
 impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
+    /// An insertion moves half of a block, which is seldom in the processor's cache.
+    const BLOCK_ENTRIES: usize = if size_of::<(K, V)>() > 64 { 16 } else { 48 };
+
     pub fn len(&self) -> usize {
         self.len
     }
@@ -75,56 +72,58 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     pub fn contains_key(&self, key: &K) -> bool {
-        self.find(key).1.is_ok()
+        self.find(key).2.is_ok()
     }
 
     pub fn get(&self, key: &K) -> Option<&V> {
-        let (block, index) = self.find(key);
-        index.ok().map(|index| &self.blocks[block].entries[index].1)
+        let (group, block, index) = self.find(key);
+        index.ok().map(|index| &self.groups[group].1[block].1[index].1)
     }
 
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        let (block, index) = self.find(key);
-        index.ok().map(|index| &mut self.blocks[block].entries[index].1)
+        let (group, block, index) = self.find(key);
+        index.ok().map(|index| &mut self.groups[group].1[block].1[index].1)
     }
 
     pub fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
     {
-        let (block, index) = match self.find(&key) {
-            (block, Ok(index)) => (block, index),
-            (block, Err(index)) => self.insert_at(block, index, key, V::default()),
-        };
-        &mut self.blocks[block].entries[index].1
+        if let (group, block, Err(index)) = self.find(&key) {
+            self.insert_at(group, block, index, (key, V::default()));
+        }
+        self.get_mut(&key).expect("it was there or was inserted")
     }
 
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find(&key) {
-            (block, Ok(index)) => Some(std::mem::replace(&mut self.blocks[block].entries[index].1, value)),
-            (block, Err(index)) => {
-                self.insert_at(block, index, key, value);
+            (group, block, Ok(index)) => {
+                Some(std::mem::replace(&mut self.groups[group].1[block].1[index].1, value))
+            }
+            (group, block, Err(index)) => {
+                self.insert_at(group, block, index, (key, value));
                 None
             }
         }
     }
 
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let (block, index) = self.find(key);
+        let (group, block, index) = self.find(key);
         let index = index.ok()?;
-        let entries = &mut *self.blocks[block].entries;
-        let (_, value) = entries.remove(index);
-        if entries.is_empty() {
-            self.blocks.remove(block);
-        } else if entries.capacity() > 2 * entries.len() + GROWTH_ENTRIES {
-            entries.shrink_to_fit();
+        let blocks = &mut *self.groups[group].1;
+        let (_, value) = blocks[block].1.remove(index);
+        if blocks[block].1.is_empty() {
+            blocks.remove(block);
+        }
+        if blocks.is_empty() {
+            self.groups.remove(group);
         }
         self.len -= 1;
         Some(value)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.entries_from(0, 0)
+        self.entries_from((0, 0, Ok(0)))
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &K> {
@@ -137,51 +136,72 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
 
     /// The entries whose keys are not lower than this one.
     pub fn starting_at(&self, key: &K) -> impl Iterator<Item = (&K, &V)> + use<'_, K, V> {
-        let (block, Ok(index) | Err(index)) = self.find(key);
-        self.entries_from(block, index)
+        self.entries_from(self.find(key))
     }
 
-    fn entries_from(&self, block: usize, index: usize) -> impl Iterator<Item = (&K, &V)> {
-        let entries = self.blocks[block..].iter().flat_map(|block| block.entries.iter());
-        entries.skip(index).map(|(key, value)| (key, value))
+    fn entries_from(&self, (group, block, Ok(index) | Err(index)): Place) -> impl Iterator<Item = (&K, &V)> {
+        let blocks = self.groups[group..].iter().flat_map(|(_, blocks)| blocks.iter()).skip(block);
+        blocks.flat_map(|(_, entries)| entries.iter()).skip(index).map(|(key, value)| (key, value))
     }
 
-    /// The block of a key, and where it stands in it, or as an error where it belongs.
-    fn find(&self, key: &K) -> (usize, Result<usize, usize>) {
-        let block = match self.blocks.last() {
-            None => return (0, Err(0)),
-            Some(last) if last.lowest <= *key => self.blocks.len() - 1,
-            Some(_) => self.blocks.partition_point(|block| block.lowest <= *key).saturating_sub(1),
-        };
-        (block, self.blocks[block].entries.binary_search_by(|(other, _)| other.cmp(key)))
-    }
-
-    /// Returns where the entry stands then.
-    fn insert_at(&mut self, mut block: usize, mut index: usize, key: K, value: V) -> (usize, usize) {
-        let blocks = &mut *self.blocks;
-        if blocks.is_empty() {
-            blocks.push(Block { lowest: key, entries: Shared::default() });
-        } else if index == BLOCK_ENTRIES && block + 1 == blocks.len() {
-            blocks.push(Block { lowest: key, entries: Vec::with_capacity(BLOCK_ENTRIES).into() });
-            (block, index) = (block + 1, 0);
-        } else if blocks[block].entries.len() == BLOCK_ENTRIES {
-            let upper_half = blocks[block].entries.split_off(BLOCK_ENTRIES / 2);
-            blocks[block].entries.shrink_to_fit();
-            blocks.insert(block + 1, Block { lowest: upper_half[0].0, entries: upper_half.into() });
-            if index > BLOCK_ENTRIES / 2 {
-                (block, index) = (block + 1, index - BLOCK_ENTRIES / 2);
-            }
+    fn find(&self, key: &K) -> Place {
+        if self.len == 0 {
+            return (0, 0, Err(0));
         }
-        let Block { lowest, entries } = &mut blocks[block];
-        let entries = &mut **entries;
-        if entries.len() == entries.capacity() {
-            entries.reserve_exact(GROWTH_ENTRIES);
-        }
-        entries.insert(index, (key, value));
-        *lowest = key.min(*lowest);
+        let group = last_up_to(&self.groups, key);
+        let block = last_up_to(&self.groups[group].1, key);
+        let entries = &self.groups[group].1[block].1;
+        let index = last_up_to(entries, key);
+        let order = entries[index].0.cmp(key);
+        (group, block, if order.is_eq() { Ok(index) } else { Err(index + usize::from(order.is_lt())) })
+    }
+
+    fn insert_at(&mut self, group: usize, block: usize, index: usize, entry: (K, V)) {
         self.len += 1;
-        (block, index)
+        let groups = &mut *self.groups;
+        if groups.is_empty() {
+            return groups.push((entry.0, vec![(entry.0, vec![entry].into())].into()));
+        }
+        let is_last = group + 1 == groups.len() && block + 1 == groups[group].1.len();
+        let blocks = &mut *groups[group].1;
+        if let Some(new_block) =
+            insert_or_split(&mut blocks[block].1, index, entry, Self::BLOCK_ENTRIES, is_last)
+            && let Some(new_group) = insert_or_split(blocks, block + 1, new_block, GROUP_BLOCKS, is_last)
+        {
+            groups.insert(group + 1, new_group);
+        }
     }
+}
+
+/// The last item whose key is not above this one, or else the first. The list is not empty.
+fn last_up_to<K: Ord, T>(list: &[(K, T)], key: &K) -> usize {
+    let last = list.len() - 1;
+    if list[last].0 <= *key { last } else { list[1..].partition_point(|(other, _)| other <= key) }
+}
+
+/// Returns the upper part of a list that was full. At the end of the map that is the new item alone.
+fn insert_or_split<K: Copy, T>(
+    list: &mut Vec<(K, T)>,
+    index: usize,
+    item: (K, T),
+    most: usize,
+    is_last: bool,
+) -> Option<(K, List<K, T>)> {
+    if list.len() < most {
+        if list.len() == list.capacity() {
+            list.reserve_exact(list.len().min(most - list.len()));
+        }
+        list.insert(index, item);
+        return None;
+    }
+    let (middle, mut upper) =
+        (if is_last && index == most { most } else { most / 2 }, Vec::with_capacity(most));
+    upper.extend(list.drain(middle..));
+    match index.checked_sub(middle) {
+        Some(index) => upper.insert(index, item),
+        None => list.insert(index, item),
+    }
+    Some((upper[0].0, upper.into()))
 }
 
 impl<K: Ord + Copy, V: Clone + PartialEq> PartialEq for SharedMap<K, V> {
@@ -268,7 +288,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(48))]
         #[test]
         fn a_map_and_its_earlier_clones_behave_like_plain_ones(
-            edits in proptest::collection::vec((0..5u8, 0..1000u32, 1..150u32, 1..4usize), 0..40),
+            edits in proptest::collection::vec((0..5u8, 0..8000u32, 1..4000u32, 1..4usize), 0..20),
         ) {
             let (mut map, mut plain) = (SharedMap::<u32, u32>::default(), BTreeMap::new());
             let mut clones = Vec::new();
@@ -289,7 +309,7 @@ mod tests {
             }
             for (map, plain) in clones {
                 prop_assert!(map.len() == plain.len() && map.iter().eq(&plain));
-                prop_assert!((0..1200).all(|key| map.get(&key) == plain.get(&key)));
+                prop_assert!((0..12_000).all(|key| map.get(&key) == plain.get(&key)));
             }
         }
     }
