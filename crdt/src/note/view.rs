@@ -75,7 +75,7 @@ impl Album {
     }
 
     /// What counts of these notes, which are in the order of their table.
-    pub(super) fn words_of<'a>(
+    pub(crate) fn words_of<'a>(
         &'a self,
         notes: impl Iterator<Item = (FactPosition, NoteKeys<'a>)>,
     ) -> impl Iterator<Item = (BlobHash, Field, &'a str)> {

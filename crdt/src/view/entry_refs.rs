@@ -11,6 +11,7 @@ use crate::graph::FactPosition;
 use crate::id::{BlobHash, UserId};
 use crate::index::{key_prefix, mix};
 use crate::note::Field;
+use crate::note::table::note_keys;
 
 /// Stands for a live entry.
 #[derive(Clone, Copy)]
@@ -142,6 +143,36 @@ impl Album {
     /// The live entries in the total order, the oldest first. That is mostly the order in which they lie in memory.
     pub fn entry_refs(&self) -> impl DoubleEndedIterator<Item = EntryRef<'_>> {
         self.live.images.by_age.iter().map(|entry| EntryRef { album: self, entry })
+    }
+
+    /// Those of [`Album::entry_refs`] whose files have a tag that is wanted. A search for each file's tags would miss the cache
+    /// several times, so the indices of files and notes are walked side by side.
+    pub fn entries_tagged(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<EntryRef<'_>> {
+        let (graph, mut notes) = (&self.graph, self.live.notes.of_fields(&[Field::Tag]).peekable());
+        let (mut pairs, mut tagged, mut last_start) = (Vec::new(), Vec::new(), None);
+        // The prefix of a note has seven bytes of its file.
+        for (start, entry) in self.live.images.by_file.slots().map(|(prefix, entry)| (prefix >> 8, entry)) {
+            if last_start.replace(start) == Some(start) {
+                tagged.extend(self.tags(&graph.packed(entry).file()).any(is_wanted).then_some(entry));
+            }
+            while let Some((prefix, note)) = notes.next_if(|(prefix, _)| prefix >> 8 <= start) {
+                pairs.extend((prefix >> 8 == start).then_some((entry, note)));
+            }
+        }
+        // In this order both mostly lie in memory.
+        pairs.sort_by_key(|(entry, _)| u64::from(entry.op) << 16 | u64::from(entry.index));
+        for of_entry in pairs.chunk_by(|one, other| one.0 == other.0) {
+            let (entry, file) = (of_entry[0].0, graph.packed(of_entry[0].0).file());
+            let notes = of_entry.iter().map(|(_, note)| (*note, note_keys(graph, *note)));
+            tagged.extend(
+                self.words_of(notes).any(|(of, _, tag)| of == file && is_wanted(tag)).then_some(entry),
+            );
+        }
+        let lamport = |entry: &FactPosition| graph.node(entry.op).lamport;
+        tagged.sort_by(|one, other| {
+            lamport(one).cmp(&lamport(other)).then_with(|| graph.order(*one).cmp(&graph.order(*other)))
+        });
+        tagged.into_iter().map(|entry| EntryRef { album: self, entry }).collect()
     }
 
     /// The live entries that were added with this preview.

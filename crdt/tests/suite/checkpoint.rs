@@ -30,6 +30,12 @@ fn check_entry_refs(album: &Album) {
     assert_eq!(Vec::from_iter(album.entry_refs().filter_map(|entry| names.view(entry))), views);
     let outlines = views.iter().map(|view| Outline::from(view.image.clone()));
     assert!(album.entry_refs().map(|entry| entry.outline()).eq(outlines));
+    for (_, _, wanted) in album.words().take(3) {
+        let tagged = views.iter().filter(|view| album.tags(&view.image.hash).any(|tag| tag == wanted));
+        assert!(
+            album.entries_tagged(&|tag| tag == wanted).iter().map(|it| it.id()).eq(tagged.map(|it| it.id))
+        );
+    }
     let mut seen = BTreeSet::new();
     assert_eq!(
         album.repeated_files(),

@@ -50,12 +50,12 @@ impl SelectFlags {
                 it.matches(entry.name()) || names.with_digits(entry).is_some_and(|name| it.matches(name))
             })
         };
-        let mut entries = Vec::with_capacity(album.image_count());
-        entries.extend(
-            album
-                .entry_refs()
-                .filter(|it| !hidden.hides(*it) && self.fits_date_and_tags(album, *it) && has_name(*it)),
-        );
+        let mut rest = known;
+        let mut entries = match rest.tags.pop() {
+            Some(wanted) => album.entries_tagged(&|tag| crdt::note::is_same_tag(tag, &wanted)),
+            None => album.entry_refs().collect(),
+        };
+        entries.retain(|it| !hidden.hides(*it) && rest.fits_date_and_tags(album, *it) && has_name(*it));
         if stacks.entries_beneath() > 0 {
             let is_narrowed = pattern.is_some() || self.asks_date_or_tags();
             let files: Option<HashSet<BlobHash>> =
