@@ -49,6 +49,7 @@ pub async fn start_with<R: Requests>(config: Config, choices: StartChoices) -> R
     let serve: Serve = |sockets, listeners, handle, requests| {
         tokio::spawn(control::serve::<R>(sockets, listeners, handle, requests))
     };
+    platform::process::return_large_blocks();
     boxed_start(config, choices, serve).await
 }
 

@@ -57,6 +57,8 @@ pub trait Requests: DeserializeOwned + Send + 'static {
 const LINE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// How many progress reports may wait for a slow door. Further ones are dropped.
 const PROGRESS_QUEUE: usize = 16;
+/// After a longer answer, the memory that it took is given back to the system.
+const LARGE_ANSWER_BYTES: usize = 4 << 20;
 /// How often a node checks that its sockets still exist.
 const SOCKETS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long to wait before the next connection is accepted, if accepting one has failed.
@@ -168,7 +170,12 @@ async fn carry_out<R: Requests>(
         tokio::select! {
             result = &mut work => {
                 let answer = result.map_or_else(Answer::Failure, Answer::Reply);
-                return drop(send_answer(write_half, &answer).await);
+                let sent = send_answer(write_half, &answer).await;
+                drop(answer);
+                if sent.is_ok_and(|bytes| bytes > LARGE_ANSWER_BYTES) {
+                    tokio::task::spawn_blocking(platform::process::release_free_memory);
+                }
+                return;
             }
             Some(progress) = progress_receiver.recv() => {
                 if send_answer(write_half, &Answer::<R::Reply>::Progress(progress)).await.is_err() {
@@ -211,11 +218,15 @@ async fn send_notices(
     }
 }
 
-async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
+/// Returns the length of its line.
+async fn send_answer(
+    write_half: &mut local::WriteHalf,
+    answer: &Answer<impl Serialize>,
+) -> io::Result<usize> {
     let mut line = Line(Vec::new());
     serde_json::to_writer(&mut line, answer).expect("plain data has a JSON text");
     line.0.push(b'\n');
-    write_half.write_all(&line.0).await
+    write_half.write_all(&line.0).await.map(|()| line.0.len())
 }
 
 /// Collects JSON. Most writes are a single quote, colon or comma, for which a `Vec` that is optimised for size would call `memcpy`.

@@ -23,12 +23,29 @@ pub fn limit_heap(bytes: u64) {
 /// Gives freed memory back to the system. Only glibc needs to be asked: it keeps all that lies below a block still in use.
 pub fn release_free_memory() {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    {
-        // SAFETY: as malloc_trim(3) declares it. Any thread may call it at any time.
-        unsafe extern "C" {
-            safe fn malloc_trim(pad: usize) -> std::ffi::c_int;
-        }
-        malloc_trim(0);
+    glibc::malloc_trim(0);
+}
+
+/// For a process that runs for long: blocks of some megabytes go back to the system as soon as they are freed. By itself glibc
+/// comes to keep up to 64 MiB for each thread.
+pub fn return_large_blocks() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    for (option, mebibytes) in [(glibc::M_MMAP_THRESHOLD, 2), (glibc::M_TRIM_THRESHOLD, 4)] {
+        glibc::mallopt(option, mebibytes << 20);
+    }
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod glibc {
+    use std::ffi::c_int;
+
+    pub(super) const M_TRIM_THRESHOLD: c_int = -1;
+    pub(super) const M_MMAP_THRESHOLD: c_int = -3;
+
+    // SAFETY: as malloc.h declares them. Both take the allocator's locks.
+    unsafe extern "C" {
+        pub(super) safe fn malloc_trim(pad: usize) -> c_int;
+        pub(super) safe fn mallopt(option: c_int, value: c_int) -> c_int;
     }
 }
 

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 #[cfg(unix)]
 pub use confine::{confine, limit_memory};
-pub use heap::{CountingAllocator, limit_heap, release_free_memory};
+pub use heap::{CountingAllocator, limit_heap, release_free_memory, return_large_blocks};
 pub use memory::Memory;
 pub use memory_watch::MemoryWatch;
 pub use programs::{installed_program, is_installed};
