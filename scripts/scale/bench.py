@@ -21,6 +21,8 @@ sys.path.insert(0, str(Path(__file__).parent.parent / "bench"))
 from loopback import Peers
 
 QUESTIONS = [
+    # The first one also has the filters test themselves, whatever the album.
+    "status --json",
     "status",
     "log --limit 20",
     "get-images -n 40 --sort name",
