@@ -170,9 +170,10 @@ async fn carry_out<R: Requests>(
         tokio::select! {
             result = &mut work => {
                 let answer = result.map_or_else(Answer::Failure, Answer::Reply);
-                let sent = send_answer(write_half, &answer).await;
-                drop(answer);
-                if sent.is_ok_and(|bytes| bytes > LARGE_ANSWER_BYTES) {
+                // A list of all images takes long to write, and the loop may be waiting for this very thread.
+                let line = crate::blobs::blocking(move || line_of(&answer)).await;
+                let _ = write_half.write_all(&line).await;
+                if line.len() > LARGE_ANSWER_BYTES {
                     tokio::task::spawn_blocking(platform::process::release_free_memory);
                 }
                 return;
@@ -218,15 +219,15 @@ async fn send_notices(
     }
 }
 
-/// Returns the length of its line.
-async fn send_answer(
-    write_half: &mut local::WriteHalf,
-    answer: &Answer<impl Serialize>,
-) -> io::Result<usize> {
+async fn send_answer(write_half: &mut local::WriteHalf, answer: &Answer<impl Serialize>) -> io::Result<()> {
+    write_half.write_all(&line_of(answer)).await
+}
+
+fn line_of(answer: &Answer<impl Serialize>) -> Vec<u8> {
     let mut line = Line(Vec::new());
     serde_json::to_writer(&mut line, answer).expect("plain data has a JSON text");
     line.0.push(b'\n');
-    write_half.write_all(&line.0).await.map(|()| line.0.len())
+    line.0
 }
 
 /// Collects JSON. Most writes are a single quote, colon or comma, for which a `Vec` that is optimised for size would call `memcpy`.
