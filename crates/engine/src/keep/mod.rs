@@ -96,8 +96,20 @@ impl Engine {
 
     /// Starts and stops downloads by a new policy. Nothing is deleted.
     pub fn set_policy(&mut self, now: u64, policy: Policy) {
+        /// Up to this many files are looked up one by one, which is quicker than a pass over a large album.
+        const FEW: usize = 1000;
+        let before = self.policy();
+        let freed = before.freed.symmetric_difference(&policy.freed).map(|(_, blob)| blob);
+        let changed: Vec<BlobHash> =
+            before.pinned.symmetric_difference(&policy.pinned).chain(freed).copied().collect();
+        let are_few = before.previews_only == policy.previews_only && (1..=FEW).contains(&changed.len());
+        let concerned = |album: &Album| match are_few {
+            true => changed.iter().flat_map(|blob| blobs_with_hash(album, *blob)).collect(),
+            false => blobs_of_album(album),
+        };
         self.transfer.selection.policy = policy.into();
-        let named: Vec<_> = self.albums.iter().map(|(id, it)| (*id, blobs_of_album(&it.album))).collect();
+        let named: Vec<(_, Vec<_>)> =
+            self.albums.iter().map(|(id, it)| (*id, concerned(&it.album))).collect();
         for (album, blobs) in &named {
             self.transfer.drop_unselected(now, *album, blobs);
         }
