@@ -50,13 +50,16 @@ fn split_facts(texts: Vec<String>, facts_per_op: usize) -> Vec<OpContent> {
 /// The dots of these facts as runs, in lists of at most [`REMOVE_RUNS_MAX`] runs and [`REMOVE_DOTS_MAX`] dots.
 fn split_removes(removes: &[FactId]) -> Vec<Vec<DotRun>> {
     let dots: BTreeSet<(ActorId, u64)> = removes.iter().map(|id| (id.actor, id.seq)).collect();
+    // An op is received in one go, and a full one holds up a node with a large album for 100 ms.
+    let dots_max =
+        if dots.len() as u64 > 4 * REMOVE_DOTS_MAX { REMOVE_DOTS_MAX / 4 } else { REMOVE_DOTS_MAX };
     let mut lists = Vec::new();
     let mut current: Vec<DotRun> = Vec::new();
     let mut current_dots = 0;
     for (actor, seq) in dots {
         let is_continued = |run: &DotRun| run.actor == actor && run.first + run.count == seq;
         let needs_new_run = !current.last().is_some_and(is_continued);
-        if current_dots == REMOVE_DOTS_MAX || (needs_new_run && current.len() == REMOVE_RUNS_MAX) {
+        if current_dots == dots_max || (needs_new_run && current.len() == REMOVE_RUNS_MAX) {
             lists.push(std::mem::take(&mut current));
             current_dots = 0;
         }
