@@ -40,7 +40,7 @@ LONG_COMMANDS = [
 class Nodes(Peers):
     """`under` is put before the command of each node."""
 
-    under: list[str] = []
+    under: list[str]
 
     def command(self, user: str, *words: str | Path) -> list[str | Path]:
         return [*(self.under if words[:1] == ("up",) else []), *super().command(user, *words)]
