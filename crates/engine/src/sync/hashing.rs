@@ -33,7 +33,7 @@ impl Replica {
     pub(crate) fn tell_roots(&mut self, now: u64) -> Roots {
         let roots = self.roots();
         if roots.facts == NOT_HASHED {
-            self.hashing.get_or_insert(Hashing { due_at: now, op_count: self.album.op_count() });
+            self.hashing.get_or_insert(Hashing { due_at: now + 1, op_count: self.album.op_count() });
         }
         roots
     }
