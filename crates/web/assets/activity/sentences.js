@@ -41,7 +41,7 @@ function ofNotes(who, { field, count, notes }) {
 /** @type {(who: Element, effects: Effect[]) => Sentence | undefined} They are of one kind. */
 function ofEffects(who, effects) {
   const [effect] = effects;
-  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count : 1), 0);
+  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count ?? 1 : 1), 0);
   const about = (/** @type {{name: string}} */ first) => ({ who, what: photos(count, first) });
   switch (effect?.kind) {
     case "created": return [tParts("{who} made the album", { who }), effect.name];
