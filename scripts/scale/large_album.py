@@ -1,6 +1,6 @@
 """Measures programs on one large album, one after the other, and prints a Markdown table with the last one's ratio to the first.
 
-    python3 scripts/scale/bench.py [--entries N] [--under COMMAND] [--loop] PROGRAM…
+    python3 scripts/scale/large_album.py [--entries N] [--under COMMAND] [--loop] PROGRAM…
 
 The album's entries have no files; each is rated and tagged. Times are the node's processor time. Everything is on loopback.
 """
