@@ -47,11 +47,11 @@ for name, recipe in [("big.jpg", "blur:1+resize:6000"), ("big.png", "blur:1+resi
 
 ROWS = [
     ("JPEG → grayscale → JPEG", "big.jpg", "out.jpg", "grayscale", ["vips", "colourspace", "big.jpg", "v.jpg[Q=92]", "b-w"],
-     "cv2.cvtColor(picture, cv2.COLOR_BGR2GRAY)", "≤ 0.8 ×"),
+     "cv2.cvtColor(picture, cv2.COLOR_BGR2GRAY)", "≤ 0.6 ×"),
     ("the same with `blur:2`", "big.jpg", "out.jpg", "blur:2", ["vips", "gaussblur", "big.jpg", "v.jpg[Q=92]", "2"],
-     "cv2.GaussianBlur(picture, (0, 0), 2)", "≤ 0.9 ×"),
+     "cv2.GaussianBlur(picture, (0, 0), 2)", "≤ 0.6 ×"),
     ("the same with `resize:1024`; `vipsthumbnail` shrinks while it decodes", "big.jpg", "out.jpg", "resize:1024",
-     ["vipsthumbnail", "big.jpg", "-s", "1024", "-o", "v.jpg[Q=92]"], None, "≤ 1.3 ×"),
+     ["vipsthumbnail", "big.jpg", "-s", "1024", "-o", "v.jpg[Q=92]"], None, "≤ 0.6 ×"),
     ("PNG → sepia → PNG; `vips copy`", "big.png", "out.png", "sepia", ["vips", "copy", "big.png", "v.png"], None, "≤ 0.8 ×"),
     ("a picture of 64×43", "small.png", "out.png", "grayscale", ["vips", "colourspace", "small.png", "v.png", "b-w"], None,
      "≤ 30 ms"),
