@@ -51,13 +51,15 @@ pub(super) async fn current(handle: &Handle, album: AlbumId) -> Result<Arc<Plan>
     let (stamp, kept) = (stamp(handle, album).await?, &handle.finding.index.faces.plans);
     let plan = match kept.get(&stamp) {
         Some(plan) => plan,
-        None => Arc::new(pass_over(handle, album, make).await?),
+        None => Arc::new(
+            pass_over(handle, album, |node, album| make(&node.engine, album, &stacks::current(node, album)))
+                .await?,
+        ),
     };
     kept.set(stamp, plan.clone());
     super::in_table(handle, album, move |table| table.keep_only(&plan).map(|()| plan)).await
 }
 
-fn make(node: &Node, album: &Album) -> Plan {
-    let stacks = stacks::current(node, album);
-    album.files().filter_map(|file| Some((file, Job::new(&node.engine, album, &stacks, file)?))).collect()
+fn make(engine: &Engine, album: &Album, stacks: &Stacks) -> Plan {
+    album.files().filter_map(|file| Some((file, Job::new(engine, album, stacks, file)?))).collect()
 }

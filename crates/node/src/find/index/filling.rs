@@ -167,7 +167,7 @@ fn survey(node: &Node, album: &Album, kind: Kind) -> (Coverage, Vec<BlobHash>) {
     let coverage =
         Coverage { indexed: count(true), failed: count(false), of: numbers.count() as u64, stopped: false };
     let open = || (0..).zip(&is_open).filter(|(_, is_open)| **is_open).map(|(number, _)| number);
-    let can_be_made = |file: &BlobHash| Job::new(node, album, kind, *file).is_some();
+    let can_be_made = |file: &BlobHash| Job::new(&node.engine, album, kind, *file).is_some();
     let files = if open().count() <= node.engine.blob_count() {
         open().filter_map(|number| numbers.file(&[album], number)).filter(can_be_made).collect()
     } else {
@@ -251,7 +251,7 @@ impl Filling<'_> {
         }
         let (kind, files) = (self.kind, files.to_vec());
         let find_jobs = move |node: &Node, album: &Album| {
-            files.into_iter().filter_map(|file| Job::new(node, album, kind, file)).collect()
+            files.into_iter().filter_map(|file| Job::new(&node.engine, album, kind, file)).collect()
         };
         read_album(self.handle, self.album, find_jobs).await
     }

@@ -7,6 +7,7 @@ use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
 use decoder::{DecodeError, Picture, Series};
+use engine::Engine;
 use filters::Samples;
 use find::duplicates::Fingerprint;
 use messages::{Code, Failure};
@@ -32,10 +33,10 @@ pub(super) struct Job {
 
 impl Job {
     /// `None` while what it would read is not here.
-    pub(super) fn new(node: &Node, album: &Album, kind: Kind, file: BlobHash) -> Option<Job> {
+    pub(super) fn new(engine: &Engine, album: &Album, kind: Kind, file: BlobHash) -> Option<Job> {
         let blob = match kind {
-            Kind::Camera => node.engine.is_here(&file).then_some(file),
-            Kind::Fingerprint | Kind::Vector => picture_of(node, album, &file),
+            Kind::Camera => engine.is_here(&file).then_some(file),
+            Kind::Fingerprint | Kind::Vector => picture_of(engine, album, &file),
         };
         Some(Job { file, blob: blob? })
     }
@@ -43,11 +44,11 @@ impl Job {
 
 /// The blob here of which a file's fingerprint and vector are made: its preview, so that all members get the same; else the file,
 /// if it is a picture.
-pub(crate) fn picture_of(node: &Node, album: &Album, file: &BlobHash) -> Option<BlobHash> {
+pub(crate) fn picture_of(engine: &Engine, album: &Album, file: &BlobHash) -> Option<BlobHash> {
     let entries = || album.entries_from(file).map(|(_, image, _)| image).take_while(|it| it.hash == *file);
     let is_picture = || entries().any(|it| it.shape.is_some_and(|shape| shape.media.starts_with("image/")));
     let preview = entries().find_map(|image| image.preview).map(|preview| preview.hash);
-    preview.or_else(|| is_picture().then_some(*file)).filter(|blob| node.engine.is_here(blob))
+    preview.or_else(|| is_picture().then_some(*file)).filter(|blob| engine.is_here(blob))
 }
 
 /// Why there is no value.
@@ -159,7 +160,8 @@ pub(crate) async fn compute_vector(
     album: AlbumId,
     file: BlobHash,
 ) -> Result<Option<Vector>, Failure> {
-    let find_job = move |node: &mut Node| Job::new(node, node.engine.album(&album)?, Kind::Vector, file);
+    let find_job =
+        move |node: &mut Node| Job::new(&node.engine, node.engine.album(&album)?, Kind::Vector, file);
     let Some(job) = handle.with(find_job).await? else { return Ok(None) };
     match Maker::new(handle).vector(job).await {
         Err(Lack::OfAllFiles(failure)) => Err(failure),

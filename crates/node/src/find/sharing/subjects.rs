@@ -2,13 +2,14 @@
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
+use engine::Engine;
 use messages::Failure;
 use siglip::Vector;
 
 use super::sample;
 use crate::find::content;
 use crate::find::index::{self, CameraFacts, Index, Row, Source, Table, Value};
-use crate::run::{Handle, Node};
+use crate::run::Handle;
 
 /// What one answer of a member has brought.
 pub(super) struct Delivery<T> {
@@ -27,7 +28,7 @@ pub(super) trait Subject: Value + Sized + Send + Sync + 'static {
     fn read(bytes: &[u8]) -> Option<Self>;
 
     /// Whether members are asked for a file that has no value here.
-    fn is_wanted(node: &Node, album: &Album, file: &BlobHash, has_model: bool) -> bool;
+    fn is_wanted(engine: &Engine, album: &Album, file: &BlobHash, has_model: bool) -> bool;
 
     /// Whether a value of this origin is given to others.
     fn is_passed_on(source: Source) -> bool;
@@ -53,8 +54,8 @@ impl Subject for CameraFacts {
         Self::from_bytes(bytes).filter(|_| bytes.len() <= Self::BYTES_MAX)
     }
 
-    fn is_wanted(node: &Node, _: &Album, file: &BlobHash, _: bool) -> bool {
-        !node.engine.is_here(file)
+    fn is_wanted(engine: &Engine, _: &Album, file: &BlobHash, _: bool) -> bool {
+        !engine.is_here(file)
     }
 
     /// Nobody can check them without the original, so a false one goes no further than its author's links.
@@ -83,8 +84,8 @@ impl Subject for Vector {
     }
 
     /// Whoever can check a vector waits for its picture, so that each one that is taken could be in the sample.
-    fn is_wanted(node: &Node, album: &Album, file: &BlobHash, has_model: bool) -> bool {
-        !has_model || index::picture_of(node, album, file).is_some()
+    fn is_wanted(engine: &Engine, album: &Album, file: &BlobHash, has_model: bool) -> bool {
+        !has_model || index::picture_of(engine, album, file).is_some()
     }
 
     fn is_passed_on(source: Source) -> bool {

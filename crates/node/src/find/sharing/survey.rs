@@ -7,6 +7,7 @@ use std::time::Instant;
 use ::find::exchange::Summary;
 use crdt::id::{AlbumId, BlobHash};
 use crdt::{Album, FileNumbers};
+use engine::Engine;
 use messages::Failure;
 use tokio::sync::Mutex;
 
@@ -52,7 +53,7 @@ impl Survey {
         });
         let without_row = (0..).zip(has_row).filter(|(_, has_row)| !has_row);
         for file in without_row.filter_map(|(number, _)| numbers.file(&[album], number)) {
-            if T::is_wanted(node, album, &file, has_model) {
+            if T::is_wanted(&node.engine, album, &file, has_model) {
                 survey.lacking.add(&file);
             } else if survey.unasked.len() < UNASKED_MAX {
                 survey.unasked.push(file);
@@ -112,7 +113,7 @@ pub(super) async fn lacking_in<T: Subject>(
     bucket: u8,
 ) -> Result<Vec<BlobHash>, Failure> {
     let (mut files, index) =
-        (handle.with(move |node| named_files(node, album, bucket)).await?, index::of(handle));
+        (handle.with(move |node| named_files(&node.engine, album, bucket)).await?, index::of(handle));
     for row in blocking(move || T::table(&index).starting_with(bucket)).await {
         files.remove(&row.file);
     }
@@ -120,10 +121,10 @@ pub(super) async fn lacking_in<T: Subject>(
 }
 
 /// The files of an album's live entries in a bucket.
-fn named_files(node: &Node, album: AlbumId, bucket: u8) -> BTreeSet<BlobHash> {
+fn named_files(engine: &Engine, album: AlbumId, bucket: u8) -> BTreeSet<BlobHash> {
     let mut first = BlobHash([0; 32]);
     first.0[0] = bucket;
-    let files = node.engine.album(&album).into_iter().flat_map(|album| album.files_from(first));
+    let files = engine.album(&album).into_iter().flat_map(|album| album.files_from(first));
     files.take_while(|file| file.0[0] == bucket).collect()
 }
 
@@ -139,7 +140,7 @@ pub(super) async fn wanted<T: Subject>(
     let has_model = content::has_model(handle);
     let keep_wanted = move |node: &mut Node| {
         let Some(album) = node.engine.album(&album) else { return Vec::new() };
-        files.retain(|file| album.names_blob(file) && T::is_wanted(node, album, file, has_model));
+        files.retain(|file| album.names_blob(file) && T::is_wanted(&node.engine, album, file, has_model));
         files
     };
     handle.with(keep_wanted).await
