@@ -59,7 +59,7 @@ class Nodes(Peers):
     def restart(self) -> None:
         """Without a password, as a service starts."""
         ready = self.at / "a.ready"
-        ready.unlink()
+        ready.unlink(missing_ok=True)
         self.running["a"] = self.start("a", "up", "--ready-file", ready)
         self.wait_until(ready.exists, 0.005)
 
