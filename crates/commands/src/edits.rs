@@ -4,7 +4,7 @@
 //! It takes two steps. [`write_edit`] changes the album in memory, and returns the id of the command and a `Durable`: a future
 //! that ends when the edit is on disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
 //!
-//! A command that chooses among all images, or may be about thousands, goes by [`plan_edit`] instead, which leaves the loop free.
+//! A command that chooses among all images, or may be about thousands, goes by `plan_edit` instead, which leaves the loop free.
 
 use std::ops::ControlFlow;
 
