@@ -65,7 +65,12 @@ function canShow(video, url, signal) {
     signal.throwIfAborted();
     signal.addEventListener("abort", () => reject(signal.reason));
     // A browser that knows only the codec of the sound reports no error, and plays a film without a width.
-    video.addEventListener("loadedmetadata", () => resolve(video.videoWidth > 0), { once: true });
+    // A busy WebKit may learn the width only after this event.
+    const look = (/** @type {number} */ tries) => {
+      if (video.videoWidth > 0 || tries === 0) resolve(video.videoWidth > 0);
+      else setTimeout(look, 100, tries - 1);
+    };
+    video.addEventListener("loadedmetadata", () => look(15), { once: true });
     video.addEventListener("error", () => resolve(false), { once: true });
     video.src = url;
   });
