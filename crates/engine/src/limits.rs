@@ -168,7 +168,7 @@ pub const BORROWED_MS: u64 = 10 * 60_000;
 /// Largest file that is kept for browsing: a preview, or a picture too small to have one.
 pub const BROWSING_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Most facts that are hashed for one message, which takes about 10 ms.
+/// Most facts that are hashed for one message.
 pub const HASHED_AT_ONCE_MAX: usize = 25_000;
 /// Milliseconds between two steps of hashing more than that, while the album keeps changing.
 pub const HASHING_PAUSE_MS: u64 = 250;

@@ -1,5 +1,5 @@
-//! Verifies a long run of ops by one device, such as a phone's years of photos, in less than half the time. Signatures were the
-//! largest part of a newcomer's work.
+//! Verifies a long run of ops by one device, such as a phone's years of photos, more quickly. Signatures are a
+//! large part of a newcomer's work.
 //!
 //! Ed25519 asks whether `[s]B − [k]A` encodes to `R` (RFC 8032, 5.1.7). With a table of multiples of the key `A`, that takes 64
 //! additions and no doubling. The rule stays that of `verify_strict`, which has no form with a table. Verifying in batches would be
@@ -17,7 +17,7 @@ use crate::album::Album;
 use crate::id::{PublicKey, Signature};
 use crate::keys::Domain;
 
-/// After so many ops in a row a key gets a table. Making it costs as much as 25 signatures.
+/// After so many ops in a row a key gets a table. Making it takes 4,096 additions.
 const RUN_MIN: usize = 128;
 /// The highest digit of a scalar in base 256, with digits from −127.
 const DIGIT_MAX: usize = 128;

@@ -1,5 +1,5 @@
 //! Passes over all entries of an album that read only what they need of each, and allocate nothing for it. An [`ImageView`] takes
-//! 400 bytes, and twenty times as long.
+//! several allocations, and a search for its namesakes.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -185,7 +185,7 @@ impl Album {
         self.live.images.has_file(&self.graph, file)
     }
 
-    /// The hashes of [`Album::blobs`], in no order and some of them repeated, which is five times as quick.
+    /// The hashes of [`Album::blobs`], in no order and some of them repeated, which needs no entry to be read whole.
     pub fn blob_hashes(&self) -> impl Iterator<Item = BlobHash> {
         let keys = self.live.images.by_age.iter().map(|entry| crate::live::image_keys(&self.graph, entry));
         let as_added = keys.flat_map(|keys| keys.preview.into_iter().chain([keys.hash]));

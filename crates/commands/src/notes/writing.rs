@@ -35,7 +35,7 @@ pub(crate) struct Plan {
     reply: NotedImages,
     notes: Vec<Note>,
     /// For each of `notes` that [`Plan::write`] has planned: its position, and the name of its image. The reply is made of
-    /// these when the views of the images are gone, which halves the memory of a command about all.
+    /// these when the views of the images are gone, so that both are not in memory at once.
     written: Vec<(usize, String)>,
     at: u64,
 }

@@ -20,7 +20,7 @@ use tokio::sync::OwnedMutexGuard;
 use super::storage::{adds_nothing, arrival_time_writes, write_of};
 use super::{Handle, Node, releasing_memory};
 
-/// Most facts that come or go in one turn of the loop. Each takes about 10 µs.
+/// Most facts that come or go in one turn of the loop.
 pub const FACTS_PER_TURN: usize = 2048;
 
 /// What a command wants to write.
@@ -89,7 +89,7 @@ pub struct LargeEdit {
     parts: Vec<Part>,
 }
 
-/// The ops for one turn. As texts they take a third of the memory.
+/// The ops for one turn. As texts they take less memory.
 #[derive(Default)]
 struct Part {
     texts: Vec<Box<str>>,

@@ -93,7 +93,7 @@ impl Node {
         let mut start = Box::new(checkpoint.unwrap_or_else(|| Album::empty(album)));
         let mut unreadable_count = 0;
         let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
-            // One by one: a list of all would take three times the memory of the album.
+            // One by one: a list of all would take more memory than the album.
             Some(Ok(op)) => {
                 start.receive(Arc::new(op), Trust::Stored);
                 start.drain_changes();
