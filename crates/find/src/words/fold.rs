@@ -15,14 +15,36 @@ pub fn fold(text: &str) -> String {
 /// Most words are ASCII even in texts that are not, and these are folded many times quicker.
 pub(super) fn fold_into(text: &str, folded: &mut String) {
     match text.is_ascii() {
-        true => fold_piece(text, folded),
-        false => text.split(' ').for_each(|piece| fold_piece(piece, folded)),
+        true => fold_ascii(text, folded),
+        false => text.split(' ').for_each(|piece| match piece.is_ascii() {
+            true => fold_ascii(piece, folded),
+            false => fold_piece(piece, folded),
+        }),
+    }
+}
+
+fn fold_ascii(text: &str, folded: &mut String) {
+    let mut last = Kind::Gap;
+    for byte in text.bytes().map(|byte| byte.to_ascii_lowercase()) {
+        let kind = match byte {
+            b'a'..=b'z' => Kind::Letter,
+            b'0'..=b'9' => Kind::Digit,
+            _ => Kind::Gap,
+        };
+        if kind != Kind::Gap {
+            if kind != last {
+                folded.push(' ');
+            }
+            // The mask tells the compiler that this is a single byte.
+            folded.push(char::from(byte & 0x7f));
+        }
+        last = kind;
     }
 }
 
 fn fold_piece(text: &str, folded: &mut String) {
     let mut last = Kind::Gap;
-    let mut push = |character: char| {
+    let push = |character: char| {
         let kind = Kind::of(character, last);
         if kind != Kind::Gap {
             if kind != last || kind == Kind::Word {
@@ -35,16 +57,7 @@ fn fold_piece(text: &str, folded: &mut String) {
         }
         last = kind;
     };
-    if text.is_ascii() {
-        text.bytes().for_each(|byte| push(byte.to_ascii_lowercase().into()));
-    } else {
-        text.nfkd()
-            .default_case_fold()
-            .nfkd()
-            .filter(|character| !is_dropped(*character))
-            .nfc()
-            .for_each(push);
-    }
+    text.nfkd().default_case_fold().nfkd().filter(|character| !is_dropped(*character)).nfc().for_each(push);
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -135,6 +148,15 @@ mod tests {
         for (one, other) in [("ガ", "カ"), ("कुल", "कल"), ("바다", "받")] {
             assert!(!fold(one).contains(&fold(other)), "{one}");
         }
+    }
+
+    #[test]
+    fn ascii_is_folded_as_any_text() {
+        let text =
+            String::from_iter((0..128_u8).flat_map(|byte| [byte, b'A', byte, b'1', byte]).map(char::from));
+        let mut folded = String::new();
+        fold_piece(&text, &mut folded);
+        assert_eq!(fold(&text), folded);
     }
 
     #[test]
