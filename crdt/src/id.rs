@@ -3,6 +3,7 @@
 //! same methods; the list of the types stands behind it. They are written in unpadded base64url in JSON, and in hex for
 //! people.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
@@ -26,8 +27,24 @@ const DIGITS_MAX: usize = 86;
 macro_rules! ids {
     ($($(#[$doc:meta])* $name:ident: $len:literal,)*) => {$(
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub struct $name(pub [u8; $len]);
+
+        /// The order of the bytes. The first eight nearly always decide, and need no call of `memcmp`.
+        impl Ord for $name {
+            #[inline(always)]
+            fn cmp(&self, other: &Self) -> Ordering {
+                let first = |id: &Self| id.0.first_chunk().map(|first| u64::from_be_bytes(*first));
+                first(self).cmp(&first(other)).then_with(|| self.0.cmp(&other.0))
+            }
+        }
+
+        impl PartialOrd for $name {
+            #[inline(always)]
+            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+                Some(self.cmp(other))
+            }
+        }
 
         impl $name {
             /// Length in bytes.
