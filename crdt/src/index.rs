@@ -18,7 +18,7 @@ use crate::graph::FactPosition;
 use crate::shared::Shared;
 
 /// Most slots of a block. A full block is split in two.
-const BLOCK_SLOTS: usize = 256;
+const BLOCK_SLOTS: usize = 128;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Slot {

@@ -2,7 +2,7 @@
 //! removing and finding one cost O(log n).
 //!
 //! Each of the three keys has a sorted [`Index`]. To save memory an index does not hold the keys. For each image it
-//! holds its position in the [`Graph`], where the keys can be read, and the first eight bytes of its key, the *prefix*.
+//! holds its position in the [`Graph`], where the keys can be read, and eight bytes of its key, the *prefix*.
 //! So every call to an index passes two things: the prefix of the wanted key, and a function that compares an image
 //! with the wanted one where their prefixes are equal.
 //!
@@ -12,6 +12,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use super::name_prefix::name_prefix;
 use crate::graph::{FactPosition, Graph};
 use crate::id::BlobHash;
 use crate::index::{Index, key_prefix};
@@ -65,13 +66,13 @@ impl ImageIndices {
     fn insert_name(&mut self, graph: &Graph, image: FactPosition) {
         let name = name_now(&self.new_names, graph, image);
         let by_name = then_by_order(graph, image, |other| name_now(&self.new_names, graph, other).cmp(name));
-        self.by_name.insert(key_prefix(name.as_bytes()), image, by_name);
+        self.by_name.insert(name_prefix(name), image, by_name);
     }
 
     fn remove_name(&mut self, graph: &Graph, image: FactPosition) {
         let name = name_now(&self.new_names, graph, image);
         let by_name = then_by_order(graph, image, |other| name_now(&self.new_names, graph, other).cmp(name));
-        self.by_name.remove(key_prefix(name.as_bytes()), by_name);
+        self.by_name.remove(name_prefix(name), by_name);
     }
 
     /// Gives the entries of a file that were added as `added_name` a new name, or with `None` that one again.
@@ -105,13 +106,19 @@ impl ImageIndices {
     /// The images with this name.
     pub(crate) fn named(&self, graph: &Graph, name: &str) -> Vec<FactPosition> {
         let order = before_first_with_key(|image| self.name(graph, image).cmp(name));
-        let images = self.by_name.range(key_prefix(name.as_bytes()), order);
+        let images = self.by_name.range_of_prefix(name_prefix(name), &order);
         images.take_while(|image| self.name(graph, *image) == name).collect()
     }
 
     /// The images with this file.
     pub(crate) fn of_file(&self, graph: &Graph, hash: &BlobHash) -> Vec<FactPosition> {
-        self.files_from(graph, *hash).take_while(|image| image_keys(graph, *image).hash == *hash).collect()
+        self.with_file(graph, *hash).collect()
+    }
+
+    fn with_file(&self, graph: &Graph, hash: BlobHash) -> impl Iterator<Item = FactPosition> {
+        let order = before_first_with_key(move |image| compare_file(graph, image, &hash));
+        let images = self.by_file.range_of_prefix(key_prefix(&hash.0), &order);
+        images.take_while(move |image| graph.packed(*image).file() == hash)
     }
 
     /// The images in the order of their files' hashes, from `hash` on.
@@ -121,7 +128,7 @@ impl ImageIndices {
     }
 
     pub(crate) fn has_file(&self, graph: &Graph, hash: &BlobHash) -> bool {
-        self.files_from(graph, *hash).next().is_some_and(|image| image_keys(graph, image).hash == *hash)
+        self.with_file(graph, *hash).next().is_some()
     }
 
     pub(crate) fn has_preview(&self, graph: &Graph, hash: &BlobHash) -> bool {

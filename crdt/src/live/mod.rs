@@ -11,6 +11,7 @@
 
 mod digest;
 mod images;
+mod name_prefix;
 mod ratings;
 
 use std::collections::{BTreeMap, BTreeSet};
