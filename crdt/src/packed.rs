@@ -384,6 +384,9 @@ impl<'a> Packed<'a> {
     pub(crate) fn fact(self) -> Fact {
         if self.has_text() {
             let text = self.text();
+            if let Some(purge) = crate::canonical_reader::Reader::new(&text).purge() {
+                return purge;
+            }
             // This cannot fail: the text was read before it was kept.
             return Fact::read(&text).unwrap_or(Fact::Opaque { kind: String::new() });
         }

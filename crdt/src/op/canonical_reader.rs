@@ -182,6 +182,14 @@ impl<'a> Reader<'a> {
         Some(Fact::Chat { text, at: self.author_clock()? })
     }
 
+    /// Reads a whole text that is a purge. An album keeps these as texts, and a start reads all of them.
+    pub(crate) fn purge(mut self) -> Option<Fact> {
+        let image = self.key(r#"{"kind":"purge","image":"#, Self::bytes).map(BlobHash)?;
+        let at = self.key(r#","at":"#, Self::integer)?;
+        let expired = self.expect(r#","expired":true"#).is_some();
+        self.expect("}").filter(|()| self.is_at_end()).map(|()| Fact::Purge { image, at, expired })
+    }
+
     /// Reads the last key of a fact, the author's clock, and the closing brace.
     fn author_clock(&mut self) -> Option<u64> {
         let at = self.key(r#","at":"#, Self::integer)?;
@@ -288,6 +296,7 @@ mod tests {
 
     fn fact() -> impl Strategy<Value = Fact> {
         prop_oneof![
+            1 => (id(), number(), any::<bool>()).prop_map(|(image, at, expired)| Fact::Purge { image: BlobHash(image), at, expired }),
             4 => image(),
             1 => (id(), 0..7u8, number()).prop_map(|(image, stars, at)| Fact::Rating {
                 image: BlobHash(image),

@@ -9,7 +9,7 @@ use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
 use crate::id::BlobHash;
 use crate::index::{Index, key_prefix};
-use crate::live::image_keys;
+use crate::packed::Class;
 use crate::rights::Standing;
 
 /// Who purges a file, and what they had seen.
@@ -49,9 +49,11 @@ impl Entries {
     pub(super) fn of(graph: &Graph) -> Entries {
         let (mut slots, mut versions) = (Vec::new(), Vec::new());
         for fact in graph.numbers().flat_map(|op| graph.facts_of(op)) {
-            let Some(keys) = graph.packed(fact).image_keys() else { continue };
-            slots.push((key_prefix(&keys.hash.0), fact));
-            versions.extend(source_of(graph, fact).map(|source| (source, keys.hash)));
+            let packed = graph.packed(fact);
+            if packed.class() == Class::Image {
+                slots.push((key_prefix(&packed.file().0), fact));
+                versions.extend(source_of(graph, fact).map(|source| (source, packed.file())));
+            }
         }
         slots.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| key(graph, a.1).cmp(&key(graph, b.1))));
         Entries { by_file: Index::from_sorted(slots.into_iter()), versions: versions.into_iter().collect() }
@@ -71,7 +73,7 @@ impl Entries {
         let first = (*file, FactPosition { op: 0, index: 0 });
         let from_file =
             self.by_file.range_of_prefix(key_prefix(&file.0), &|other| key(graph, other).cmp(&first));
-        from_file.take_while(|entry| image_keys(graph, *entry).hash == *file).collect()
+        from_file.take_while(|entry| graph.packed(*entry).file() == *file).collect()
     }
 
     /// Brings `covered` up to date for these files and for their versions. Returns the entries that came into it or left it.
@@ -117,7 +119,7 @@ impl Entries {
 }
 
 fn key(graph: &Graph, entry: FactPosition) -> (BlobHash, FactPosition) {
-    (image_keys(graph, entry).hash, entry)
+    (graph.packed(entry).file(), entry)
 }
 
 pub(super) fn source_of(graph: &Graph, entry: FactPosition) -> Option<BlobHash> {
@@ -143,6 +145,13 @@ pub(super) fn firsts(graph: &Graph, entries: &[FactPosition]) -> Vec<OpNumber> {
 pub(super) fn claimed(graph: &Graph, entries: &[FactPosition], claims: &[Claim]) -> BTreeSet<FactPosition> {
     let mut claimed = BTreeSet::new();
     if claims.is_empty() {
+        return claimed;
+    }
+    // Nearly always a file has one entry and one purge, which has seen it.
+    if let ([entry], [claim]) = (entries, claims)
+        && claim.op.is_some_and(|op| graph.sees(op, entry.op))
+    {
+        claimed.extend((claim.is_curator || Some(graph.user_of(entry.op)) == claim.user).then_some(*entry));
         return claimed;
     }
     let firsts = firsts(graph, entries);

@@ -71,9 +71,19 @@ pub struct PurgePlan {
 impl Album {
     /// The purges in force, by file.
     pub fn purges(&self) -> Vec<Purge> {
+        self.purges_among(&mut self.purges.facts.values().flatten().copied())
+    }
+
+    /// Those of them that these ops have.
+    pub fn purges_in(&self, ops: &BTreeSet<HeaderHash>) -> Vec<Purge> {
+        let graph = &self.graph;
+        self.purges_among(&mut ops.iter().filter_map(|op| graph.find(op)).flat_map(|op| graph.facts_of(op)))
+    }
+
+    fn purges_among(&self, facts: &mut dyn Iterator<Item = FactPosition>) -> Vec<Purge> {
         let Some(entries) = &self.purges.entries else { return Vec::new() };
         let mut first_ops = FirstOps::new();
-        let facts = self.purges.facts.values().flatten().copied().filter(|fact| self.is_live(*fact));
+        let facts = facts.filter(|fact| self.is_live(*fact));
         let purge = |fact: FactPosition| {
             let Fact::Purge { image: file, at, expired } = self.graph.read_fact(fact) else { return None };
             let claim = Claim::of(&self.graph, fact);

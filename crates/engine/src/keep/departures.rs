@@ -101,8 +101,8 @@ impl Engine {
         // A purge takes the versions of its file too.
         let new_ops: BTreeSet<HeaderHash> = ops.iter().map(|op| op.hash).collect();
         for (actor, files) in &mut purged {
-            let mut purges = album.purges();
-            purges.retain(|purge| purge.id.actor == *actor && new_ops.contains(&purge.id.header));
+            let mut purges = album.purges_in(&new_ops);
+            purges.retain(|purge| purge.id.actor == *actor);
             files.extend(album.purged_by(&purges).iter().map(|entry| entry.image.hash));
         }
         for (device, files) in purged.into_iter().filter_map(|(actor, it)| Some((*devices.get(&actor)?, it)))
