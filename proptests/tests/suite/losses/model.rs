@@ -104,9 +104,12 @@ impl Family {
                 };
                 let is_live = album.names_blob(&file);
                 let is_falsely_lost = is_live && copies.count(&file) == 0 && holders.iter().any(is_in_reach);
-                // The lost disk may have been the only one that knew of a quit, and the quitter takes no link any more.
+                // The lost disk may have been the only one that knew of a quit, and the quitter takes no link any more. Nor
+                // does a machine whose backup is from before it had the album.
                 let can_know = |it: &PeerIndex| {
-                    !self.model.restored.contains(&at) || self.world.net.link(at, *it).is_some()
+                    let has_forgotten = self.model.restored.contains(it) && !self.has_album(*it, &album.id());
+                    !(self.model.restored.contains(&at) || has_forgotten)
+                        || self.world.net.link(at, *it).is_some()
                 };
                 if is_falsely_lost || counted.iter().any(|it| !holders.contains(it) && can_know(it)) {
                     let place = if is_live { "album" } else { "trash" };
