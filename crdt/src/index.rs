@@ -207,6 +207,15 @@ impl Index {
             .map(|slot| slot.fact)
     }
 
+    /// The entries whose keys begin with one of these bytes, in order.
+    pub(crate) fn with_first_bytes(
+        &self,
+        bytes: std::ops::Range<usize>,
+    ) -> impl Iterator<Item = FactPosition> + '_ {
+        let slots = self.slots_from(self.find((bytes.start as u64) << 56, |_| Ordering::Greater));
+        slots.take_while(move |slot| bytes.contains(&((slot.prefix >> 56) as usize))).map(|slot| slot.fact)
+    }
+
     fn slots_from(&self, found: Result<SlotPosition, SlotPosition>) -> impl Iterator<Item = &Slot> {
         let begin = found.unwrap_or_else(|insert_position| insert_position);
         let first_slots = self.blocks.get(begin.block).and_then(|block| block.slots.get(begin.slot..));

@@ -180,6 +180,7 @@ impl Engine {
 
     /// Takes in what happened. Nothing that a peer sends makes this fail.
     pub fn handle(&mut self, now: u64, event: Event) {
+        let is_tick = matches!(event, Event::Tick);
         match event {
             Event::Loaded { album, ops } => self.on_loaded(now, Album::empty(album), ops),
             Event::Resumed { start, ops } => self.on_loaded(now, *start, ops),
@@ -205,6 +206,7 @@ impl Engine {
             Event::Tick => {}
         }
         // Any event may have made something due, or be the tick for it.
+        self.passes_due(now, is_tick);
         self.flush_due(now);
         self.hash_due(now);
         self.sync_due(now);
@@ -219,16 +221,13 @@ impl Engine {
 
     /// When [`Event::Tick`] is due, in the milliseconds of `handle`.
     pub fn next_timer(&self) -> Option<u64> {
-        let next_gossip = self.albums.values().filter_map(|replica| replica.flush_at).min();
-        let next_hashing = self.albums.values().filter_map(|replica| Some(replica.hashing?.due_at)).min();
-        let timers = [
-            next_gossip,
-            next_hashing,
-            self.links.next_due(),
-            self.transfer.next_due(),
-            self.followers.next_due(),
-        ];
-        timers.into_iter().flatten().min()
+        let timers = [self.links.next_due(), self.transfer.next_due(), self.followers.next_due()];
+        let mut next = timers.into_iter().flatten().min();
+        // The shell asks after every input, and there may be hundreds of albums.
+        for replica in self.albums.values().filter(|it| it.flush_at.is_some() || it.hashing.is_some()) {
+            next = [next, replica.flush_at, replica.hashing.map(|it| it.due_at)].into_iter().flatten().min();
+        }
+        next
     }
 
     /// Makes this author the writer of all edits from now on. `None` signs out; the albums stay.
@@ -266,6 +265,7 @@ impl Engine {
 
     /// Gives up the requests and wanted blobs of an album.
     fn forget_work_on(&mut self, now: u64, album: AlbumId) {
+        self.end_passes_over(album);
         self.links.forget_album(album);
         self.followers.on_requests_lost(album);
         self.transfer.forget_album(now, album);

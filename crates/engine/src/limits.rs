@@ -168,6 +168,10 @@ pub const BORROWED_MS: u64 = 10 * 60_000;
 /// Largest file that is kept for browsing: a preview, or a picture too small to have one.
 pub const BROWSING_BYTES_MAX: u64 = 1024 * 1024;
 
+/// About how many blobs one step of a pass over an album takes.
+pub(crate) const PASS_STEP_BLOBS: usize = 8_192;
+/// Most milliseconds from the beginning of one step to the next while other events keep coming.
+pub(crate) const PASS_PAUSE_MAX_MS: u64 = 50;
 /// Most facts that are hashed for one message.
 pub const HASHED_AT_ONCE_MAX: usize = 25_000;
 /// Milliseconds between two steps of hashing more than that, while the album keeps changing.

@@ -11,6 +11,7 @@ use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 
 use crate::transfer::blobs_of_album;
+use crate::transfer::passes::Job;
 use crate::{Engine, LinkTraits};
 
 /// What a linked device is to an album.
@@ -57,7 +58,7 @@ impl Engine {
                 self.sync_by(now, album, peer);
             }
             if self.membership(&peer, &album) == Some(Membership::Member) {
-                self.start_sharing(peer, album);
+                self.start_sharing(now, peer, album);
             }
         }
     }
@@ -66,6 +67,7 @@ impl Engine {
         if self.links.user(&peer).is_some() {
             self.neighbours.on_link_down(now, peer);
         }
+        self.end_passes_with(peer);
         self.followers.on_link_down(&peer);
         self.links.remove(&peer);
         self.transfer.on_link_down(peer);
@@ -76,7 +78,7 @@ impl Engine {
         for (peer, _) in self.links.devices().collect::<Vec<_>>() {
             match self.membership(&peer, &album) {
                 Some(Membership::Member) => {
-                    if self.start_sharing(peer, album) {
+                    if self.start_sharing(now, peer, album) {
                         self.sync_by(now, album, peer);
                     }
                 }
@@ -120,12 +122,15 @@ impl Engine {
 
     /// Starts to ask a linked member for the album's files that are missing here, and which of those that are here it
     /// has too. Returns false if that was started before.
-    pub(crate) fn start_sharing(&mut self, peer: PublicKey, album: AlbumId) -> bool {
+    pub(crate) fn start_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) -> bool {
         let traits = self.links.link(&peer).and_then(|link| link.traits);
         if let Some(user) = self.links.user(&peer) {
             self.transfer.receipts.meet(peer, user, |device| self.links.user(device).is_some());
         }
         let is_new = self.transfer.start_sharing(peer, album, traits);
+        if is_new {
+            self.begin_pass(now, Job::List(peer, album));
+        }
         let has_stock = traits.is_some_and(|traits| traits.is_swarming);
         if let Some(replica) = self.albums.get(&album).filter(|_| is_new && !has_stock) {
             let named_blobs = blobs_of_album(&replica.album);

@@ -48,7 +48,7 @@ impl Engine {
             }
             Purpose::Stock => {
                 self.links.end_request(ask);
-                self.on_stock_frame(peer, album, frame);
+                self.on_stock_frame(now, peer, album, frame);
                 self.transfer.on_stock_ended(now, &peer, &album);
             }
             Purpose::Tell => {

@@ -96,11 +96,7 @@ impl Engine {
                 self.followers.add_blobs(id, peer, more);
                 self.answer(call, peer, kind, vec![encode_answer::have_and_declined(&are_here, &declined)]);
             }
-            Call::Stock { buckets, .. } => {
-                let (stock, to_tell) = self.stock(album, &buckets);
-                self.answer(call, peer, kind, vec![encode_answer::stock(&stock)]);
-                self.add_follower(id, peer, to_tell);
-            }
+            Call::Stock { buckets, .. } => self.answer_stock(now, call, peer, id, buckets),
             Call::Tell { blobs, marks, .. } => {
                 self.on_told(now, (peer, id), blobs, marks);
                 self.answer(call, peer, kind, vec![encode_answer::end(false)]);
@@ -145,7 +141,7 @@ impl Engine {
         has_genesis && self.membership(&peer, id) == Some(Membership::Member)
     }
 
-    fn answer(&mut self, call: CallId, peer: PublicKey, kind: Kind, frames: Vec<Vec<u8>>) {
+    pub(crate) fn answer(&mut self, call: CallId, peer: PublicKey, kind: Kind, frames: Vec<Vec<u8>>) {
         for frame in &frames {
             self.traffic.sent(peer, kind, frame.len());
         }

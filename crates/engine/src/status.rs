@@ -96,7 +96,8 @@ impl Engine {
 
     /// Number of an album's wanted blobs that some linked member holds, or may hold as it has not answered yet.
     pub fn obtainable(&self, album: &AlbumId) -> usize {
-        self.transfer.obtainable(album)
+        // More may be about to be wanted.
+        self.transfer.obtainable(album).max(self.is_selecting().into())
     }
 
     /// Whether any linked peer is known to hold these bytes, which are here, as well.

@@ -24,6 +24,8 @@ struct Follower {
     /// What the request under way tells.
     telling: Option<Topics>,
     not_before: u64,
+    /// Whether the answer to its `stock` request is being made. News would overtake that.
+    awaits_stock: bool,
     /// Milliseconds from the last failure to the next try.
     retry_ms: u64,
 }
@@ -37,7 +39,7 @@ struct Topics {
 impl Follower {
     fn due_at(&self) -> Option<u64> {
         let has_news = !self.untold.blobs.is_empty() || !self.untold.marks.is_empty();
-        (has_news && self.telling.is_none()).then_some(self.not_before)
+        (has_news && self.telling.is_none() && !self.awaits_stock).then_some(self.not_before)
     }
 
     fn take_back(&mut self) {
@@ -61,6 +63,13 @@ impl Followers {
         self.of_album(album).for_each(Follower::take_back);
     }
 
+    /// Lets the news go that waited for the answer to a `stock` request, from a time on.
+    pub(crate) fn on_stock_answered(&mut self, album: AlbumId, peer: PublicKey, not_before: u64) {
+        if let Some(follower) = self.0.get_mut(&(album, peer)) {
+            (follower.awaits_stock, follower.not_before) = (false, follower.not_before.max(not_before));
+        }
+    }
+
     /// Plans to tell one peer of these blobs, if it follows the album.
     pub(crate) fn add_blobs(
         &mut self,
@@ -80,10 +89,10 @@ impl Followers {
 }
 
 impl Engine {
-    /// From now on a peer is told what changes in an album; first of these blobs, and of all marks.
-    pub(crate) fn add_follower(&mut self, album: AlbumId, peer: PublicKey, blobs: Vec<BlobHash>) {
+    /// From now on what changes in an album is noted for a peer, and all marks. It is told after the answer to its `stock` request.
+    pub(crate) fn add_follower(&mut self, album: AlbumId, peer: PublicKey) {
         let follower = self.followers.0.entry((album, peer)).or_default();
-        follower.untold.blobs.extend(blobs);
+        follower.awaits_stock = true;
         follower.untold.marks.extend(self.neighbours.marks(&album));
     }
 

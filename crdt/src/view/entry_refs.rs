@@ -3,8 +3,10 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use super::ImageView;
+use super::passes::read_ahead;
 use crate::album::{Album, FactId};
 use crate::fact::{Image, Preview};
 use crate::graph::FactPosition;
@@ -185,11 +187,19 @@ impl Album {
         self.live.images.has_file(&self.graph, file)
     }
 
-    /// The hashes of [`Album::blobs`], in no order and some of them repeated, which needs no entry to be read whole.
-    pub fn blob_hashes(&self) -> impl Iterator<Item = BlobHash> {
-        let keys = self.live.images.by_age.iter().map(|entry| crate::live::image_keys(&self.graph, entry));
-        let as_added = keys.flat_map(|keys| keys.preview.into_iter().chain([keys.hash]));
-        as_added.chain(self.late_previews().map(|preview| preview.hash))
+    /// The files whose hashes begin with one of these bytes, then such previews; each with every live entry that was added with it.
+    pub fn entries_by_blob(
+        &self,
+        first_bytes: Range<usize>,
+    ) -> impl Iterator<Item = (BlobHash, EntryRef<'_>)> {
+        let (graph, images) = (&self.graph, &self.live.images);
+        let [files, previews] = [&images.by_file, &images.by_preview].map(|index| {
+            let entries = read_ahead(graph, index.with_first_bytes(first_bytes.clone()));
+            entries.map(|entry| EntryRef { album: self, entry })
+        });
+        let previews =
+            previews.filter_map(|it| Some((crate::live::image_keys(graph, it.entry).preview?, it)));
+        files.map(|it| (it.file(), it)).chain(previews)
     }
 
     /// The files that have several live entries.

@@ -41,7 +41,9 @@ fn check_entry_refs(album: &Album) {
         album.repeated_files(),
         views.iter().map(|view| view.image.hash).filter(|file| !seen.insert(*file)).collect()
     );
-    assert_eq!(BTreeSet::from_iter(album.blob_hashes()), album.blobs().map(|(blob, _)| blob).collect());
+    let as_added = [0..1, 1..100, 100..256].into_iter().flat_map(|bytes| album.entries_by_blob(bytes));
+    let blobs = as_added.map(|(blob, _)| blob).chain(album.late_previews().map(|preview| preview.hash));
+    assert_eq!(BTreeSet::from_iter(blobs), album.blobs().map(|(blob, _)| blob).collect());
 }
 
 /// Receives ops one by one into both; each must do the same to both, and nothing to a snapshot.

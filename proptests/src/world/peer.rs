@@ -125,13 +125,16 @@ impl World {
 
     /// Starts a peer from its disk.
     pub fn start(&mut self, at: PeerIndex) {
-        let seed = self.rng.r#gen();
+        let seed: [u8; 32] = self.rng.r#gen();
         let peer = &mut self.peers[at];
         peer.life += 1;
         // Real engines get the time since some arbitrary start. A wrong clock moves it too. The two years keep it from
         // becoming negative.
         peer.base = if peer.skew == 0 { 0 } else { (2 * YEAR_MS + peer.skew).max(0).unsigned_abs() };
         let mut engine = Engine::new(peer.config, seed);
+        if seed[0].is_multiple_of(2) {
+            engine.set_pass_step(1);
+        }
         engine.sign_in(Some(Me {
             author: peer.who.author(peer.disk.incarnation),
             name: people::name(peer.person),

@@ -18,6 +18,7 @@ use crdt::story::Undos;
 
 use crate::Engine;
 use crate::limits::BORROWED_MS;
+use crate::transfer::passes::Job;
 use crate::transfer::{blobs_of_album, blobs_with_hash};
 pub(crate) use departures::Quitters;
 pub use departures::{OWNERS_QUIT_LINE, QUIT_LINE, quit_lines};
@@ -26,6 +27,9 @@ pub use permit::Permit;
 pub use quitting::{Original, OtherUse, Quitting, Unproven};
 pub(crate) use receipts::Receipts;
 pub use receipts::{Copies, KnownHolder};
+
+/// Up to this many blobs are looked up one by one, which is quicker than a pass over a large album.
+const FEW_BLOBS: usize = 1000;
 
 /// Which originals the user wants on this device. By default all.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -96,25 +100,20 @@ impl Engine {
 
     /// Starts and stops downloads by a new policy. Nothing is deleted.
     pub fn set_policy(&mut self, now: u64, policy: Policy) {
-        /// Up to this many files are looked up one by one, which is quicker than a pass over a large album.
-        const FEW: usize = 1000;
         let before = self.policy();
         let freed = before.freed.symmetric_difference(&policy.freed).map(|(_, blob)| blob);
-        let changed: Vec<BlobHash> =
-            before.pinned.symmetric_difference(&policy.pinned).chain(freed).copied().collect();
-        let are_few = before.previews_only == policy.previews_only && (1..=FEW).contains(&changed.len());
-        let concerned = |album: &Album| match are_few {
-            true => changed.iter().flat_map(|blob| blobs_with_hash(album, *blob)).collect(),
-            false => blobs_of_album(album),
-        };
+        let changed = before.pinned.symmetric_difference(&policy.pinned).chain(freed);
+        let changed: Vec<BlobHash> = changed.take(FEW_BLOBS + 1).copied().collect();
+        let are_few =
+            before.previews_only == policy.previews_only && (1..=FEW_BLOBS).contains(&changed.len());
         self.transfer.selection.policy = policy.into();
-        let named: Vec<(_, Vec<_>)> =
-            self.albums.iter().map(|(id, it)| (*id, concerned(&it.album))).collect();
-        for (album, blobs) in &named {
-            self.transfer.drop_unselected(now, *album, blobs);
-        }
-        for (album, blobs) in named {
-            self.transfer.want_blobs(album, blobs);
+        if are_few {
+            let concerned =
+                |album: &Album| changed.iter().flat_map(|blob| blobs_with_hash(album, *blob)).collect();
+            let named = self.albums().map(|album| (album.id(), concerned(album))).collect();
+            self.transfer.select(now, named);
+        } else {
+            self.begin_pass(now, Job::Select);
         }
         self.fetch_due(now);
     }
@@ -130,9 +129,9 @@ impl Engine {
         let given_up = self.transfer.end_old_uses(now);
         let blobs: BTreeSet<BlobHash> =
             self.transfer.set_room(settled, room).into_iter().chain(given_up).collect();
-        for (id, replica) in self.albums.iter().filter(|_| !blobs.is_empty()) {
-            let named = blobs_of_album(&replica.album).into_iter();
-            self.transfer.want_blobs(*id, named.filter(|named| blobs.contains(&named.blob)));
+        match blobs.len() {
+            ..=FEW_BLOBS => blobs.into_iter().for_each(|blob| self.want_again(blob)),
+            _ => self.begin_pass(now, Job::Select),
         }
         self.fetch_due(now);
     }

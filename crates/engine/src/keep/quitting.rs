@@ -13,7 +13,7 @@ use crdt::id::{AlbumId, BlobHash};
 use super::{Freeing, Permit};
 use crate::Engine;
 use crate::purge::Purger;
-use crate::transfer::blobs_of_album;
+use crate::transfer::passes::Job;
 
 /// The file of an image that was not purged.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -170,8 +170,8 @@ impl Engine {
     /// From now on this device fetches nothing of an album, and proves nothing in it. The shell says so again at each start.
     pub fn begin_quitting(&mut self, now: u64, album: AlbumId) {
         self.transfer.selection.quitting.insert(album, false);
-        for blob in self.transfer.wanted_blobs_of(album) {
-            self.transfer.drop_unnamed(now, album, &blob);
+        if self.albums.contains_key(&album) {
+            self.begin_pass(now, Job::Drop(album));
         }
     }
 
@@ -183,7 +183,7 @@ impl Engine {
     /// The user has entered the album again.
     pub fn end_quitting(&mut self, now: u64, album: AlbumId) {
         self.transfer.selection.quitting.remove(&album);
-        self.transfer.want_blobs(album, self.album(&album).map(blobs_of_album).unwrap_or_default());
+        self.begin_pass(now, Job::Select);
         self.fetch_due(now);
     }
 

@@ -47,7 +47,7 @@ impl Engine {
     pub(crate) fn sync_with_members(&mut self, now: u64, album: AlbumId) {
         for peer in self.linked_members(&album) {
             self.sync_by(now, album, peer);
-            self.start_sharing(peer, album);
+            self.start_sharing(now, peer, album);
         }
     }
 
@@ -62,9 +62,9 @@ impl Engine {
             if let Some(round) = self.links.round(&peer, album) {
                 round.needs_comparison = true;
             }
-            self.start_sharing(peer, album);
+            self.start_sharing(now, peer, album);
         }
-        self.transfer.ask_again(album);
+        self.ask_again(now, album);
         self.sync_due(now);
         self.fetch_due(now);
     }

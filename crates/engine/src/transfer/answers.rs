@@ -11,6 +11,7 @@ impl Engine {
             holder.albums.contains(album)
                 && !holder.open_stocks.contains_key(album)
                 && !holder.may_hold(blob)
+                && !self.transfer.passes.will_ask()
                 && !holder.to_check.get(album).is_some_and(|blobs| blobs.contains(blob))
                 && !holder.asking.get(album).is_some_and(|blobs| blobs.contains(blob))
         })

@@ -240,7 +240,7 @@ impl Transfer {
         let has_held_blobs = self.holders.values().any(|holder| holder.held_blobs().next().is_some());
         let end_of_pause = (self.paused_until > 0 && has_held_blobs).then_some(self.paused_until);
         let overdue = self.chunk_fetches.values().filter_map(ChunkFetch::overdue_at);
-        next_question.into_iter().chain(end_of_pause).chain(overdue).min()
+        next_question.into_iter().chain(end_of_pause).chain(overdue).chain(self.passes.next_due()).min()
     }
 }
 

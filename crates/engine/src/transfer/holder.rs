@@ -161,6 +161,20 @@ impl Holder {
         }
     }
 
+    /// What [`Holder::recheck`] does to each blob when no album is shared any more, all at once.
+    pub(super) fn forget_offers(&mut self) {
+        (self.held_blobs, self.to_ask) = Default::default();
+        for (blob, record) in std::mem::take(&mut self.records).iter() {
+            if matches!(record.state, State::Fetching | State::Banned) {
+                self.records.insert(*blob, *record);
+            }
+        }
+    }
+
+    pub(super) fn has_questions(&self) -> bool {
+        !self.to_ask.is_empty()
+    }
+
     fn unlist(&mut self, blob: &BlobHash, BlobRecord { state, rank, .. }: BlobRecord) {
         match state {
             State::ToAsk(album, at) => {

@@ -14,6 +14,7 @@ mod fetch;
 mod holder;
 mod invariants;
 mod named;
+pub(crate) mod passes;
 mod pieces;
 mod questions;
 mod selection;
@@ -79,6 +80,7 @@ pub(crate) struct Transfer {
     /// The last sets that were put into `wants` and `copies`. The next one mostly equals them.
     last_albums: SmallSet<AlbumId>,
     last_copies: SmallSet<PublicKey>,
+    pub(crate) passes: passes::Passes,
     pub(crate) receipts: Receipts,
     pub(crate) vaults: vaults::Stocks,
     pub(crate) selection: Selection,
@@ -345,7 +347,9 @@ impl Transfer {
     /// Whether a linked peer holds a wanted blob of an album, or may hold one.
     pub(crate) fn may_get_from(&self, peer: &PublicKey, album: &AlbumId) -> bool {
         let Some(holder) = self.holders.get(peer) else { return false };
-        self.wants.iter().any(|(blob, want)| want.albums.contains(album) && holder.may_hold(blob))
+        let is_to_be_listed = |job: &_| matches!(job, passes::Job::List(it, id) if (it, id) == (peer, album));
+        self.passes.has(is_to_be_listed)
+            || self.wants.iter().any(|(blob, want)| want.albums.contains(album) && holder.may_hold(blob))
     }
 
     /// Whether it may come from a peer or a vault.
@@ -355,7 +359,9 @@ impl Transfer {
 
     /// Whether it is being fetched, or a linked peer holds it or may hold it.
     fn may_come_by_link(&self, blob: &BlobHash) -> bool {
-        self.is_fetching(blob) || self.holders.values().any(|holder| holder.may_hold(blob))
+        self.is_fetching(blob)
+            || self.holders.values().any(|holder| holder.may_hold(blob))
+            || (self.passes.will_ask() && self.wants.contains_key(blob))
     }
 
     /// Number of an album's wanted blobs that are being fetched, or that a linked peer holds or may hold.

@@ -7,6 +7,7 @@ use crdt::fact::{Fact, Image, Preview};
 use crdt::id::BlobHash;
 use crdt::{Album, Outline};
 
+use super::passes::{ALL_HASHES, Slice};
 use crate::limits::BROWSING_BYTES_MAX;
 
 /// A blob that a fact names.
@@ -57,6 +58,27 @@ pub(crate) fn blobs_of_album(album: &Album) -> Vec<NamedBlob> {
     // Callers look each up in sorted tables, and so go through them from front to back.
     blobs.sort_by_key(|named| named.blob.0.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)));
     blobs
+}
+
+/// Those of [`blobs_of_album`] that lie in a slice.
+pub(super) fn blobs_in_slice(album: &Album, slice: &Slice) -> Vec<NamedBlob> {
+    if *slice == ALL_HASHES {
+        return blobs_of_album(album);
+    }
+    let entries = album.entries_by_blob(slice.clone());
+    let named =
+        entries.flat_map(|(blob, entry)| blobs_of(&entry.outline()).filter(move |it| it.blob == blob));
+    let late = album.late_previews().filter(|it| slice.contains(&usize::from(it.hash.0[0])));
+    named.chain(late.map(late_blob)).collect()
+}
+
+/// Their hashes, sorted, each once.
+pub(super) fn hashes_in_slice(album: &Album, slice: Slice) -> Vec<BlobHash> {
+    let late = album.late_previews().map(|it| it.hash).filter(|blob| slice.contains(&usize::from(blob.0[0])));
+    let mut hashes = Vec::from_iter(album.entries_by_blob(slice.clone()).map(|(blob, _)| blob).chain(late));
+    hashes.sort();
+    hashes.dedup();
+    hashes
 }
 
 /// The blobs of one fact, even of a removed one. None if it is no image.

@@ -16,6 +16,7 @@ use crdt::id::{AlbumId, BlobHash, PublicKey};
 use super::Transfer;
 use super::holder::{Holder, State};
 use super::named::NamedBlob;
+use super::passes::Job;
 use super::stock::OpenStock;
 use super::window::Window;
 use crate::links::Purpose;
@@ -23,8 +24,7 @@ use crate::wire::{Answer, Call, decode_answer};
 use crate::{Engine, LinkTraits};
 
 impl Transfer {
-    /// Notes that a linked device is a member's, and plans to ask it about all that is wanted of this album. Returns
-    /// false if that was known.
+    /// Notes that a linked device is a member's. Returns false if that was known.
     pub(crate) fn start_sharing(
         &mut self,
         peer: PublicKey,
@@ -42,9 +42,6 @@ impl Transfer {
         }
         if holder.is_swarming {
             holder.open_stocks.insert(album, OpenStock::due_now());
-        }
-        for (blob, want) in self.wants.iter().filter(|(_, want)| want.albums.contains(&album)) {
-            holder.ask_about(*blob, want);
         }
         true
     }
@@ -69,6 +66,8 @@ impl Transfer {
 
     /// What a peer tells can overtake its older answer about the same blob. So that is asked once more.
     pub(crate) fn check_if_asked(&mut self, peer: &PublicKey, album: AlbumId, blob: BlobHash) {
+        let stock = self.holders.get_mut(peer).and_then(|holder| holder.open_stocks.get_mut(&album));
+        stock.into_iter().for_each(|stock| stock.note_told(blob));
         let is_asked = |holder: &Holder| holder.asking.values().any(|blobs| blobs.contains(&blob));
         if !self.wants.contains_key(&blob) && self.holders.get(peer).is_some_and(is_asked) {
             self.check_copy(peer, album, blob);
@@ -77,26 +76,17 @@ impl Transfer {
 
     /// Notes that a linked device is not a member's, or no longer. It is not asked about this album any more.
     pub(crate) fn stop_sharing(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
-        let wanted_blobs = self.wanted_blobs_of(album);
         let Some(holder) = self.holders.get_mut(&peer) else { return };
         holder.to_check.remove(&album);
         holder.open_stocks.remove(&album);
-        if holder.albums.remove(&album) {
-            for blob in wanted_blobs {
-                if let Some(want) = self.wants.get(&blob) {
-                    holder.recheck(now, blob, want);
-                }
-            }
+        if !holder.albums.remove(&album) {
+            return;
         }
-    }
-
-    /// Forgets which peers lacked an album's blobs, so that they are asked again now.
-    pub(crate) fn ask_again(&mut self, album: AlbumId) {
-        for blob in self.wanted_blobs_of(album) {
-            let Some(want) = self.wants.get(&blob) else { continue };
-            for holder in self.holders.values_mut().filter(|holder| holder.is_to_ask(&blob)) {
-                holder.ask_again(blob, want);
-            }
+        if holder.albums.is_empty() {
+            return holder.forget_offers();
+        }
+        for (blob, want) in self.wants.iter().filter(|(_, want)| want.albums.contains(&album)) {
+            holder.recheck(now, *blob, want);
         }
     }
 
@@ -113,6 +103,16 @@ impl Transfer {
 }
 
 impl Engine {
+    /// Forgets which peers lacked an album's blobs, so that they are asked again now.
+    pub(crate) fn ask_again(&mut self, now: u64, album: AlbumId) {
+        let is_under_way = |job: &Job| matches!(job, Job::AskAgain(id) if *id == album);
+        if self.transfer.holders.values().any(Holder::has_questions)
+            && !self.transfer.passes.has(is_under_way)
+        {
+            self.begin_pass(now, Job::AskAgain(album));
+        }
+    }
+
     /// Asks a peer which of the wanted blobs it holds, and of which blobs that are here it has a copy.
     pub(super) fn ask_holdings(&mut self, now: u64, peer: PublicKey) {
         self.ask_stocks(now, peer);

@@ -68,14 +68,17 @@ impl Selection {
 }
 
 impl Transfer {
-    /// Gives up those of an album's blobs that the policy does not keep.
-    pub(crate) fn drop_unselected(&mut self, now: u64, album: AlbumId, blobs: &[NamedBlob]) {
-        for named in blobs {
-            if !self.selection.keeps(album, named) {
-                self.selection.without_room.remove(&named.blob);
-                self.drop_unnamed(now, album, &named.blob);
+    /// Of these blobs of albums, gives up those that the policy does not keep, and wants the others.
+    pub(crate) fn select(&mut self, now: u64, named: Vec<(AlbumId, Vec<NamedBlob>)>) {
+        for (album, blobs) in &named {
+            for named in blobs {
+                if !self.selection.keeps(*album, named) {
+                    self.selection.without_room.remove(&named.blob);
+                    self.drop_unnamed(now, *album, &named.blob);
+                }
             }
         }
+        named.into_iter().for_each(|(album, blobs)| self.want_blobs(album, blobs));
     }
 
     /// Books a blob whose fetch is about to begin. If it does not fit, all that do not fit are left out.

@@ -10,5 +10,6 @@ mod guards;
 mod liar;
 mod limits;
 mod messages;
+mod passes;
 mod stories;
 mod transfers;
