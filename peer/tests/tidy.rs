@@ -172,7 +172,7 @@ fn node_does_not_grow() {
     let blocks: Vec<&str> = blocks.map(|rest| rest.split_once("\n}").unwrap().0).collect();
     let methods: usize = blocks.iter().map(|block| block.matches(" fn ").count()).sum();
     let counts = (public_fields_of_node().len(), blocks.len(), methods);
-    assert_eq!(counts, (31, 37, 157), "public fields, `impl` blocks and methods of Node");
+    assert_eq!(counts, (31, 37, 156), "public fields, `impl` blocks and methods of Node");
 }
 
 /// A feature's logic is methods of its own type, which get what they need. Lower these ceilings when the counts fall.

@@ -9,6 +9,7 @@ import argparse
 import hashlib
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -29,11 +30,13 @@ QUESTIONS = [
     "get-images -n 40 --tag beach",
     "search image-012345",
 ]
-# Each leaves the album fit for the next.
+# In this order. Those with `!` are meant to fail. The second member is removed halfway, as it would compete for the processor.
 LONG_COMMANDS = [
-    "get-images --json", "get-images -n 40 --sort rating", "log -n 20 --json", "info no-such-image", "timeline", "tags", "storage",
-    "holders -n 40", "members", "duplicates", "places", "search beach -n 40", "get-or-set", "sync", "pin image-012345.jpg",
-    "rate-image * 5", "undo", "remove-image *", "trash -n 40", "undo",
+    "sync", "block b", "unblock b", "sync", "storage keep previews", "storage keep all", "remove-user b --yes",
+    "get-images", "get-images -n 40 --sort rating", "log -n 20 --json", "!info no-such-image", "!comments no-such-image", "timeline", "tags",
+    "storage", "holders -n 40", "members", "duplicates", "places", "search beach -n 40", "get-or-set -n 40", "doctor", "why image-012345.jpg",
+    "pin *", "unpin *", "tag sun *", "rate-image * 5", "undo", "!backup copy", "remove-image *", "trash -n 40", "undo",
+    "purge image-012345.jpg --yes", "purge image-01* --yes", "purges", "delete-album trip --yes", "quit-album trip --yes",
 ]  # fmt: skip
 
 
@@ -60,8 +63,17 @@ class Nodes(Peers):
         """Without a password, as a service starts."""
         ready = self.at / "a.ready"
         ready.unlink(missing_ok=True)
-        self.running["a"] = self.start("a", "up", "--ready-file", ready)
+        with open(self.at / "a.log", "w") as log:
+            self.running["a"] = self.start("a", "up", "--ready-file", ready, stderr=log)
         self.wait_until(ready.exists, 0.005)
+
+    def wait_for_rest(self, user: str) -> None:
+        """Until the node takes less than a tenth of a core, a minute at most."""
+        for _ in range(200):
+            before = self.seconds(user)
+            time.sleep(0.3)
+            if self.seconds(user) - before < 0.03:
+                return
 
     def wait_until(self, holds: Callable[[], bool], pause: float) -> None:
         deadline = time.monotonic() + 1800
@@ -120,43 +132,54 @@ def join(nodes: Nodes) -> dict[str, float]:
     return rows
 
 
-def longest_wait(nodes: Nodes, command: str, probe: Callable[[], object]) -> float:
-    """The most milliseconds that `probe` takes while a command runs."""
-    running, longest = nodes.start("a", *command.split()), 0.0
-    while running.poll() is None:
-        began = time.monotonic()
-        probe()
-        longest = max(longest, time.monotonic() - began)
-    if running.returncode != 0 and "no-such" not in command:
+def beside(nodes: Nodes, command: str, probe: Callable[[], object]) -> tuple[float, float]:
+    """Runs a command. Returns the milliseconds of the longest turn of the node's loop, and the most that `probe` takes meanwhile."""
+    with open(nodes.at / "a.log") as log:
+        log.read()
+        running, longest = nodes.start("a", *command.lstrip("!").split()), 0.0
+        while running.poll() is None:
+            began = time.monotonic()
+            probe()
+            longest = max(longest, time.monotonic() - began)
+            time.sleep(0.02)
+        # What it leaves to the background counts too.
+        nodes.wait_for_rest("a")
+        turns = [int(ms) for ms in re.findall(r"a long turn ms=(\d+)", log.read())]
+    if (running.returncode != 0) != command.startswith("!"):
         print(f"`{command}` ended with {running.returncode}", file=sys.stderr)
-    return longest * 1000
+    return max(turns, default=0), longest * 1000
 
 
-def hold_up(nodes: Nodes) -> dict[str, float]:
+def hold_up(nodes: Nodes) -> None:
     def chat() -> None:
         line = f"at {time.monotonic()}"
         nodes.run("b", "say", line)
-        nodes.wait_until(lambda: line in nodes.says("a", "chat", "-n", "1"), 0)
+        nodes.wait_until(lambda: line in nodes.says("a", "chat", "-n", "1"), 0.01)
 
-    rows = {"a member's chat line arrives while all are tagged, ms": longest_wait(nodes, "tag sea *", chat)}
-    for command in ["sync", "tag sun *", *LONG_COMMANDS]:
-        row = f"a whole `chat` beside `{command}`, ms"
-        rows[row] = max(rows.get(row, 0), longest_wait(nodes, command, lambda: nodes.run("a", "chat", "-n", "1")))
-        if "b" in nodes.running:
-            # It would compete for the processor.
+    def row(title: str, turn: float, wait: float) -> None:
+        print(f"| {title} | {turn or 'below 5'} | {wait:.0f} | {nodes.peak_mb('a'):.0f} |", flush=True)
+        # Begins the count of the peak anew (proc_pid_clear_refs(5)).
+        Path(f"/proc/{nodes.running['a'].pid}/clear_refs").write_text("5")
+
+    print("\n| by the clock | the loop's longest turn, ms | the longest `chat` beside it, ms | most memory, MB |\n|---|---|---|---|")
+    row("`tag sea *`; here a member's line is said, and has to arrive", *beside(nodes, "tag sea *", chat))
+    for command in LONG_COMMANDS:
+        row(f"`{command.lstrip('!')}`", *beside(nodes, command, lambda: nodes.start("a", "chat", "-n", "1").wait()))
+        if command.startswith("remove-user"):
             nodes.down("b")
-            nodes.run("a", "remove-user", "b", "--yes")
-    return rows
 
 
 def measure(program: Path, flags: argparse.Namespace) -> dict[str, float]:
     with tempfile.TemporaryDirectory() as folder:
         nodes = Nodes(program.resolve(), Path(folder) / "homes")
         nodes.under = shlex.split(flags.under)
+        nodes.env["CALOTYPE_LOG"] = "node::run=debug"
         try:
             rows = fill(nodes, flags.entries) | ask(nodes) | join(nodes)
             print(program, rows, file=sys.stderr)
-            return rows | (hold_up(nodes) if flags.loop and program == flags.programs[-1] else {})
+            if flags.loop and program == flags.programs[-1]:
+                hold_up(nodes)
+            return rows
         finally:
             for user in list(nodes.running):
                 nodes.down(user)
@@ -170,7 +193,7 @@ def main() -> None:
     parser.add_argument("--loop", action="store_true", help="also: how long commands hold up the last program's node, by the clock")
     flags = parser.parse_args()
     tables = [measure(program, flags) for program in flags.programs]
-    print(f"| {flags.entries:,} entries | {' | '.join(map(str, flags.programs))} | ratio |\n{'|---' * (len(tables) + 2)}|")
+    print(f"\n| {flags.entries:,} entries | {' | '.join(map(str, flags.programs))} | ratio |\n{'|---' * (len(tables) + 2)}|")
     for row, last in tables[-1].items():
         cells = [f"{table[row]:.{0 if table[row] >= 20 else 3}f}" if row in table else "" for table in tables]
         print(f"| {row} | {' | '.join(cells)} | {f'{last / tables[0][row]:.3f}' if tables[0].get(row) else ''} |")

@@ -24,7 +24,7 @@ mod state;
 mod storage;
 pub mod watchdog;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use engine::{Action, Event, Outcome};
 use messages::Failure;
@@ -38,16 +38,21 @@ pub use beat::{BEAT, sleep_to_beat};
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
+pub use snapshot::Snapshot;
 pub(crate) use snapshot::releasing_memory;
 pub use state::{InputQueues, Node, NodeParts};
 pub use storage::Durable;
 pub(crate) use storage::write_of;
+
+/// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.
+const LONG_TURN: Duration = Duration::from_millis(5);
 
 impl Node {
     /// Runs the loop until the node is told to end, or a disk error ends it; returns that error.
     pub async fn run(mut self, mut queues: InputQueues) -> Result<(), Failure> {
         /// How long to sleep if no timer is set. Any input ends the sleep.
         const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
+        let mut turn_began = Instant::now();
         loop {
             swarm::plan_if_due(&mut self);
             self.carry_out();
@@ -56,23 +61,31 @@ impl Node {
                 self.end().await;
                 return Err(failure);
             }
+            if turn_began.elapsed() >= LONG_TURN {
+                tracing::debug!(ms = turn_began.elapsed().as_millis(), "a long turn");
+                // The tasks that it has woken may wait for this very thread.
+                tokio::task::yield_now().await;
+            }
             // Besides the engine, the stages (live votes on a filter) and the plans of links have timers.
             let timers = [self.engine.next_timer(), self.stages.next_timer(), self.swarm.next_timer()];
             let next_timer = timers.into_iter().flatten().min();
             let until_timer = next_timer.map(|at| Duration::from_millis(at.saturating_sub(self.now())));
-            tokio::select! {
+            let input = tokio::select! {
                 // In this order, commands and finished writes come before what peers send.
                 biased;
-                Some(input) = queues.inputs.recv() => match input {
-                    Input::Stop => break,
-                    input => self.on_input(input),
-                },
-                Some(input) = queues.peer_inputs.recv() => self.on_input(input),
-                Some(event) = queues.net_events.recv() => self.on_net(event),
-                () = tokio::time::sleep(until_timer.unwrap_or(LONGEST_SLEEP)) => {
-                    self.feed(Event::Tick);
-                    self.tick_stages();
-                }
+                Some(input) = queues.inputs.recv() => input,
+                Some(input) = queues.peer_inputs.recv() => input,
+                Some(event) = queues.net_events.recv() => Input::Closure(Box::new(|node| node.on_net(event))),
+                () = tokio::time::sleep(until_timer.unwrap_or(LONGEST_SLEEP)) => Input::Closure(Box::new(|node| {
+                    node.feed(Event::Tick);
+                    node.tick_stages();
+                })),
+            };
+            turn_began = Instant::now();
+            match input {
+                Input::Event(event) => self.feed(event),
+                Input::Closure(closure) => closure(&mut self),
+                Input::Stop => break,
             }
         }
         self.end().await;
@@ -107,15 +120,6 @@ impl Node {
         self.engine.handle(self.now(), event);
         self.note_engine_refusals();
         self.carry_out();
-    }
-
-    fn on_input(&mut self, input: Input) {
-        match input {
-            Input::Event(event) => self.feed(event),
-            Input::Closure(closure) => closure(self),
-            // `run` handles it.
-            Input::Stop => {}
-        }
     }
 
     /// Carries out what the engine asks for, in its order, until nothing is left. An *op* is a signed change to an album, a
