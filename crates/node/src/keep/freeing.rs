@@ -13,7 +13,7 @@ use crate::run::{Handle, Node};
 
 /// Files are freed in groups of about this many bytes. Between them the work can be stopped.
 const GROUP_BYTES: u64 = 256 << 20;
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// What came of freeing files.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ pub async fn free_now(
     super::tending::to_the_end(async move {
         let tending = handle.with(|node| node.keep.tending.clone()).await?;
         let _tending = tending.lock().await;
-        let plan = move |node: &mut Node| {
+        let plan = move |node: &Node| {
             let engine = &node.engine;
             let mut spares = engine.spare_originals(node.now());
             spares.retain(|spare| blobs.contains(&spare.blob));
@@ -51,7 +51,7 @@ pub async fn free_now(
                 marks.filter(|it| !engine.policy().freed.contains(it)).collect();
             (spares, marks)
         };
-        let (spares, mut marks) = handle.with(plan).await?;
+        let (spares, mut marks) = handle.read(plan).await?;
         wait_for_first_links(&handle, &spares).await?;
         let new_marks = marks.clone();
         // On a full disk this cannot be stored, and freeing must work all the more.

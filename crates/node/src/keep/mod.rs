@@ -34,6 +34,8 @@ pub(crate) use tending::run;
 const CHOICES: &str = "keep";
 const RECEIPTS: &str = "receipts";
 const LIMITS_KEY: &[u8] = b"limits";
+/// Choices that are stored in one transaction. Edits wait for it.
+const WRITES_AT_ONCE: usize = 8192;
 /// For how many milliseconds after the start a command waits for the link with a holder.
 const FIRST_LINKS_MS: u64 = 5_000;
 
@@ -55,6 +57,8 @@ pub(crate) struct Keep {
     has_told_of_limit: bool,
     /// Held while room is measured or made.
     tending: Arc<Mutex<tending::Tending>>,
+    /// Held while the policy is changed.
+    choosing: Arc<Mutex<()>>,
     /// Lets only few peers have files read for proofs at once.
     provers: Arc<Semaphore>,
 }
@@ -67,6 +71,7 @@ impl Default for Keep {
             has_told_of_disk: false,
             has_told_of_limit: false,
             tending: Arc::default(),
+            choosing: Arc::default(),
             provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),
         }
     }
@@ -142,26 +147,42 @@ fn keys_of(policy: &Policy) -> BTreeSet<Vec<u8>> {
     albums.chain(pinned).chain(freed).collect()
 }
 
-/// Changes the policy at once, and returns when that is on the disk.
+fn writes_between(before: &Policy, after: &Policy) -> Vec<Write> {
+    let (old_keys, keys) = (keys_of(before), keys_of(after));
+    let put = |key: &Vec<u8>| Write::Put { space: CHOICES, key: key.clone(), value: Vec::new() };
+    let delete = |key: &Vec<u8>| Write::Delete { space: CHOICES, key: key.clone() };
+    keys.difference(&old_keys).map(put).chain(old_keys.difference(&keys).map(delete)).collect()
+}
+
+/// Changes the policy, and returns when that is on the disk and the downloads follow it.
 /// Fails: `disk_full`; the change then holds until the node ends.
 pub async fn change_policy(
     handle: &Handle,
     change: impl FnOnce(&mut Policy) + Send + 'static,
 ) -> Result<(), Failure> {
-    let apply = move |node: &mut Node| {
+    let _turn = handle.with(|node| node.keep.choosing.clone()).await?.lock_owned().await;
+    let plan = move |node: &Node| {
         let mut policy = node.engine.policy().clone();
-        let old_keys = keys_of(&policy);
         change(&mut policy);
-        let keys = keys_of(&policy);
-        let put = |key: &Vec<u8>| Write::Put { space: CHOICES, key: key.clone(), value: Vec::new() };
-        let delete = |key: &Vec<u8>| Write::Delete { space: CHOICES, key: key.clone() };
-        let writes = keys.difference(&old_keys).map(put).chain(old_keys.difference(&keys).map(delete));
-        let writes: Vec<Write> = writes.collect();
-        node.engine.set_policy(node.now(), policy);
-        (node.db().clone(), writes)
+        (writes_between(node.engine.policy(), &policy), policy)
     };
-    let (db, writes) = handle.with(apply).await?;
-    blocking(move || db.commit_wait(writes)).await.map_err(|error| error.failure())
+    let (writes, policy) = handle.read(plan).await?;
+    let apply = move |node: &mut Node| {
+        node.engine.set_policy(node.now(), policy);
+        node.db().clone()
+    };
+    let db = handle.with(apply).await?;
+    let store = move || writes.chunks(WRITES_AT_ONCE).try_for_each(|batch| db.commit_wait(batch.to_vec()));
+    let stored = blocking(store).await.map_err(|error| error.failure());
+    wait_for_selection(handle).await.and(stored)
+}
+
+/// Waits until a new policy or a quit has reached all downloads.
+pub(crate) async fn wait_for_selection(handle: &Handle) -> Result<(), Failure> {
+    while handle.with(|node| node.engine.is_selecting()).await? {
+        tokio::time::sleep(freeing::POLL_INTERVAL).await;
+    }
+    Ok(())
 }
 
 /// As [`change_policy`], for the limits.
@@ -195,4 +216,30 @@ pub(crate) fn store_receipts(node: &mut Node, is_last: bool) -> usize {
     };
     node.db().commit(writes, Box::new(on_written));
     count
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::Input;
+    use crate::run::disk_failure_tests::start;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn more_pins_than_one_transaction_takes_are_there_after_a_restart() {
+        let dir = tempfile::tempdir().unwrap();
+        let (handle, running) = start(dir.path());
+        let pin = |number: usize| {
+            let mut blob = BlobHash([0; 32]);
+            blob.0[..8].copy_from_slice(&(number as u64).to_be_bytes());
+            blob
+        };
+        change_policy(&handle, move |it| it.pinned.extend((0..=store::BATCH_WRITES_MAX).map(pin)))
+            .await
+            .unwrap();
+        handle.send(Input::Stop);
+        running.await.unwrap().unwrap();
+        drop(handle);
+        let count = start(dir.path()).0.with(|node| node.engine.policy().pinned.len()).await.unwrap();
+        assert_eq!(count, store::BATCH_WRITES_MAX + 1);
+    }
 }
