@@ -40,6 +40,26 @@ fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
     assert_eq!((count(&bob, &[]), count(&bob, &["--min-rating", "4"])), (MANY, 0));
 }
 
+/// In an album of this size purges are planned beside the loop, and their files are deleted in several turns.
+#[test]
+fn a_purge_of_thousands_deletes_its_photo_and_spares_the_other() {
+    let world = World::new();
+    let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
+    add_many(&alice);
+    let is_stored = [("1.bmp", 1), ("kept.bmp", 2)].map(|(name, seed)| {
+        world.image(name, seed);
+        let hash = alice.json(&["add-image", name])["added"][0]["hash"].as_str().unwrap().to_owned();
+        let file = world.path("alice/blobs").join(&hash[..2]).join(&hash);
+        move || file.exists()
+    });
+    let purged = alice.json(&["purge", "[0-9]*", "--yes"]);
+    assert_eq!(purged["devices"][0]["state"], "deleted");
+    assert_eq!(is_stored.each_ref().map(|it| it()), [false, true]);
+    peer.kill();
+    assert_eq!(alice.json(&["purges"])["purges"][0]["devices"][0]["state"], "deleted");
+    assert_eq!((count(&alice, &[]), is_stored[1]()), (1, true));
+}
+
 #[test]
 fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
     let world = World::new();

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
 use crdt::{Draft, Revision};
 use engine::Event;
-use engine::purge::{Progress, Purger, Timers, draft};
+use engine::purge::{Progress, Purger, Rehearsal, Timers, draft};
 
 use super::{PeerIndex, World, people};
 
@@ -21,6 +21,7 @@ const TURN_MS: u64 = 1_000;
 struct Machine {
     /// With the life of the peer to which it belongs.
     purger: Option<(u64, Purger)>,
+    rehearsal: Option<(u64, Rehearsal)>,
     stored: Timers,
     /// Number of ops when the purger's plan was last checked.
     checked_at: usize,
@@ -143,6 +144,12 @@ impl Purging {
         let (_, purger) =
             machine.purger.get_or_insert_with(|| (life, Purger::new(now, machine.stored.clone())));
         purger.set_delay(DELAY_MS);
+        // Sometimes a fresh rehearsal is adopted, and sometimes one that is a step old.
+        let mut rehearsal = purger.rehearse(engine, now, Some(key)).map(|it| (life, it));
+        if (now / 1000).is_multiple_of(2) {
+            std::mem::swap(&mut rehearsal, &mut machine.rehearsal);
+        }
+        rehearsal.into_iter().filter(|(of_life, _)| *of_life == life).for_each(|(_, it)| purger.adopt(it));
         let sweep = purger.step(engine, now, Some(key), clock);
         let op_count: usize = engine.albums().map(crdt::Album::op_count).sum();
         if std::mem::replace(&mut machine.checked_at, op_count) != op_count {

@@ -200,21 +200,21 @@ impl Command for Purge {
 /// Deletes the files here, and gives the members' devices a moment to confirm.
 async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Result<Vec<DeviceState>> {
     let deadline = tokio::time::Instant::now() + CONFIRM_WAIT;
-    let read_ops = move |node: &mut Node| {
+    let read_ops = move |node: &Node| {
         let purges = album_here(node, album)?.purges().into_iter().filter(|purge| purge.command == command);
         Ok::<BTreeSet<_>, Failure>(purges.map(|purge| purge.id.header).collect())
     };
-    let ops = node.with(read_ops).await??;
+    let ops = node.read(read_ops).await??;
     loop {
         node::purge::sweep(node).await;
         node::purge::ask_members(node, album, CONFIRM_WAIT).await;
         let ops = ops.clone();
-        let read_states = move |node: &mut Node| {
+        let read_states = move |node: &Node| {
             let is_done_here =
                 ops.iter().all(|op| node::purge::progress(node, &album, op) > Progress::Hidden);
             Ok::<_, Failure>((is_done_here, device_states(node, album_here(node, album)?, &ops)))
         };
-        let (is_done_here, devices) = node.with(read_states).await??;
+        let (is_done_here, devices) = node.read(read_states).await??;
         if (is_done_here && devices.iter().all(DeviceState::has_answered))
             || tokio::time::Instant::now() >= deadline
         {

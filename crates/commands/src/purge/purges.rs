@@ -110,7 +110,7 @@ impl Command for Purges {
         let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
         node::purge::sweep(node).await;
         node::purge::ask_members(node, id, ANSWER_WAIT).await;
-        let read_list = move |node: &mut Node| {
+        let read_list = move |node: &Node| {
             let album = album_here(node, id)?;
             let mut commands: BTreeMap<CommandId, Vec<Purge>> = BTreeMap::new();
             album.purges().into_iter().for_each(|it| commands.entry(it.command).or_default().push(it));
@@ -123,7 +123,7 @@ impl Command for Purges {
                 total: commands.len() as u64,
             }))
         };
-        node.with(read_list).await?
+        node.read(read_list).await?
     }
 }
 

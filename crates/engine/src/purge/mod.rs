@@ -11,6 +11,7 @@
 //! 4. A blob stays while any entry of any album here names it that is not due for deletion itself.
 //!
 //! The shell calls [`Purger::step`] when it [is behind](Purger::is_behind) and now and then, and does what the [`Sweep`] says.
+//! With large albums it first has another thread [rehearse](Purger::rehearse) the step.
 //! Nothing but the [`Timers`] needs to be stored: after a crash the same blobs are due again.
 
 mod deleting;
@@ -108,6 +109,8 @@ pub struct Purger {
     /// The engine's time at the last step.
     stepped_at: u64,
     albums: BTreeMap<AlbumId, AlbumPurges>,
+    /// Whether `albums` has purges or removals that `timers` may not know yet.
+    are_timers_behind: bool,
     /// For purges whose delay has passed: since when they wait for a comparison.
     overdue_since: BTreeMap<HeaderHash, u64>,
     /// The moment of each album for which `doomed` and `blobs_by_op` hold.
@@ -119,6 +122,9 @@ pub struct Purger {
     /// For each purge that is due: the blobs of the entries that it covers, once somebody has asked.
     blobs_by_op: BTreeMap<HeaderHash, OnceLock<BTreeSet<BlobHash>>>,
 }
+
+/// What [`Purger::rehearse`] has read and planned.
+pub struct Rehearsal(Purger);
 
 impl Purger {
     /// Goes on from stored timers. `now` is the engine's time.
@@ -201,12 +207,35 @@ impl Purger {
         if !engine.failed_albums.is_empty() || engine.albums().any(is_unsure) {
             return Sweep::default();
         }
-        let has_changed = self.read_albums(engine);
-        let has_new_timers = (has_changed && self.update_timers(engine)) | self.end_delays(engine, now);
-        self.plan(engine, device);
+        self.are_timers_behind |= self.read_albums(engine);
+        let may_be_adopted = self.are_timers_behind;
+        let has_new_timers = self.update_timers(engine) | self.end_delays(engine, now);
+        if self.plan(engine, device) || may_be_adopted {
+            self.swept.retain(|blob| self.doomed.contains(blob));
+        }
         self.expire_trash(engine, now, at_ms);
         let blobs = self.doomed.iter().filter(|blob| !self.is_swept(engine, blob)).copied().collect();
         Sweep { blobs, has_new_timers }
+    }
+
+    /// Reads and plans as a step would, on a snapshot. `None` if that step has nothing new to read or plan.
+    pub fn rehearse(&self, snapshot: &Engine, now: u64, device: Option<PublicKey>) -> Option<Rehearsal> {
+        let (mut purger, engine) = (self.clone(), &mut snapshot.snapshot());
+        purger.advance(now.max(self.stepped_at));
+        let has_read = purger.read_albums(engine);
+        purger.are_timers_behind |= has_read;
+        purger.update_timers(engine);
+        purger.end_delays(engine, now.max(self.stepped_at));
+        (purger.plan(engine, device) || has_read).then_some(Rehearsal(purger))
+    }
+
+    /// Spares the next step that work. It decides nothing: the step holds all of it against the albums and its own timers, and
+    /// until then no permit is given.
+    pub fn adopt(&mut self, Rehearsal(rehearsed): Rehearsal) {
+        let Purger { albums, planned_at, doomed, blobs_by_op, .. } = rehearsed;
+        (self.albums, self.planned_at, self.doomed, self.blobs_by_op) =
+            (albums, planned_at, doomed, blobs_by_op);
+        self.are_timers_behind = true;
     }
 
     /// For tests, right after a step: panics if what was kept from earlier steps is not what follows from the albums.
@@ -223,9 +252,9 @@ impl Purger {
         }
     }
 
-    /// Whether no album has changed since the last plan.
-    fn is_current(&self, engine: &Engine) -> bool {
-        self.all_marks(engine, |mark, album| !mark.is_past(album))
+    /// Whether no album has changed since the last step.
+    pub fn is_current(&self, engine: &Engine) -> bool {
+        !self.are_timers_behind && self.all_marks(engine, |mark, album| !mark.is_past(album))
     }
 
     /// A download that was under way may bring a blob again.
@@ -249,10 +278,13 @@ impl Purger {
     }
 
     fn update_timers(&mut self, engine: &Engine) -> bool {
+        if !std::mem::take(&mut self.are_timers_behind) {
+            return false;
+        }
         // A restored home writes as a new actor. This is judged once, as the actor also changes for other reasons.
         let mut has_changed = false;
         for (op, purges) in self.albums.values().flat_map(|it| &it.by_op) {
-            if purges.iter().all(|purge| !engine.is_own_actor(&purge.id.actor)) {
+            if purges.first().is_some_and(|purge| !engine.is_own_actor(&purge.id.actor)) {
                 has_changed |= self.timers.start_received(*op);
             }
         }
@@ -288,8 +320,8 @@ impl Purger {
         has_ended
     }
 
-    /// Steps 1 and 4.
-    fn plan(&mut self, engine: &Engine, device: Option<PublicKey>) {
+    /// Steps 1 and 4. Returns whether the plan is a new one.
+    fn plan(&mut self, engine: &Engine, device: Option<PublicKey>) -> bool {
         let ops = self.albums.values().flat_map(|it| &it.by_op);
         let is_own =
             |purges: &[Purge]| purges.iter().any(|purge| Some(purge.device) == device && !purge.is_expiry);
@@ -302,7 +334,7 @@ impl Purger {
         let holds = self.blobs_by_op.keys().eq(&due_ops) && self.does_plan_hold(engine);
         self.planned_at = engine.albums().map(PurgeMark::of).collect();
         if holds {
-            return;
+            return false;
         }
         self.blobs_by_op = due_ops.iter().map(|op| (*op, OnceLock::new())).collect();
         let mut due_by_album = Vec::new();
@@ -322,7 +354,7 @@ impl Purger {
         for (album, due) in due_by_album {
             album.keep_named(&mut self.doomed, &due);
         }
-        self.swept.retain(|blob| self.doomed.contains(blob));
+        true
     }
 
     /// Whether no op since the last step has concerned a purge, or named a purged blob.

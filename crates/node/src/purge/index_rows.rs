@@ -2,9 +2,8 @@
 //!
 //! At a start all purged files are due again. A stored *mark* of those that have left the index spares it the pass.
 
-use std::collections::BTreeSet;
-
 use crdt::id::BlobHash;
+use crdt::shared::SharedSet;
 use engine::Engine;
 use store::Db;
 
@@ -15,10 +14,10 @@ use crate::run::Handle;
 /// The key of the mark among the node's small values.
 const MARK_KEY: &[u8] = b"purge-index-mark";
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct IndexRows {
     /// Deleted files that may still have rows.
-    due: BTreeSet<BlobHash>,
+    due: SharedSet<BlobHash>,
     /// Of all that were due since the start.
     sum: u64,
 }
@@ -58,7 +57,7 @@ impl Purging {
         }
         let stored = db.get("node", MARK_KEY).ok().flatten();
         if stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()) == Some(mark) {
-            self.index_rows.due.clear();
+            self.index_rows.due = SharedSet::default();
             return None;
         }
         Some((self.index_rows.due.iter().copied().collect(), mark))

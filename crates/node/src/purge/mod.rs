@@ -36,6 +36,10 @@ const TURN_MS: (u64, u64) = (200, 30_000);
 const UNSTORED_MS_MAX: u64 = 6 * 60 * 60 * 1000;
 /// Most blobs that one turn deletes, as the node's loop waits for it.
 const BLOBS_PER_TURN: usize = 256;
+/// With more ops and facts than this, reading and planning take too long for the loop.
+const REHEARSED_HISTORY_MIN: usize = 4096;
+/// While purges keep coming, each rehearsal is outdated at its end. After so many the loop does the work.
+const REHEARSALS_MAX: usize = 100;
 
 /// The node's state of purges.
 #[derive(Default)]
@@ -45,6 +49,8 @@ pub(crate) struct Purging {
     index_rows: index_rows::IndexRows,
     removed_files: removed_files::RemovedFiles,
     has_had_turn: bool,
+    /// What is left to delete of the last step's blobs.
+    left: Vec<BlobHash>,
     /// Asks for a turn.
     wake: Arc<Notify>,
     /// When the timers were last stored, in the node's time.
@@ -97,9 +103,10 @@ async fn with<T: Send + 'static>(
 }
 
 impl Purging {
-    /// The delays and timers, without the devices' reports.
+    /// What tells how far the purges are.
     pub(crate) fn snapshot(&self) -> Self {
-        Self { purger: self.purger.clone(), ..Self::default() }
+        let (reports, index_rows) = (self.reports.clone(), self.index_rows.clone());
+        Self { purger: self.purger.clone(), reports, index_rows, ..Self::default() }
     }
 
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
@@ -145,6 +152,39 @@ impl Purging {
 
     /// Returns whether more is to be deleted at once.
     fn turn(&mut self, engine: &mut Engine, handle: &Handle, now: u64, device: Option<PublicKey>) -> bool {
+        if self.needs_step(engine) {
+            self.left = self.step(engine, handle, now, device);
+        }
+        let blobs = self.left.split_off(self.left.len().saturating_sub(BLOBS_PER_TURN));
+        if blobs.is_empty() {
+            return false;
+        }
+        self.effects.clears_stage = true;
+        if let Err(error) = self.delete(engine, handle, now, &blobs) {
+            self.warn_once(&error);
+            self.left.clear();
+        }
+        !self.left.is_empty()
+    }
+
+    fn needs_step(&self, engine: &Engine) -> bool {
+        self.left.is_empty() || !self.purger.is_current(engine)
+    }
+
+    fn needs_rehearsal(&self, engine: &Engine) -> bool {
+        engine.albums().any(Album::knows_purges)
+            && engine.albums().map(Album::history_size).sum::<usize>() >= REHEARSED_HISTORY_MIN
+            && self.needs_step(engine)
+    }
+
+    /// Returns the blobs to delete.
+    fn step(
+        &mut self,
+        engine: &mut Engine,
+        handle: &Handle,
+        now: u64,
+        device: Option<PublicKey>,
+    ) -> Vec<BlobHash> {
         let mut sweep = self.purger.step(engine, now, device, clock_ms());
         if !std::mem::replace(&mut self.has_had_turn, true) && !sweep.blobs.is_empty() {
             sweep.blobs = self.still_on_disk(engine, &handle.blobs, sweep.blobs);
@@ -156,10 +196,7 @@ impl Purging {
         if sweep.has_new_timers || is_stale {
             self.store_timers(now);
         }
-        let Some(blobs) = sweep.blobs.chunks(BLOBS_PER_TURN).next() else { return false };
-        self.effects.clears_stage = true;
-        let result = self.delete(engine, handle, now, blobs).inspect_err(|error| self.warn_once(error));
-        result.is_ok() && blobs.len() < sweep.blobs.len()
+        sweep.blobs
     }
 
     /// Passes over what earlier runs have deleted, without asking the disk for each. That works only at the start, when the engine
@@ -251,7 +288,8 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
     if ids.is_empty() {
         return None;
     }
-    let purges: Vec<_> = album.purges().into_iter().filter(|purge| ids.contains(&purge.id)).collect();
+    let mut purges = album.purges_in(&ids.iter().map(|id| id.header).collect());
+    purges.retain(|purge| ids.contains(&purge.id));
     let users: BTreeSet<String> = purges.iter().map(|purge| name_of(&purge.user)).collect();
     (!users.is_empty()).then(|| {
         let text = format!(
@@ -291,8 +329,22 @@ pub async fn sweep(handle: &Handle) {
     let Ok((device, own_handle)) = handle.with(|node| (node.device(), node.handle.clone())).await else {
         return;
     };
-    let turn = move |it: &mut Purging, engine: &mut Engine, now| it.turn(engine, &own_handle, now, device);
-    while with(handle, turn.clone()).await.unwrap_or(false) {}
+    let mut rehearsals = 0;
+    while let Ok(needs_rehearsal) = handle.with(|node| node.purging.needs_rehearsal(&node.engine)).await {
+        let rehearse = move |node: &Node| node.purging.purger.rehearse(&node.engine, node.now(), device);
+        let rehearsal = if needs_rehearsal { handle.read(rehearse).await.ok().flatten() } else { None };
+        rehearsals += usize::from(needs_rehearsal);
+        let (may_try_again, handle_there) =
+            (needs_rehearsal && rehearsals < REHEARSALS_MAX, own_handle.clone());
+        let turn = move |it: &mut Purging, engine: &mut Engine, now| {
+            rehearsal.into_iter().for_each(|rehearsal| it.purger.adopt(rehearsal));
+            (may_try_again && engine.albums().any(|album| it.purger.is_behind(album)))
+                || it.turn(engine, &handle_there, now, device)
+        };
+        if !with(handle, turn).await.unwrap_or(false) {
+            break;
+        }
+    }
     index_rows::forget(handle).await;
 }
 

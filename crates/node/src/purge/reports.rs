@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crdt::id::{AlbumId, HeaderHash, PublicKey};
+use crdt::shared::Shared;
 use engine::Engine;
 use engine::purge::Progress;
 use engine::wire::{RefusalCode, encode_answer};
@@ -50,9 +51,9 @@ pub struct Report {
     pub at_ms: u64,
 }
 
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct Reports {
-    by_op: BTreeMap<(HeaderHash, PublicKey), Report>,
+    by_op: Shared<BTreeMap<(HeaderHash, PublicKey), Report>>,
     /// When a linked device was last asked about an album, in the node's time.
     asked_at: BTreeMap<(PublicKey, AlbumId), u64>,
     /// Devices whose programs know no purges. They are not asked, as their `/doctor` would report each request as a fault.
@@ -68,7 +69,7 @@ impl Reports {
                 serde_json::from_slice(&value).ok()?,
             ))
         });
-        Reports { by_op: reports.collect(), ..Reports::default() }
+        Reports { by_op: BTreeMap::from_iter(reports).into(), ..Reports::default() }
     }
 }
 
