@@ -8,7 +8,7 @@
 
 use std::ops::ControlFlow;
 
-use node::run::{EditTurn, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
+use node::run::{EditTurn, LargeEdit, LastCheck, Wish};
 
 use crate::prelude::*;
 
@@ -119,10 +119,10 @@ impl PlannedEdit {
     /// not build on ops that came after their plan, and are then signed on the snapshot, however small they are.
     fn fits_one_turn(&self, album_now: &Album) -> bool {
         let goes_by_its_past = || match &self.wish {
-            Wish::Draft(draft) => draft.facts.iter().any(|fact| matches!(fact, Fact::Purge { .. })),
+            Wish::Draft(_) => self.wish.is_purge(),
             Wish::Revision(revision) => !revision.again.is_empty(),
         };
-        self.wish.size() <= FACTS_PER_TURN
+        self.wish.size() <= self.wish.size_per_turn()
             && (album_now.op_count() == self.seen.op_count() || !goes_by_its_past())
     }
 }

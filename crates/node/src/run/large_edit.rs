@@ -10,6 +10,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, HeaderHash, Incarnation};
 use crdt::op::Op;
 use crdt::{Album, Author, AuthorError, Draft, Revision};
@@ -22,6 +23,8 @@ use super::{Handle, Node, releasing_memory};
 
 /// Most facts that come or go in one turn of the loop.
 pub const FACTS_PER_TURN: usize = 2048;
+/// The same for purges, each of which takes entries and their notes along.
+const PURGES_PER_TURN: usize = FACTS_PER_TURN / 8;
 
 /// What a command wants to write.
 pub enum Wish {
@@ -30,7 +33,7 @@ pub enum Wish {
 }
 
 impl Wish {
-    pub fn draft(facts: Vec<crdt::fact::Fact>, removes: Vec<crdt::FactId>) -> Self {
+    pub fn draft(facts: Vec<Fact>, removes: Vec<crdt::FactId>) -> Self {
         Wish::Draft(Draft { facts, removes })
     }
 
@@ -40,6 +43,15 @@ impl Wish {
             Wish::Draft(draft) => draft.facts.len() + draft.removes.len(),
             Wish::Revision(revision) => revision.again.len() + revision.removes.len(),
         }
+    }
+
+    pub fn is_purge(&self) -> bool {
+        matches!(self, Wish::Draft(draft) if draft.facts.iter().any(|it| matches!(it, Fact::Purge { .. })))
+    }
+
+    /// How much of it is for one turn of the loop.
+    pub fn size_per_turn(&self) -> usize {
+        if self.is_purge() { PURGES_PER_TURN } else { FACTS_PER_TURN }
     }
 }
 
@@ -102,13 +114,13 @@ impl LargeEdit {
         let (album, author) =
             (snapshot.id(), Author { incarnation: Incarnation(crate::random_bytes()), ..author });
         let (mut command, mut writes, mut is_urgent) = (None, Vec::new(), true);
-        let (mut parts, mut part) = (Vec::new(), Part::default());
+        let (mut parts, mut part, size_per_turn) = (Vec::new(), Part::default(), wish.size_per_turn());
         let mut keep = |op: Arc<Op>| {
             let size = op.facts.len() + op.header.removes.iter().map(|run| run.count as usize).sum::<usize>();
             // Empty ops that join what others wrote may come first.
             command = command.or((size > 0 || op.header.batch.is_some()).then_some(op.hash));
             is_urgent &= adds_nothing(&op);
-            if part.size > 0 && part.size + size > FACTS_PER_TURN {
+            if part.size > 0 && part.size + size > size_per_turn {
                 parts.push(std::mem::take(&mut part));
             }
             part.size += size;
