@@ -187,3 +187,35 @@ async fn a_damaged_op_starts_a_new_life() {
         running.await.unwrap().unwrap();
     }
 }
+
+/// A command about thousands meets a full disk. Nothing of it is seen or stored, and once there is room it works.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_edit_that_does_not_fit_leaves_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let (handle, running) = start(dir.path());
+    let made = handle.with(|node| {
+        let (album, token) = node.engine.create("trip", 1).unwrap();
+        (album, node.durable(token), node.db().clone())
+    });
+    let (album, durable, db) = made.await.unwrap();
+    durable.await.unwrap().unwrap();
+    let count = 2 * super::FACTS_PER_TURN as u64;
+    for (pages, outcome, lines) in [(1, Err(Code::DiskFull), 0), (u32::MAX, Ok(()), count)] {
+        db.limit_pages(pages).unwrap();
+        let turn = handle.edit_turns.wait().await;
+        let sign = move |node: &Node| {
+            let facts = (0..count).map(|at| crdt::fact::Fact::Chat { text: "one".into(), at }).collect();
+            let (album, me) = (node.engine.album(&album).unwrap(), node.engine.me().unwrap());
+            super::LargeEdit::sign(album, me.author.clone(), super::Wish::draft(facts, Vec::new())).unwrap()
+        };
+        let edit = handle.read(sign).await.unwrap();
+        let written = edit.write(&handle, turn, Default::default(), Box::new(|_, _| Ok(()))).await;
+        assert_eq!(written.map(drop).map_err(|failure| failure.code), outcome);
+        let seen =
+            move |node: &mut Node| (words(node, album).len(), node.engine.album(&album).unwrap().op_count());
+        let (seen, op_count) = handle.with(seen).await.unwrap();
+        assert_eq!((seen as u64, db.op_count(&album.0).unwrap()), (lines, op_count as u64));
+    }
+    handle.send(crate::run::Input::Stop);
+    running.await.unwrap().unwrap();
+}
