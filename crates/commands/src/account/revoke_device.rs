@@ -75,7 +75,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
     let revocation = Revocation::issue(&root, &device);
     let revocation_for_albums = revocation.clone();
     let tell_albums = move |node: &mut Node| {
-        let last_copies = LastCopy::of_device(node, device);
+        let before = node.snapshot();
         // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
         // signs in there next.
         node.learn_revocation(&revocation_for_albums);
@@ -90,9 +90,9 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
             let token = node.engine.revoke_device(now, album, &author, device, clock_ms());
             written_ops.push(node.durable(token.map_err(edit_failure)?));
         }
-        Ok::<_, Failure>((written_ops, last_copies))
+        Ok::<_, Failure>((written_ops, before))
     };
-    let (written_ops, last_copies) = node.with(tell_albums).await??;
+    let (written_ops, before) = node.with(tell_albums).await??;
     for durable in written_ops {
         wait_until_stored(durable).await?;
     }
@@ -100,6 +100,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
         Ok(client) => client.revoke_device(&revocation).await.is_ok(),
         Err(_) => false,
     };
+    let last_copies = before.read(move |node| LastCopy::of_device(node, device)).await;
     let build_reply = move |node: &mut Node| {
         let user = node.user();
         let is_aware = |album: &&Album| user.is_some_and(|user| album.device_revoked(&user, &device));

@@ -60,14 +60,7 @@ impl Command for AddUser {
                 return Err(Failure::new(Code::Exists, message, hint));
             }
             // They are a member already, and nothing is written.
-            Ok(RoleChange {
-                album: id,
-                user,
-                was: old_role,
-                role: old_role,
-                durable: None,
-                last_copies: None,
-            })
+            Ok(RoleChange { album: id, user, was: old_role, role: old_role, durable: None, before: None })
         };
         node.with(write_grant).await??.finish(node).await
     }

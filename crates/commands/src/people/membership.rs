@@ -7,6 +7,7 @@ use std::cmp::Ordering;
 
 use clap::ValueEnum;
 use crdt::MemberView;
+use node::run::Snapshot;
 
 use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
@@ -59,7 +60,8 @@ pub struct RoleChange {
     pub role: Role,
     /// `None` if nothing was written, because the user has the role already.
     pub durable: Option<Durable>,
-    pub(super) last_copies: Option<Vec<String>>,
+    /// The node before a removal, after which the user's machines no longer count as holders.
+    pub(super) before: Option<Snapshot>,
 }
 
 impl RoleChange {
@@ -69,9 +71,7 @@ impl RoleChange {
         let album = album_here(node, album_id)?;
         let was = album.role_of(&user);
         rights::require_role_for_change(node, album, was, role)?;
-        // Before the edit, after which the user's machines no longer count as holders.
-        let last_copies = (role == Role::None)
-            .then(|| LastCopy::of_member(node, album, user).into_iter().map(|it| it.name).collect());
+        let before = (role == Role::None).then(|| node.snapshot());
         let now = clock_ms();
         // A `Fact::Role` also draws a line through the user's edits. Those that this device has not seen yet lose their effect if
         // the new role forbids them; those that it has seen are safe from a later revocation. A higher role should do neither,
@@ -88,20 +88,28 @@ impl RoleChange {
         };
         let (facts, removes) = (fact.into_iter().collect(), Vec::new());
         let durable = edit(node, album_id, facts, removes)?;
-        Ok(Self { album: album_id, user, was, role, durable, last_copies })
+        Ok(Self { album: album_id, user, was, role, durable, before })
     }
 
     /// Waits until the change is on disk, and tells the central.
     pub async fn finish(self, node: &Handle) -> Result<Reply> {
         wait_until_stored(self.durable).await?;
         let announced = central::announce_members(node, self.album).await;
+        let names = move |node: &Node| {
+            let last = LastCopy::of_member(node, node.engine.album(&self.album)?, self.user);
+            Some(last.into_iter().map(|it| it.name).collect())
+        };
+        let last_copies = match self.before {
+            Some(before) => before.read(names).await,
+            None => None,
+        };
         let build_reply = move |node: &mut Node| Membership {
             album: node.engine.album(&self.album).map_or("", Album::name).to_owned(),
             user: node.name_of(&self.user),
             role: self.role.to_string(),
             was: self.was.to_string(),
             announced,
-            last_copies: self.last_copies,
+            last_copies,
             vaults: node
                 .engine
                 .album(&self.album)

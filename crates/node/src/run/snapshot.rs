@@ -18,16 +18,28 @@ impl Handle {
         &self,
         read: impl FnOnce(&Node) -> T + Send + 'static,
     ) -> Result<T, Failure> {
+        Ok(self.take_snapshot().await?.read(read).await)
+    }
+
+    async fn take_snapshot(&self) -> Result<Snapshot, Failure> {
+        self.with(|node| node.snapshot()).await
+    }
+}
+
+/// A command takes one by itself if it must read the node as it was in the very turn in which the command changed it.
+pub struct Snapshot(pub(super) Box<Node>);
+
+impl Snapshot {
+    /// As [`Handle::read`].
+    pub async fn read<T: Send + 'static>(self, read: impl FnOnce(&Node) -> T + Send + 'static) -> T {
         let (slot_to_fill, result) = slot();
-        self.call_with_snapshot(Box::new(move |node| slot_to_fill.fill(read(node)))).await?;
-        Ok(result.take().expect("the closure was called"))
+        self.call(Box::new(move |node| slot_to_fill.fill(read(node)))).await;
+        result.take().expect("the closure was called")
     }
 
     /// A function of its own, because `read` is compiled anew for each closure.
-    async fn call_with_snapshot(&self, read: Reader) -> Result<(), Failure> {
-        let snapshot = self.with(|node| Box::new(node.snapshot())).await?;
-        crate::blobs::blocking(move || releasing_memory(move || read(&snapshot))).await;
-        Ok(())
+    async fn call(self, read: Reader) {
+        crate::blobs::blocking(move || releasing_memory(move || read(&self.0))).await;
     }
 }
 

@@ -211,11 +211,11 @@ impl Node {
     }
 
     /// What [`Handle::read`] gives to its closure. Large tables are shared, not copied.
-    pub(super) fn snapshot(&self) -> Self {
+    pub fn snapshot(&self) -> super::Snapshot {
         let (home, config, handle, db) =
             (self.home.clone(), self.config.clone(), self.handle.clone(), self.db.clone());
         let (net_events, peer_inputs) = (self.net_events.clone(), self.peer_inputs.clone());
-        Self {
+        let node = Self {
             lan_address: self.lan_address,
             account: self.account.clone(),
             signed_in: self.signed_in,
@@ -239,7 +239,8 @@ impl Node {
             keep: self.keep.clone(),
             ..Wiring { home, config, engine: self.engine.snapshot(), handle, db, net_events, peer_inputs }
                 .into_node()
-        }
+        };
+        super::Snapshot(Box::new(node))
     }
 }
 
