@@ -58,7 +58,8 @@ pub fn plan_quit(node: &Node, album: &Album) -> Quitting {
 impl Emptying {
     /// Lists the album's files, and takes their pins away.
     pub(super) async fn plan(handle: &Handle, id: AlbumId) -> Result<Self, Failure> {
-        let read = move |node: &mut Node| {
+        keep::wait_for_selection(handle).await?;
+        let read = move |node: &Node| {
             let empty = Album::empty(id);
             let album = match node.engine.album(&id) {
                 Some(album) => album,
@@ -68,7 +69,7 @@ impl Emptying {
             let pinned = files_only_of(node, album, &node.engine.policy().pinned);
             Ok((album.name().to_owned(), plan_quit(node, album), pinned))
         };
-        let (album_name, plan, pinned) = handle.with(read).await??;
+        let (album_name, plan, pinned) = handle.read(read).await??;
         if !pinned.is_empty() {
             // If this cannot be stored, it is done again at the next start.
             let _ =
@@ -164,7 +165,7 @@ impl Emptying {
             }
             None => outcome.failure = Some(interrupted()),
         }
-        node.album_states.deleted_files.extend(&gone);
+        node.album_states.deleted_files.extend(gone.iter().copied());
         node.helper_service.clear_stage();
         gone.retain(|blob| node.engine.is_here(blob));
         node.engine.end_freeing(now, freeing, &gone);
@@ -195,8 +196,9 @@ impl Emptying {
 
     async fn finish(self) -> Result<Self, Failure> {
         let handle = self.handle.clone();
-        let note = move |node: &mut Node| {
-            node.engine.note_emptied(self.album);
+        let album = self.album;
+        handle.with(move |node| node.engine.note_emptied(album)).await?;
+        let list = move |node: &Node| {
             let mut gone: Vec<BlobHash> = self.plan.files().map(|(blob, _)| blob).collect();
             // The plan may be older than another album's entry.
             gone.retain(|it| {
@@ -204,7 +206,7 @@ impl Emptying {
             });
             (gone, self)
         };
-        let (gone, this) = handle.with(note).await?;
+        let (gone, this) = handle.read(list).await?;
         let (aside, index) = (handle.blobs.aside(), crate::find::index::of(&handle));
         blocking(move || aside.sync()).await.map_err(|error| file_failure(&error))?;
         blocking(move || index.forget(&gone)).await.map_err(|error| file_failure(&error))?;

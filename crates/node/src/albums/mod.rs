@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, BlobHash};
+use crdt::shared::SharedSet;
 use crdt::{Album, Change};
 use messages::News;
 use tokio::sync::{Mutex, Notify};
@@ -41,7 +42,7 @@ pub(crate) struct AlbumStates {
     /// Albums that were quit, whose originals have been deleted since the start.
     emptied: BTreeSet<AlbumId>,
     /// The files that quitting has deleted since the start. An import that was running may have counted on one.
-    deleted_files: BTreeSet<BlobHash>,
+    deleted_files: SharedSet<BlobHash>,
     /// Albums whose quit lines may have reached a member while the central server listed them.
     offered: BTreeSet<AlbumId>,
     /// Albums that may have quit lines to confirm, each with the node's time at which the newest one came.

@@ -388,8 +388,11 @@ async fn drop_album(
     let emptying = Emptying::plan(handle, id).await?.run(Pass::Leftovers, progress, quit).await?;
     let close = move |node: &mut Node| {
         if is_due(node) {
+            // Freeing a large album takes long, and falls to its last clone.
+            let album = node.engine.album(&id).cloned();
             node.engine.close(node.now(), id);
             node.carry_out();
+            tokio::task::spawn_blocking(move || crate::run::releasing_memory(move || drop(album)));
         }
     };
     handle.with(close).await?;

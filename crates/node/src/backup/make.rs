@@ -85,7 +85,7 @@ pub async fn make(
     };
     let (backup, report) = blocking(begin).await?;
     // Listed after the database was copied, so that no image of that copy is overlooked.
-    let named = handle.with(|node| named_files(node)).await?;
+    let named = handle.read(named_files).await?;
     let (blobs, progress_sender) = (handle.blobs.clone(), progress_sender.clone());
     let finish = move || {
         let here = blobs.list().map_err(|error| {

@@ -233,13 +233,13 @@ impl Asker {
             let blobs = asked_about.iter().flat_map(|image| &image.blobs).map(|(blob, _)| *blob);
             let open: Vec<_> = blobs.filter(|blob| !confirmed.contains(blob)).collect();
             let (peer, album) = (self.peer, self.album);
-            let sort = move |node: &mut Node| {
+            let sort = move |node: &Node| {
                 let is_told = |blob: &BlobHash| node.engine.has_confirmed(&peer, &album, blob);
                 let is_answered = !node.engine.awaits_stock(&peer, &album);
                 let takes_films = node.engine.takes_size(&peer, u64::MAX);
                 is_answered.then(|| (open.into_iter().partition::<Vec<_>, _>(is_told), takes_films))
             };
-            let Ok(sorted) = self.node.with(sort).await else { return };
+            let Ok(sorted) = self.node.read(sort).await else { return };
             let Some(((told, open), takes_films)) = sorted else {
                 tokio::time::sleep(PAUSE_MIN).await;
                 continue;

@@ -14,6 +14,7 @@ use super::sending::read_piece;
 use super::visiting::Work;
 use super::{Result, Vault};
 use crate::ProgressSender;
+use crate::blobs::blocking;
 use crate::run::clock_ms;
 
 /// So often all packs are listed, and a few are read.
@@ -130,8 +131,10 @@ impl Vault {
         });
         let mut blobs = accepted.await?;
         // A device that has not heard that a purged file was added again would delete it from the vault.
-        let purged = self.with_album(|album, _| album.purged_by(&album.purges())).await?;
-        blobs.retain(|blob| purged.iter().all(|entry| entry.image.hash != *blob));
+        let album = self.with_album(|album, _| album.clone()).await?;
+        let purged = blocking(move || album.purged_by(&album.purges())).await;
+        let purged: BTreeSet<_> = purged.into_iter().map(|entry| entry.image.hash).collect();
+        blobs.retain(|blob| !purged.contains(blob));
         let (survey, mut packs) = (self.survey(), BTreeMap::<Name, (Arc<Pack>, BTreeSet<Piece>)>::new());
         blobs.retain(|blob| {
             let Some(pieces) = survey.locate(*blob, &|pack| survey.is_sound(pack)) else { return false };
