@@ -72,17 +72,23 @@ pub(crate) async fn add_and_show(
     versions: Vec<(String, Image)>,
     known: Vec<BlobHash>,
 ) -> Result<AddOutcome> {
+    let stacks = read_stacks(node, id).await?;
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
         let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
         let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
-        let mut notes = crate::set_top::notes_to_show(album, &node::stacks::current(node, album), shown);
+        let mut notes = crate::set_top::notes_to_show(album, &stacks, shown);
         notes.extend(turns_of_sources(album, &versions));
         start_adding_with_words(node, id, versions, IfKnown::LeaveOut, notes)
     };
     let (outcome, durable) = node.with(start_adding).await??;
     wait_until_stored(durable).await?;
     Ok(outcome)
+}
+
+/// For an edit on the loop. After each new image they take a pass over the album.
+pub(crate) async fn read_stacks(node: &Handle, id: AlbumId) -> Result<std::sync::Arc<node::stacks::Stacks>> {
+    node.read(move |node| Ok(node::stacks::current(node, album_here(node, id)?))).await?
 }
 
 /// Like [`add_images`], but does not wait until the entries are stored. The caller has to.

@@ -56,7 +56,7 @@ impl Command for FreeSpace {
         let freed =
             keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
         let is_stopped = progress_sender.is_closed();
-        let report = move |node: &mut Node| {
+        let report = move |node: &Node| {
             let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
             for (name, blob) in images {
                 if freed.blobs.contains(&blob) {
@@ -71,7 +71,7 @@ impl Command for FreeSpace {
             }
             (report, keep::limits(node).copies)
         };
-        let (report, copies) = node.with(report).await?;
+        let (report, copies) = node.read(report).await?;
         if report.kept.is_empty() {
             return Ok(Reply::Freed(report));
         }

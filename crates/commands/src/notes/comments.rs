@@ -54,17 +54,25 @@ impl Command for Comments {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (list, edit) = node.with(move |node| self.list_and_remove(node)).await??;
+        let find = move |node: &Node| {
+            let album = node.album(self.album.as_deref())?;
+            Ok::<_, Failure>((album.id(), image_named(album, &self.name)?, self))
+        };
+        let (album, view, this) = node.read(find).await??;
+        let (list, edit) = node.with(move |node| this.list_and_remove(node, album, view)).await??;
         let id = stored_command(edit).await?.map(|command| command.hex());
         Ok(Reply::Comments(CommentList { id, ..list }))
     }
 }
 
 impl Comments {
-    fn list_and_remove(self, node: &mut Node) -> Result<(CommentList, Option<Edit>)> {
-        let album = node.album(self.album.as_deref())?;
-        let view = image_named(album, &self.name)?;
-        let (id, file) = (album.id(), view.image.hash);
+    fn list_and_remove(
+        self,
+        node: &mut Node,
+        id: AlbumId,
+        view: crdt::ImageView,
+    ) -> Result<(CommentList, Option<Edit>)> {
+        let (album, file) = (album_here(node, id)?, view.image.hash);
         let comments = comment_entries(node, album, &file);
         let mut list = CommentList {
             album: album.name().to_owned(),

@@ -59,9 +59,9 @@ fn stated_date(file: &StagedFile) -> Option<(PathBuf, String)> {
 
 /// Gives the film of a Live Photo the date of its photo, if they came apart and do not pair as they are: a film may state only UTC.
 async fn pair_films(node: &Handle, id: AlbumId, halves: Vec<[BlobHash; 2]>) -> Result<()> {
+    let stacks = crate::images::adding::read_stacks(node, id).await?;
     let write = move |node: &mut Node| {
         let album = album_here(node, id)?;
-        let stacks = node::stacks::current(node, album);
         let of_kind = |hashes: &[BlobHash; 2], kind| {
             let mut images = hashes.iter().flat_map(|hash| album.images_of_blob(hash)).map(|view| view.image);
             images.find(|image| image.shape.as_ref().is_some_and(|shape| shape.media.starts_with(kind)))

@@ -28,7 +28,11 @@ impl Command for Prompt {
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_facts = |node: &mut Node| {
+        let fetching = match node.with(|node| node.engine.pending()).await? {
+            (0, _) => 0,
+            _ => node.read(|node| node.engine.images_coming()).await?,
+        };
+        let read_facts = move |node: &mut Node| {
             let album = node.current_album.and_then(|id| node.engine.album(&id));
             let is_member = |user: &UserId| album.is_some_and(|album| album.role_of(user) > Role::None);
             let stage_result_percent = node.current_album.and_then(|id| node.stage_results.percent(&id));
@@ -37,7 +41,7 @@ impl Command for Prompt {
                 user: account.map(|account| account.name.clone()),
                 album: album.map(|album| album.name().to_owned()),
                 peers: node.engine.linked().filter(|(_, user)| is_member(user)).count() as u64,
-                fetching: node.engine.images_coming(),
+                fetching,
                 making: stage_result_percent.filter(|percent| *percent < 100),
                 central: node.central.state_name(node.signed_in).into(),
                 central_name: Some(node.config.central.name().to_owned()),

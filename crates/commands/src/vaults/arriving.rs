@@ -119,14 +119,15 @@ pub(crate) async fn recover(
     Box::pin(site.adopt(node, Some(root), |it| it.name = "vault".to_owned())).await?;
     node.with(move |node| node.enter_album(id)).await?;
     let vaults = waiting::exchange(node, id, Until::Fetched, progress_sender).await?;
+    let count_missing = move |node: &Node| {
+        let images = album_here(node, id)?.entry_refs().map(|entry| entry.outline());
+        Ok::<_, Failure>(images.filter(|it| it.media.is_some() && !node.engine.is_here(&it.file)).count())
+    };
+    let missing = node.read(count_missing).await??;
     let report = move |node: &mut Node| {
         let names =
             node.engine.albums().filter(|it| it.has_genesis()).map(|it| it.name().to_owned()).collect();
         let (reply, album) = (Reply::Recovered(RecoveredAccount::read(node, names)?), album_here(node, id)?);
-        let missing = album
-            .images()
-            .filter(|it| it.image.shape.is_some() && !node.engine.is_here(&it.image.hash))
-            .count();
         let message = match missing as u64 {
             _ if !album.has_genesis() || album.waiting_count() > 0 => {
                 "a part of the album's history is missing in the vault".to_owned()

@@ -61,7 +61,7 @@ pub(crate) async fn exchange(
         let is_done = match until {
             Until::Sent => is_sent,
             Until::Time(deadline) => began >= deadline || !vaults.iter().any(is_busy),
-            Until::Fetched => is_sent && node.with(move |node| node.engine.obtainable(&album) == 0).await?,
+            Until::Fetched => is_sent && node.read(move |node| node.engine.obtainable(&album) == 0).await?,
         };
         if is_done || progress_sender.is_closed() {
             return Ok(vaults);

@@ -290,7 +290,7 @@ impl Command for PictureOf {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
             None => None,
         };
-        let find_image = move |node: &mut Node| {
+        let find_image = move |node: &Node| {
             let album = node.album(self.album.as_deref())?;
             // The page also shows images that are in the trash.
             let view = image_with_hash(album, &self.hash).or_else(|failure| {
@@ -299,7 +299,7 @@ impl Command for PictureOf {
             })?;
             Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view))
         };
-        let (album, turn, view) = node.with(find_image).await??;
+        let (album, turn, view) = node.read(find_image).await??;
         let blob = view.image.hash;
         let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
         if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {

@@ -173,18 +173,17 @@ async fn open_image(
     name: String,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
-    let find_image = move |node: &mut Node| {
+    let find_image = move |node: &Node| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Viewer)?;
-        let image = image_named(album, &name)?.image;
-        let is_occupied = node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
-        // No clip is made for a stage that will refuse it.
-        match is_video(&image) && is_occupied {
-            true => Err(explain_refusal(Refusal::Occupied)),
-            false => Ok(image),
-        }
+        Ok::<_, Failure>(image_named(album, &name)?.image)
     };
-    let image = node.with(find_image).await??;
+    let image = node.read(find_image).await??;
+    let is_occupied = move |node: &mut Node| node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
+    // No clip is made for a stage that will refuse it.
+    if is_video(&image) && node.with(is_occupied).await? {
+        return Err(explain_refusal(Refusal::Occupied));
+    }
     let (image, name) = match is_video(&image) {
         true => add_clip(node, id, image, progress_sender).await?,
         false => (image.hash, image.name),
