@@ -35,7 +35,10 @@ impl Vault {
                 let _ = self.offer().await;
             }
             if !fetched.unwrap_or(false) {
-                let _ = tokio::time::timeout(TICK, self.new_offers.notified()).await;
+                tokio::select! {
+                    () = crate::run::sleep_to_beat(TICK) => {}
+                    () = self.new_offers.notified() => {}
+                }
             }
         }
     }
@@ -43,10 +46,12 @@ impl Vault {
     /// Returns whether there was anything to fetch.
     async fn fetch_round(&self) -> Result<bool> {
         let (album, id) = (self.album, self.id);
-        let (wanted, rate) = self
-            .handle
-            .with(move |node| (node.engine.wanted_from_vault(album, id), node.rate_limits.download))
-            .await?;
+        let ((pending, _), rate) =
+            self.handle.with(|node| (node.engine.pending(), node.rate_limits.download)).await?;
+        let wanted = match pending {
+            0 => Vec::new(),
+            _ => self.handle.read(move |node| node.engine.wanted_from_vault(album, id)).await?,
+        };
         let (survey, failed) = (self.survey(), self.failed_packs());
         let (mut jobs, mut job_of_pack) = (Vec::<Job>::new(), BTreeMap::new());
         for pieces in

@@ -130,7 +130,8 @@ impl Node {
             [before_start, from_start]
         };
         // The last range is taken first. So each album is walked from `start` to its end, and then from its beginning to `start`.
-        self.audit.unvisited = self.engine.albums().flat_map(ranges).collect();
+        let has_versions = |album: &&Album| album.versions_from(BlobHash([0; 32])).next().is_some();
+        self.audit.unvisited = self.engine.albums().filter(has_versions).flat_map(ranges).collect();
         self.audit.has_waiting = false;
     }
 
