@@ -56,8 +56,10 @@ impl Stage {
         let is_followed_by_most =
             || self.best_standing(now).is_some_and(|(_, best)| best.leadership() == claim);
         if claim < self.leadership {
-            // An older coordinator counts only if this device has none, and most members follow that one.
-            return self.role == Role::Idle && is_followed_by_most();
+            // An older coordinator counts only if most members follow it, and this device has none or one whose term they will never
+            // believe.
+            let is_too_far_ahead = self.leadership.term > claim.term + JUMP_MAX;
+            return (self.role == Role::Idle || is_too_far_ahead) && is_followed_by_most();
         }
         // A term that is far ahead is not believed, unless this device knows no term yet or most members follow it.
         let own_term = self.leadership.term;

@@ -43,6 +43,14 @@ fn whatever_happens_all_screens_show_the_same_in_the_end() {
     assert!(failed.is_empty(), "SEEDS {seeds:?}; {}: {}", failed[0].0, failed[0].1);
 }
 
+/// In these worlds a cheat leads a few devices into a term that the others find too far ahead to believe.
+#[test]
+fn a_few_devices_in_an_incredible_term_come_back_to_the_others() {
+    for seed in [298, 339, 846, 1045, 1246, 1262] {
+        assert_eq!(run_random_world(seed), Ok(()), "seed {seed}");
+    }
+}
+
 #[test]
 fn a_coordinator_that_is_killed_sleeps_or_is_cut_off_has_a_successor_within_five_seconds() {
     let mut longest = 0;
