@@ -67,7 +67,7 @@ part peer-kills 30 "kills, .* lost|PEER_SEED" "PEER_KILLS={500} $TESTS calotype 
 part frozen 10 "$PASSED" "PEER_FROZEN_S={60} $TESTS calotype a_frozen_peer"
 part peer-floods 15 "(replays|do not read): .*KiB" "PEER_FLOOD={3000000} $TESTS calotype faults::floods"
 part machines 15 "alice grew|all held" "bash scripts/net/three_machines.sh"
-part narrow 40 "kB were|whole" "bash scripts/net/narrow_lines.sh {12} 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
+part narrow 40 "kB were|waited|whole" "bash scripts/net/narrow_lines.sh {12} 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
 part released 60 "all held" "bash scripts/e2e/with_release.sh"
 part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'
 part_with_build floods 15 "p99|messages in|KiB more" \

@@ -40,6 +40,12 @@ home() {
 }
 # sent_by NUMBER: the bytes that have gone up that home's line, with all headers.
 sent_by() { tc -n "router$1" -s qdisc show dev net | awk '/Sent/ { print $2; exit }'; }
+# queue_ms NUMBER: how long that home's line needs for what waits in its router now.
+queue_ms() {
+  local rate="${UPLINK%bit}"
+  tc -n "router$1" -s -json qdisc show dev net | grep -o '"backlog":[0-9]*' |
+    awk -F : -v rate="$(numfmt --from=si "${rate^^}")" 'NR == 1 { print int($2 * 8000 / rate) }'
+}
 
 # joins NUMBER: that home's user registers, stays on, and is in the album of the first.
 joins() {

@@ -28,11 +28,11 @@ works home1 filter picture-00000.jpg resize:2048 >/dev/null
 works home1 export "$WORLD/export1" >/dev/null
 on home1 sync --one-copy --timeout "${LIMIT}s" >"$WORLD/sync.json" &
 syncing=$!
-# Without pacing it would hold hundreds of packets now, and each chat line would wait behind them.
-queue_max=0
+# Without pacing the router would hold seconds of bytes now, and each chat line would wait behind them.
+wait_max=0
 while kill -0 "$syncing" 2>/dev/null; do
-  queue="$(tc -n router1 -s qdisc show dev net | awk '/backlog/ { print $3 + 0; exit }')"
-  queue_max=$((queue > queue_max ? queue : queue_max))
+  wait_ms="$(queue_ms 1)"
+  wait_max=$((wait_ms > wait_max ? wait_ms : wait_max))
   sleep 0.2
 done
 wait "$syncing" || fail "$(cat "$WORLD/sync.json")"
@@ -41,8 +41,8 @@ kill -9 "$(pid_of home1)"
 bytes="$(cat "$WORLD"/export1/* | wc -c)"
 held "$((bytes / 1000)) kB were out after $((SECONDS - begun)) s; the author sent $(($(sent_by 1) / 1000)) kB"
 [ "$(sent_by 1)" -le $((bytes * 3 / 2)) ] || fail "that is more than 1.5 copies"
-[ "$queue_max" -le 150 ] || fail "$queue_max packets waited in the author's router"
-held "at most $queue_max packets waited in the author's router"
+[ "$wait_max" -le 900 ] || fail "packets waited $wait_max ms in the author's router"
+held "packets waited at most $wait_max ms in the author's router"
 
 [ "$(find "$WORLD/export1" -type f | wc -l)" = $((PHOTOS + 1)) ] || fail "the author has not all files"
 for ((n = 2; n <= HOMES; n++)); do
