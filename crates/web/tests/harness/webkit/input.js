@@ -38,6 +38,17 @@ function redirect() {
 }
 
 /**
+ * After the button is up, Playwright asks the page where to make up a click. The real one may have sent a form by then, and the
+ * question to a page that is gone would count as a failed click.
+ * @param {import("@playwright/test").Page} page
+ */
+function makeUpNoClicks(page) {
+  const mouse = page._connection.toImpl(page).delegate.rawMouse;
+  const send = mouse._mouseEvent.bind(mouse);
+  mouse._mouseEvent = async (progress, type, ...rest) => type === "click" || send(progress, type, ...rest);
+}
+
+/**
  * @param {import("@playwright/test").BrowserContext} context
  * @param {NodeJS.ProcessEnv} env that names its display
  */
@@ -48,4 +59,5 @@ export async function useRealInput(context, env) {
     return last.then(() => setTimeout(UNHEARD_MS, null, { ref: false }));
   });
   await context.addInitScript(redirect);
+  context.pages().forEach(makeUpNoClicks);
 }
