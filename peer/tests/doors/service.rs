@@ -108,7 +108,9 @@ fn the_first_invitation_at_the_prompt_offers_it() {
     let _removes = Removes(&alice);
     assert_eq!(world.trip(&["alice"]).remove(0).end(), 0);
     let script = alice.run(&[], "/invite\n");
-    assert!(script.code == 0 && !script.err.contains("service"), "{}", script.err);
+    // "service" is also one of the words that codes are made of.
+    let offers = |line: &str| line.contains("service") && !line.starts_with("your guest types");
+    assert!(script.code == 0 && !script.err.lines().any(offers), "{}", script.err);
 
     let mut person = Person::sit(&world, "alice");
     person.line("");
