@@ -120,20 +120,17 @@ check_tests() {
   fi
 
   step "packages, demos"
-  for script in scripts/e2e/test_package.sh scripts/e2e/demo_*.sh; do
-    bash "$script"
-  done
-  bash scripts/e2e/library.sh 50
-  python3 scripts/vault/apart.py folder minio nginx
   # The system's Python has the libraries that .ci/run installs.
-  "$(command -v /usr/bin/python3 || echo python3)" scripts/publish/story.py
+  side_by_side 3 "python3 scripts/vault/apart.py folder minio nginx" \
+    "$(command -v /usr/bin/python3 || echo python3) scripts/publish/story.py" \
+    scripts/e2e/test_package.sh scripts/e2e/demo_*.sh "scripts/e2e/library.sh 50"
 }
 
-# side_by_side COUNT 'SCRIPT WORDS'…: runs COUNT at a time, and prints the output of each in one piece.
+# side_by_side COUNT 'COMMAND'…: runs COUNT at a time, and prints the output of each in one piece.
 side_by_side() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   printf '%s\n' "${@:2}" | xargs -P "$1" -L 1 bash -c \
-    'log="$(mktemp -p "$0")"; bash "$@" >"$log" 2>&1; code=$?; printf "\n-- %s\n%s\n" "$*" "$(cat "$log")"; exit $((code != 0))' "$work"
+    'log="$(mktemp -p "$0")"; env "$@" >"$log" 2>&1; code=$?; printf "\n-- %s\n%s\n" "$*" "$(cat "$log")"; exit $((code != 0))' "$work"
 }
 
 check_browser() {
@@ -144,9 +141,9 @@ check_browser() {
     scripts/e2e/lab_browser.sh
 
   step "a short path in Firefox and WebKit"
-  for engine in firefox webkit; do
-    ENGINE="$engine" bash scripts/e2e/gallery.sh short_path --output "target-browser/$engine"
-  done
+  side_by_side 2 \
+    "ENGINE=firefox scripts/e2e/gallery.sh short_path --output target-browser/firefox" \
+    "ENGINE=webkit scripts/e2e/gallery.sh short_path --output target-browser/webkit"
 }
 
 check_networks() {
@@ -156,7 +153,8 @@ check_networks() {
   bash scripts/net/two_homes.sh
 
   step "networks, side by side"
-  side_by_side 3 scripts/net/{stay_in_touch,narrow_lines,lost_machine,friends,odd_networks,silent_dht,relayed,told_relay}.sh
+  # The longest first.
+  side_by_side 3 scripts/net/{friends,stay_in_touch,silent_dht,narrow_lines,lost_machine,odd_networks,told_relay,relayed}.sh
 }
 
 wants() { [[ " $parts " == *" $1 "* ]]; }
