@@ -15,8 +15,11 @@ mkdir -p "${MUTANTS_TARGET_DIR:-target/mutants}"
 WORK="$(cd "${MUTANTS_TARGET_DIR:-target/mutants}" && pwd)"
 TREE="$WORK/tree"
 export CARGO_TARGET_DIR="$WORK" CARGO_INCREMENTAL=1 CARGO_TERM_COLOR=never
-# Much is built and little is run.
-QUICK=(--config=profile.dev.opt-level=0 --config=profile.dev.debug=false --locked)
+# Much is built and little is run. In many codegen units, a mutant is compiled with little else.
+QUICK=(--config=profile.dev.opt-level=0 --config=profile.dev.codegen-units=64 --locked)
+# Every package gets the features of the whole workspace, or each would build the dependencies anew. That flag is unstable:
+# https://doc.rust-lang.org/cargo/reference/unstable.html#feature-unification
+export RUSTC_BOOTSTRAP=1 CARGO_UNSTABLE_FEATURE_UNIFICATION=true CARGO_RESOLVER_FEATURE_UNIFICATION=workspace
 for pure in crdt engine filters; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
 
 # Brings the copy up to the tree: tracked files as they are now. Others keep their times, so that cargo keeps their builds.
