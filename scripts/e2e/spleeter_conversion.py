@@ -4,7 +4,7 @@
 
 Spleeter's code builds its network for four stems and saves random weights as a checkpoint. TensorFlow takes some noise apart with it,
 and so does calotype-lab with the converted checkpoint. The stems must be the same.
-Needs ffmpeg, and Python 3.11 or older with: pip install tensorflow==2.12.1 onnx==1.16.2 && pip install --no-deps spleeter==2.4.2
+Needs ffmpeg, and Python 3.11 or older with: pip install tensorflow==2.12.1 onnx==1.16.2 pandas==1.5.3 && pip install --no-deps spleeter==2.4.2
 """
 
 import json
