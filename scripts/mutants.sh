@@ -21,6 +21,8 @@ QUICK=(--config=profile.dev.opt-level=0 --config=profile.dev.codegen-units=64 --
 # https://doc.rust-lang.org/cargo/reference/unstable.html#feature-unification
 export RUSTC_BOOTSTRAP=1 CARGO_UNSTABLE_FEATURE_UNIFICATION=true CARGO_RESOLVER_FEATURE_UNIFICATION=workspace
 for pure in crdt engine filters; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
+# Without this a login takes seconds, and the limit on guesses runs out while it is tested.
+QUICK+=(--config=profile.dev.package.argon2.opt-level=3)
 
 # Brings the copy up to the tree: tracked files as they are now. Others keep their times, so that cargo keeps their builds.
 copy_tree() {
