@@ -69,6 +69,19 @@ def outcome(tree, where, test):
     return "passes" if code == 0 else "fails", output
 
 
+def require_passing(tree: Path, targets: dict[str, tuple[str, ...]]) -> None:
+    """A test that fails without its mutant proves nothing."""
+    failed = 0
+    for test, where in targets.items():
+        said, output = outcome(tree, where, test)
+        if said != "passes":
+            failed += 1
+            print(f"{output}\nwithout a mutant, {test}: {said}", flush=True)
+    if failed:
+        sys.exit(f"{failed} of {len(targets)} tests do not pass without a mutant")
+    print(f"{len(targets)} tests pass without a mutant", flush=True)
+
+
 def main():
     tree, names = Path(sys.argv[1]), sys.argv[2:]
     mutants = tomllib.loads((tree / "proptests/mutants.toml").read_text())
@@ -77,22 +90,20 @@ def main():
             sys.exit(f"proptests/mutants.toml has no {name}")
     files = {path: path.read_text() for path in tree.rglob("*.rs")}
 
-    clean, caught = {}, 0
     names = names or list(mutants)
+    tests = [mutants[name]["test"] for name in names]
+    targets = {test: target(only_place(files, f"fn {test}(", test), tree) for test in tests}
+    # Before the first mutant, so that the clean tree is built only once.
+    require_passing(tree, targets)
+
+    caught = 0
     for name in names:
         mutant, began = mutants[name], time.monotonic()
         path = only_place(files, mutant["find"], name)
         test = mutant["test"]
-        where = target(only_place(files, f"fn {test}(", name), tree)
-        # A test that fails on the clean tree proves nothing.
-        if test not in clean:
-            clean[test] = outcome(tree, where, test)
-        said, output = clean[test]
-        if said != "passes":
-            sys.exit(f"{output}\n{name}: without the mutant, {test}: {said}")
         path.write_text(pattern(mutant["find"]).sub(lambda _: mutant["replace"].strip(), files[path]))
         try:
-            said, output = outcome(tree, where, test)
+            said, output = outcome(tree, targets[test], test)
         finally:
             path.write_text(files[path])
         result = {"fails": "caught", "passes": "SURVIVED"}.get(said, f"BROKEN ({said})")
