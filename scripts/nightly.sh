@@ -78,7 +78,7 @@ fuzz_targets=(proptests/fuzz/fuzz_targets/*.rs)
 part_with_build fuzz $((60 + 11 * ${#fuzz_targets[@]})) "targets, .* executions" "bash scripts/fuzz.sh {600}"
 part_with_build mutants 120 "mutants, .* caught" "bash scripts/mutants.sh kept"
 part_with_build generated 240 "^share|^MISSED|mutants? tested" "bash scripts/mutants.sh share {20}"
-part_with_build benches 60 "^\\|.*[0-9]" "bash scripts/bench/bench_crdt.sh {5}"
+part_with_build benches 60 "^\\| (figure|join, from the wire|one remote add|load) \\|" "bash scripts/bench/bench_crdt.sh {5}"
 
 refuse() {
   echo "$1; --list names parts and sizes" >&2
