@@ -72,7 +72,7 @@ part released 60 "all held" "bash scripts/e2e/with_release.sh"
 part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'
 part_with_build floods 15 "p99|messages in|KiB more" \
   "NET_FLOOD_SECONDS={30} cargo test --release -p net --lib tests::processes -- --nocapture --test-threads=1"
-part_with_build sessions 15 "^[0-9]+ .*sessions|p99" "cargo run --release -p central --example sessions -- {10000} 30"
+part_with_build sessions 15 "^[0-9]+ .*sessions|KiB each|p99" "cargo run --release -p central --example sessions -- {10000} 30"
 part_with_build ports 120 "all held|^ports:" "bash scripts/ports.sh"
 fuzz_targets=(proptests/fuzz/fuzz_targets/*.rs)
 part_with_build fuzz $((60 + 11 * ${#fuzz_targets[@]})) "targets, .* executions" "bash scripts/fuzz.sh {600}"
