@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use messages::{Code, Failure};
+use percent_encoding::percent_decode_str;
 use rusty_s3::UrlStyle;
 use serde::{Deserialize, Serialize};
 use url::{Host, Url};
@@ -12,6 +13,11 @@ use crate::Result;
 use crate::http::is_public_ip;
 
 const USUAL_REGION: &str = "us-east-1";
+/// An endpoint whose host begins so takes the bucket there, and not in the path. It is not enough that a host begins with the
+/// bucket's name: the bucket `photos` may be on the server `photos.example.com`.
+pub(crate) const BUCKET_IN_HOST: &str = "{bucket}.";
+/// Alibaba and Tencent take the bucket only in the host name.
+const BUCKET_IN_HOST_DOMAINS: [&str; 2] = [".aliyuncs.com", ".myqcloud.com"];
 /// The last labels of names that only a local network knows.
 const LOCAL_DOMAINS: [&str; 7] = ["localhost", "local", "localdomain", "lan", "home", "internal", "arpa"];
 
@@ -26,7 +32,7 @@ pub enum Address {
         name: String,
         /// Without slashes at its ends; may be empty.
         folder: String,
-        /// The server's URL. `None` is Amazon.
+        /// The server's URL. `None` is Amazon. With `https://{bucket}.HOST` the bucket goes into the host name.
         endpoint: Option<String>,
         /// The region that requests are signed for.
         region: String,
@@ -66,6 +72,73 @@ impl Address {
             Address::Bucket { .. } => "s3",
             Address::WebDav(_) => "webdav",
         }
+    }
+
+    /// The address of a folder directly inside this one. `folder` is one name, as [`crate::Store::list_folders`] gives them.
+    #[must_use]
+    pub fn join(&self, folder: &str) -> Address {
+        let mut joined = self.clone();
+
+        match &mut joined {
+            Address::Folder(path) => path.push(folder),
+            Address::Bucket { folder: path, .. } if path.is_empty() => folder.clone_into(path),
+            Address::Bucket { folder: path, .. } => *path = format!("{path}/{folder}"),
+            // A text that is no URL stays as it is, and no store can be opened with it.
+            Address::WebDav(text) => {
+                if let Ok(mut url) = parse_url(text) {
+                    if let Ok(mut segments) = url.path_segments_mut() {
+                        segments.pop_if_empty().push(folder).push("");
+                    }
+                    *text = url.into();
+                }
+            }
+        }
+        joined
+    }
+
+    /// Whether `other` is this folder or lies below it, as far as their texts tell.
+    pub fn contains(&self, other: &Address) -> bool {
+        if let (Address::Folder(outer), Address::Folder(inner)) = (self, other) {
+            return inner.starts_with(outer);
+        }
+
+        match (self.components(), other.components()) {
+            (Some(outer), Some(inner)) => self.kind() == other.kind() && inner.starts_with(&outer),
+            _ => false,
+        }
+    }
+
+    /// The server and then each folder on the way, without escapes. `None` for a folder of this machine.
+    fn components(&self) -> Option<Vec<String>> {
+        let (server, folders): (String, Vec<String>) = match self {
+            Address::Folder(_) => return None,
+            Address::Bucket { name, folder, endpoint, region } => {
+                // At Amazon a name is one bucket, whichever region the address says.
+                let region = if endpoint.is_some() { region.as_str() } else { USUAL_REGION };
+                let bucket = locate_bucket(name, endpoint.as_deref(), region).ok()?;
+                (bucket.base_url().to_string(), folder.split('/').map(str::to_owned).collect())
+            }
+            Address::WebDav(url) => {
+                let url = parse_url(url).ok()?;
+                let unescape = |part| percent_decode_str(part).decode_utf8_lossy().into_owned();
+                (url.origin().ascii_serialization(), url.path().split('/').map(unescape).collect())
+            }
+        };
+
+        let folders = folders.into_iter().filter(|folder| !folder.is_empty());
+        Some(std::iter::once(server).chain(folders).collect())
+    }
+
+    /// A text that is the same for all addresses on one server, such as `https://s3.example.com`. `None` for a folder.
+    pub fn server_key(&self) -> Option<String> {
+        let url = match self {
+            Address::Folder(_) => return None,
+            Address::Bucket { name, endpoint, region, .. } => {
+                locate_server(name, endpoint.as_deref(), region).map(|(url, _)| url)
+            }
+            Address::WebDav(url) => parse_url(url),
+        };
+        Some(url.map_or_else(|_| self.to_string(), |url| url.origin().ascii_serialization()))
     }
 
     /// Whether it is reached by HTTPS and is outside private networks, as far as its text tells.
@@ -207,9 +280,32 @@ pub(crate) fn locate_bucket(name: &str, endpoint: Option<&str>, region: &str) ->
     if !is_label(name) || !is_label(region) {
         return Err(no_bucket());
     }
-    let amazon = format!("https://s3.{region}.amazonaws.com");
-    // Amazon's certificates cover one label before the region, so a name with a dot goes into the path.
-    let style = if endpoint.is_some() || name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
-    rusty_s3::Bucket::new(parse_url(endpoint.unwrap_or(&amazon))?, style, name.to_owned(), region.to_owned())
-        .map_err(|_| no_bucket())
+
+    let (server, style) = locate_server(name, endpoint, region)?;
+    rusty_s3::Bucket::new(server, style, name.to_owned(), region.to_owned()).map_err(|_| no_bucket())
+}
+
+/// The URL of a bucket's server, without the bucket, and where the bucket's name goes.
+fn locate_server(name: &str, endpoint: Option<&str>, region: &str) -> Result<(Url, UrlStyle)> {
+    let Some(endpoint) = endpoint else {
+        // Amazon's certificates cover one label before the region, so a name with a dot goes into the path.
+        let style = if name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
+        return Ok((parse_url(&format!("https://s3.{region}.amazonaws.com"))?, style));
+    };
+
+    let mut url = parse_url(endpoint)?;
+    let host = url.host_str().unwrap_or_default().to_owned();
+
+    let server = if let Some(server) = host.strip_prefix(BUCKET_IN_HOST) {
+        server
+    } else if BUCKET_IN_HOST_DOMAINS.iter().any(|domain| host.ends_with(domain)) {
+        // These providers also show an endpoint with the bucket in front, such as `photos.oss-cn-beijing.aliyuncs.com`.
+        let without_bucket = host.strip_prefix(&format!("{name}."));
+        without_bucket.filter(|server| server.matches('.').count() >= 2).unwrap_or(&host)
+    } else {
+        return Ok((url, UrlStyle::Path));
+    };
+
+    url.set_host(Some(server)).map_err(|_| no_bucket())?;
+    Ok((url, UrlStyle::VirtualHost))
 }

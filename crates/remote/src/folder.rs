@@ -1,11 +1,12 @@
 //! A folder of this machine: on a stick, on a network disk, or one that another program syncs. It may vanish or hang at any time,
 //! and may have no links, owners or locks.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use messages::{Code, Failure};
@@ -13,27 +14,51 @@ use platform::disk;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::silence::Progress;
-use crate::{Bytes, Entry, FILES_MAX, Page, Part, Result};
+use crate::{Bytes, Entry, FILES_MAX, Page, Part, Result, lock};
 
-/// The most calls at a time, with those that hang.
-const THREADS_MAX: usize = 16;
+/// The most calls at a time, with those that hang, that all folders beside each other share. Each folder has one more for itself,
+/// because its neighbour may be another disk.
+const SHARED_THREADS_MAX: usize = 16;
 const PIECE_BYTES: usize = 1 << 20;
 /// Files are written in the top folder under names that begin so, and then moved.
 const UNFINISHED: &str = ".calotype-unfinished-";
 /// A younger unfinished file may be one that another machine is writing.
 const ABANDONED_AFTER: Duration = Duration::from_secs(24 * 3600);
 
+/// Limits of threads, by path. Each lives as long as a store or a hanging call has it, so opening a folder again gives no more.
+type Limits = Mutex<BTreeMap<PathBuf, Weak<Semaphore>>>;
+static LIMITS_BY_FOLDER: Limits = Mutex::new(BTreeMap::new());
+static LIMITS_BY_PARENT: Limits = Mutex::new(BTreeMap::new());
+
+fn limit_for(limits: &Limits, path: &Path, threads: usize) -> Arc<Semaphore> {
+    let mut limits = lock(limits);
+    if let Some(limit) = limits.get(path).and_then(Weak::upgrade) {
+        return limit;
+    }
+
+    limits.retain(|_, limit| limit.strong_count() > 0);
+    let limit = Arc::new(Semaphore::new(threads));
+    limits.insert(path.to_owned(), Arc::downgrade(&limit));
+    limit
+}
+
 pub(crate) struct Folder {
     top: PathBuf,
     silence: Duration,
-    threads: Arc<Semaphore>,
+    own_thread: Arc<Semaphore>,
+    shared_threads: Arc<Semaphore>,
     has_written: AtomicBool,
 }
 
 impl Folder {
     pub(crate) fn new(top: &Path, silence: Duration) -> Folder {
-        let threads = Arc::new(Semaphore::new(THREADS_MAX));
-        Folder { top: top.to_owned(), silence, threads, has_written: AtomicBool::new(false) }
+        Folder {
+            top: top.to_owned(),
+            silence,
+            own_thread: limit_for(&LIMITS_BY_FOLDER, top, 1),
+            shared_threads: limit_for(&LIMITS_BY_PARENT, top.parent().unwrap_or(top), SHARED_THREADS_MAX),
+            has_written: AtomicBool::new(false),
+        }
     }
 
     pub(crate) fn is_on_disk_of(&self, other: &Path) -> bool {
@@ -135,7 +160,11 @@ impl Folder {
     ) -> Result<T> {
         let progress = Progress::default();
         let done = async {
-            let permit = self.threads.clone().acquire_owned().await;
+            let permit = tokio::select! {
+                biased;
+                permit = self.own_thread.clone().acquire_owned() => permit,
+                permit = self.shared_threads.clone().acquire_owned() => permit,
+            };
             let (top, progress, (sender, receiver)) =
                 (self.top.clone(), progress.clone(), oneshot::channel());
             std::thread::Builder::new().name("folder".into()).spawn(move || {

@@ -23,7 +23,7 @@ use tower_service::Service;
 /// How long a server may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an unused connection is kept. The job service closes one after 30 s.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 type AnyError = Box<dyn Error + Send + Sync>;
 type Pending<T> = Pin<Box<dyn Future<Output = Result<T, AnyError>> + Send>>;
@@ -84,13 +84,13 @@ impl Connector {
 
     /// Makes a client that accepts servers whose certificates come from the `trusted` ones.
     pub fn client<B: Body<Data = Bytes> + Send>(self, trusted: trust::Certificates) -> Http<B> {
-        let tls = trust::client(trust::Check::IssuerAndName, trusted).with_no_client_auth();
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
         let mut builder = legacy::Client::builder(TokioExecutor::new());
-        builder
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .build(connector.wrap_connector(self))
+        builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT).build(self.with_tls(trusted))
+    }
+
+    pub(crate) fn with_tls(self, trusted: trust::Certificates) -> HttpsConnector<Connector> {
+        let tls = trust::client(trust::Check::IssuerAndName, trusted).with_no_client_auth();
+        HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().wrap_connector(self)
     }
 }
 
@@ -143,7 +143,9 @@ impl Service<Name> for Resolver {
     fn call(&mut self, name: Name) -> Self::Future {
         let public_only = self.public_only;
         Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
+            // All names below `localhost` are this machine (RFC 6761), such as that of a bucket. Not every system knows that.
+            let name = if name.as_str().ends_with(".localhost") { "localhost" } else { name.as_str() };
+            let found = tokio::net::lookup_host((name, 0)).await?;
             let allowed: Vec<_> =
                 found.filter(|address| !public_only || is_public_ip(address.ip())).collect();
             if public_only && allowed.is_empty() { Err(PrivateHost.into()) } else { Ok(allowed.into_iter()) }

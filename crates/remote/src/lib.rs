@@ -13,9 +13,10 @@ pub mod web;
 mod webdav;
 mod xml;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 pub use hyper::body::Bytes;
@@ -24,7 +25,7 @@ use messages::{Code, Failure};
 pub use address::Address;
 pub use credentials::Credentials;
 
-/// A failure that may pass by itself has `retry_after_ms`.
+/// A failure that may pass by itself has `retry_after_ms`. That is above 0 only if the server has asked for a pause.
 pub type Result<T> = std::result::Result<T, Failure>;
 
 /// The most files in a listing.
@@ -81,7 +82,10 @@ pub struct Served {
     pub cache_control: &'static str,
 }
 
-/// Files under names like `packs/ab/abc`. Clones are cheap, and share their connections.
+/// Files under names like `packs/ab/abc`. Clones are cheap.
+///
+/// All stores of a process that are on one server act as one client. They have at most 8 connections together, all keep a pause
+/// that the server asks for, and a login that was refused for one is not tried by the others.
 #[derive(Clone)]
 pub struct Store {
     address: Arc<Address>,
@@ -121,14 +125,18 @@ impl Store {
         if options.public_only && !address.is_public() {
             return Err(not_public(address));
         }
+        let server_key = address.server_key().unwrap_or_default();
         let backend = match address {
             Address::Folder(path) => Backend::Folder(Arc::new(folder::Folder::new(path, options.silence))),
             Address::Bucket { name, folder, endpoint, region } => {
                 let bucket = address::locate_bucket(name, endpoint.as_deref(), region)?;
-                Backend::Bucket(Arc::new(bucket::Bucket::new(bucket, folder, credentials, options)))
+                Backend::Bucket(Arc::new(bucket::Bucket::new(
+                    &server_key, bucket, folder, credentials, options,
+                )))
             }
             Address::WebDav(url) => {
-                Backend::WebDav(Arc::new(webdav::Share::new(address::parse_url(url)?, credentials, options)))
+                let url = address::parse_url(url)?;
+                Backend::WebDav(Arc::new(webdav::Share::new(&server_key, url, credentials, options)))
             }
         };
         Ok(Store { address: Arc::new(address.clone()), backend })
@@ -147,6 +155,14 @@ impl Store {
     /// How many HTTP requests it has sent.
     pub fn requests(&self) -> u64 {
         self.server().map_or(0, server::Server::requests)
+    }
+
+    /// Lets the next request try the server, although it has just refused this login or could not be reached. It is for a person's
+    /// command, and holds for all stores with this server and these credentials. A pause that the server has asked for stays.
+    pub fn forget_refusal(&self) {
+        if let Some(server) = self.server() {
+            server.forget_refusal();
+        }
     }
 
     fn server(&self) -> Option<&server::Server> {
@@ -171,7 +187,8 @@ impl Store {
         }
     }
 
-    /// Writes a file, in place of one with that name. Some servers keep half a file if this is cut off.
+    /// Writes a file, in place of one with that name. It fails if a server has not kept all of it. Some servers keep
+    /// half a file then, or if this is cut off.
     pub async fn put(&self, name: &str, bytes: Bytes) -> Result<()> {
         check_name(name)?;
         match &self.backend {
@@ -223,29 +240,56 @@ impl Store {
 
     /// All files in and below a folder but hidden ones, sorted by name. `""` is the top folder; another that is missing has none.
     pub async fn list(&self, folder: &str) -> Result<Vec<Entry>> {
-        let prefix = match folder.trim_end_matches('/') {
-            "" => String::new(),
-            folder => check_name(folder).map(|()| format!("{folder}/"))?,
-        };
-        let mut cursors = vec![Cursor { prefix, token: None }];
-        let (mut files, mut pages) = (Vec::new(), 1);
+        let mut files = self.walk(&prefix_of(folder)?, Depth::All).await?.files;
+        files.sort_by(|a, b| (&a.name, b.bytes).cmp(&(&b.name, a.bytes)));
+        files.dedup_by(|a, b| a.name == b.name);
+        Ok(files)
+    }
+
+    /// The sorted names of the folders directly inside a folder, without hidden ones. `""` is the top folder; another that is
+    /// missing has none. In a bucket, a folder is there only while it has a file.
+    pub async fn list_folders(&self, folder: &str) -> Result<Vec<String>> {
+        let prefix = prefix_of(folder)?;
+        let found = self.walk(&prefix, Depth::One).await?;
+
+        // An object store that ignores the delimiter sends the files inside the folders instead.
+        let folders_of_files = found.files.iter().filter_map(|file| Some(file.name.rsplit_once('/')?.0));
+        let paths = found.folders.iter().map(String::as_str).chain(folders_of_files);
+        let names = paths.filter_map(|path| path.strip_prefix(&prefix)?.split('/').next());
+
+        let names: BTreeSet<&str> = names.collect();
+        Ok(names.into_iter().map(str::to_owned).collect())
+    }
+
+    /// Reads all pages of a listing into one.
+    async fn walk(&self, prefix: &str, depth: Depth) -> Result<Page> {
+        let mut cursors = vec![Cursor { prefix: prefix.to_owned(), continuation: None }];
+        let mut found = Page::default();
+        let mut pages_read = 0;
+
         while let Some(cursor) = cursors.pop() {
             let page = match &self.backend {
                 Backend::Folder(folder) => folder.list(cursor.prefix).await?,
-                Backend::Bucket(bucket) => bucket.list(cursor).await?,
+                Backend::Bucket(bucket) => bucket.list(&cursor, depth).await?,
                 Backend::WebDav(share) => share.list(&cursor.prefix).await?,
             };
-            pages += page.next.len();
-            files.extend(page.files);
+            pages_read += 1;
+
+            found.files.extend(page.files);
             cursors.extend(page.next);
-            if files.len() > FILES_MAX || pages > PAGES_MAX {
+            for name in page.folders {
+                match depth {
+                    Depth::One => found.folders.push(name),
+                    Depth::All => cursors.push(Cursor { prefix: format!("{name}/"), continuation: None }),
+                }
+            }
+
+            if found.files.len() + found.folders.len() > FILES_MAX || pages_read + cursors.len() > PAGES_MAX {
                 let why = format!("{} has too many files or folders to list", self.location());
                 return Err(Failure::new(Code::TooLarge, why, "use a folder that holds nothing else"));
             }
         }
-        files.sort_by(|a, b| (&a.name, b.bytes).cmp(&(&b.name, a.bytes)));
-        files.dedup_by(|a, b| a.name == b.name);
-        Ok(files)
+        Ok(found)
     }
 
     /// Deletes a file. One that is not there is no failure.
@@ -265,19 +309,41 @@ fn buffer_for(bytes: u64) -> Vec<u8> {
     Vec::with_capacity(if bytes < 4 << 20 { bytes as usize } else { 32 << 20 })
 }
 
+/// The locks of this crate guard no rule that a panic could leave half kept.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// What the names in a folder begin with.
+fn prefix_of(folder: &str) -> Result<String> {
+    match folder.trim_end_matches('/') {
+        "" => Ok(String::new()),
+        folder => check_name(folder).map(|()| format!("{folder}/")),
+    }
+}
+
+/// How far a listing goes into folders.
+#[derive(Clone, Copy, PartialEq)]
+enum Depth {
+    One,
+    All,
+}
+
 /// Where a listing goes on.
 struct Cursor {
-    /// A folder: empty, or ending with a slash.
+    /// What the names begin with. For a folder it is empty, or ends with a slash.
     prefix: String,
     /// A bucket's mark for the next page.
-    token: Option<String>,
+    continuation: Option<bucket::Continuation>,
 }
 
 /// What one request for a listing gives.
 #[derive(Default)]
 struct Page {
     files: Vec<Entry>,
-    next: Vec<Cursor>,
+    /// From the store's top folder on, without a final slash.
+    folders: Vec<String>,
+    next: Option<Cursor>,
 }
 
 impl Page {
@@ -289,7 +355,7 @@ impl Page {
 
     fn add_folder(&mut self, name: &str) {
         if is_name(name) {
-            self.next.push(Cursor { prefix: format!("{name}/"), token: None });
+            self.folders.push(name.to_owned());
         }
     }
 }

@@ -4,14 +4,14 @@ use std::collections::HashSet;
 use std::time::SystemTime;
 
 use base64::Engine as _;
-use hyper::Request;
 use hyper::http::request::Builder;
+use hyper::{Method, Request};
 use messages::{Code, Failure};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use tokio::sync::Mutex;
 use url::Url;
 
-use crate::server::{Answer, LISTING, SHORT_ANSWER, Server};
+use crate::server::{Account, Answer, LISTING, SHORT_ANSWER, Server, Verdict};
 use crate::{Bytes, Credentials, Entry, Options, Page, Part, Result, xml};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
@@ -36,13 +36,15 @@ struct Resource {
 }
 
 impl Share {
-    pub(crate) fn new(url: Url, credentials: &Credentials, options: Options) -> Share {
+    pub(crate) fn new(server_key: &str, url: Url, credentials: &Credentials, options: Options) -> Share {
         let authorization = (*credentials != Credentials::default()).then(|| {
             let login = format!("{}:{}", credentials.user, credentials.secret);
             format!("Basic {}", base64::engine::general_purpose::STANDARD.encode(login))
         });
+        let account = Account { credentials: credentials.clone(), scope: String::new() };
+
         Share {
-            server: Server::new("the WebDAV server", url.into(), options),
+            server: Server::new("the WebDAV server", server_key, url, account, options),
             authorization,
             folders: Mutex::default(),
         }
@@ -61,6 +63,15 @@ impl Share {
         }
     }
 
+    /// Sends a request once. An answer of any status is a success here.
+    async fn exchange(&self, request: Builder, body: Bytes, part: Part) -> Result<Answer> {
+        let judge = |answer: &Answer| match answer.status.as_u16() {
+            401 => Verdict::LoginRefused(self.refusal(answer)),
+            _ => Verdict::OnlyThisRequest,
+        };
+        self.server.send(|| request, body, part, judge).await
+    }
+
     /// Sends a request once, and returns the answer's body, or `None` for one of the `harmless` statuses.
     async fn send(
         &self,
@@ -69,7 +80,7 @@ impl Share {
         part: Part,
         harmless: &[u16],
     ) -> Result<Option<Bytes>> {
-        let answer = self.server.send(request, body, part).await?;
+        let answer = self.exchange(request, body, part).await?;
         match answer.status.as_u16() {
             200..300 => Ok(Some(answer.body)),
             status if harmless.contains(&status) => Ok(None),
@@ -86,7 +97,17 @@ impl Share {
 
     /// nginx needs the final slash of `name`. 405 says that the folder is there.
     async fn make_folder(&self, name: &str) -> Result<()> {
-        self.send(self.request("MKCOL", name), Bytes::new(), SHORT_ANSWER, &[405]).await.map(drop)
+        let answer = self.exchange(self.request("MKCOL", name), Bytes::new(), SHORT_ANSWER).await?;
+        if answer.status.is_success() || answer.status == 405 {
+            return Ok(());
+        }
+
+        // Other servers answer 403, 406, 409, 423 or 500 for a folder that is there. Only a look can tell.
+        match self.find(name, 0).await {
+            Ok(Some(found)) if found.iter().any(|resource| resource.is_folder) => Ok(()),
+            Err(failure) if failure.retry_after_ms.is_some() => Err(failure),
+            _ => Err(self.refusal(&answer)),
+        }
     }
 
     pub(crate) async fn put(&self, name: &str, bytes: Bytes) -> Result<()> {
@@ -126,7 +147,7 @@ impl Share {
         // Servers behind a proxy, or with a full disk, have been seen to confirm a file and keep an empty one.
         match self.find(name, 0).await?.unwrap_or_default().first() {
             Some(file) if file.bytes.is_none_or(|stored| stored == sent) => Ok(()),
-            _ => Err(self.server.temporary(&format!("has confirmed {name}, but has not kept all of it"))),
+            _ => Err(self.server.not_kept(name)),
         }
     }
 
@@ -194,6 +215,7 @@ impl Share {
                 Code::Denied,
                 "check the user and the password; a login with two factors needs an app password",
             ),
+            403 if answer.method == Method::DELETE => (Code::Denied, "allow this user to delete files there"),
             403 => (Code::Denied, "check that this user may read, write and delete there"),
             404 | 409 => return self.no_folder(&what),
             405 | 501 => (

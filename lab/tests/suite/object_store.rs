@@ -105,8 +105,10 @@ async fn minio_is_reached_with_a_certificate_of_its_own_and_names_its_region() {
 #[test]
 fn a_timeout_is_tried_again_and_other_refusals_have_their_own_hints() {
     let elsewhere = "x-amz-bucket-region: ap-south-1\r\n";
+    // The MD5 of the file with which the service tries its store.
+    let stored = "etag: \"4b08ac418474930ce8805b4adc68035c\"\r\n";
     for (answers, said) in [
-        (&[(400, "", "RequestTimeout"), (200, "", ""), (200, "", "")][..], "the database cannot be used"),
+        (&[(400, "", "RequestTimeout"), (200, stored, ""), (200, "", "")][..], "the database cannot be used"),
         (&[(400, "", "ExpiredToken")], "AWS_SESSION_TOKEN"),
         (&[(301, elsewhere, "PermanentRedirect")], "AWS_REGION=ap-south-1"),
         (&[(307, elsewhere, "TemporaryRedirect")], "AWS_REGION=ap-south-1"),

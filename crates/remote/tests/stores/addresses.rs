@@ -14,6 +14,7 @@ fn what_is_shown_can_be_typed_again() {
         ("E://photos", "E://photos"),
         ("S3://bucket/a b/", "s3://bucket/a b"),
         ("s3://bucket?region=auto&endpoint=s3.test/", "s3://bucket?endpoint=https://s3.test&region=auto"),
+        ("s3://bucket?endpoint={bucket}.s3.test", "s3://bucket?endpoint=https://{bucket}.s3.test"),
         (" HTTPS://Dav.test:443/a b ", "https://dav.test/a%20b/"),
         ("https://dav.test/s/photos", "https://dav.test/s/photos/"),
         ("https://dav.test/cloud/index.php/s/yxcFKRWBJqYYzp4", "https://dav.test/cloud/public.php/webdav/"),
@@ -72,4 +73,75 @@ fn secrets_are_read_as_editors_and_providers_write_them() {
     assert_eq!(read("https://dav.test/s/yxcFKRWBJqYYzp4", Some("a:b\n")).unwrap(), "yxcFKRWBJqYYzp4 a:b");
     let found = Credentials::find("https://dav.test", None, |_| Some("hush".into())).unwrap();
     assert!(found.secret == "hush" && !format!("{found:?}").contains("hush"));
+}
+
+#[test]
+fn the_bucket_is_in_the_host_name_where_it_is_needed_or_asked_for() {
+    for (endpoint, location) in [
+        ("s3.test", "https://s3.test/photos/a/"),
+        ("photos.s3.test", "https://photos.s3.test/photos/a/"),
+        ("{bucket}.s3.test:9000", "https://photos.s3.test:9000/a/"),
+        ("oss-cn-beijing.aliyuncs.com", "https://photos.oss-cn-beijing.aliyuncs.com/a/"),
+        ("photos.oss-cn-beijing.aliyuncs.com", "https://photos.oss-cn-beijing.aliyuncs.com/a/"),
+        ("cos.ap-beijing.myqcloud.com", "https://photos.cos.ap-beijing.myqcloud.com/a/"),
+    ] {
+        let address = parse(&format!("s3://photos/a?endpoint={endpoint}")).unwrap();
+        let options = Options { certificates: Some(Vec::new()), ..Options::default() };
+        assert_eq!(Store::open(&address, &Credentials::default(), options).unwrap().location(), location);
+    }
+
+    assert!(parse("s3://photos?endpoint={bucket}.s3.test").unwrap().is_public());
+    assert!(!parse("s3://photos?endpoint={bucket}.localhost").unwrap().is_public());
+    assert!(parse("s3://photos?endpoint={bucket}.10.0.0.1").is_err());
+}
+
+#[test]
+fn a_joined_folder_lies_inside_and_can_be_typed_again() {
+    for (outer, inner) in [
+        ("/media/stick", "/media/stick/Jörg 100%"),
+        ("s3://bucket", "s3://bucket/Jörg 100%"),
+        ("s3://bucket/a?endpoint=s3.test", "s3://bucket/a/Jörg 100%?endpoint=s3.test"),
+        ("https://dav.test", "https://dav.test/J%C3%B6rg%20100%25/"),
+        ("https://dav.test/a b", "https://dav.test/a%20b/J%C3%B6rg%20100%25/"),
+    ] {
+        let outer = parse(outer).unwrap();
+        let joined = outer.join("Jörg 100%");
+
+        assert_eq!(joined, parse(inner).unwrap());
+        assert_eq!(joined, parse(&joined.to_string()).unwrap());
+        assert!(outer.contains(&outer) && outer.contains(&joined) && !joined.contains(&outer));
+    }
+}
+
+#[test]
+fn containing_goes_by_whole_folders_on_one_server() {
+    for (outer, inner, expected) in [
+        ("/stick/a", "/stick/ab", false),
+        ("s3://bucket/a", "s3://bucket/ab", false),
+        ("s3://bucket/a", "s3://other/a", false),
+        ("s3://bucket/a", "s3://bucket/a?endpoint=s3.test", false),
+        ("s3://bucket/a", "s3://bucket/a/b?region=eu-west-3", true),
+        ("https://dav.test/a", "https://dav.test/ab", false),
+        ("https://dav.test/a", "https://dav.test:8443/a", false),
+        ("https://dav.test/me@home", "https://dav.test/me%40home/b/c", true),
+        ("https://s3.test", "s3://bucket?endpoint=s3.test", false),
+        ("/", "https://dav.test", false),
+    ] {
+        assert_eq!(parse(outer).unwrap().contains(&parse(inner).unwrap()), expected, "{outer} {inner}");
+    }
+}
+
+#[test]
+fn addresses_on_one_server_have_one_key() {
+    for (place, key) in [
+        ("/stick", None),
+        ("https://Dav.test:443/a/b", Some("https://dav.test")),
+        ("http://dav.test:8080/a", Some("http://dav.test:8080")),
+        ("s3://bucket/a?endpoint=s3.test/path", Some("https://s3.test")),
+        ("s3://other?endpoint={bucket}.s3.test", Some("https://s3.test")),
+        ("s3://bucket?region=eu-west-3", Some("https://s3.eu-west-3.amazonaws.com")),
+        ("s3://with.dot?region=eu-west-3", Some("https://s3.eu-west-3.amazonaws.com")),
+    ] {
+        assert_eq!(parse(place).unwrap().server_key().as_deref(), key);
+    }
 }

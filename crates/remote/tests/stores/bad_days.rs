@@ -6,13 +6,9 @@ use messages::Code;
 use remote::Options;
 
 use crate::mock::{Mock, answer};
-use crate::{assert_fails, names, open, open_with};
+use crate::{assert_fails, names, open, open_with, without_retries};
 
 const BOTH: [fn(&Mock) -> String; 2] = [Mock::share, Mock::bucket];
-
-fn without_retries() -> Options {
-    Options { retry_for: Duration::ZERO, ..Options::default() }
-}
 
 fn multistatus(resources: &[(&str, &str)]) -> String {
     let response = |(href, properties): &(&str, &str)| {
@@ -55,11 +51,11 @@ async fn refusals_are_explained_and_no_redirect_is_followed() {
     for (head, body, code, words) in [
         ("507", "", Code::DiskFull, "free some space"),
         ("403", "", Code::Denied, "403"),
-        (&redirect, "", Code::Usage, "redirects to http"),
+        (&redirect, "", Code::Usage, "on to http"),
         ("200", "\n<!DOCTYPE html><p>Welcome to the hotel", Code::Unreachable, "login page"),
     ] {
         for place in BOTH {
-            let store = open(&place(&Mock::start(&vec![answer(head, body); 4])));
+            let store = open(&place(&Mock::start(&vec![answer(head, body); 6])));
             assert_fails(store.put("a", "a".into()).await, code, words);
             assert_fails(store.get_range("a", 3..5).await, code, words);
             assert_fails(store.list("log").await, code, words);
@@ -76,8 +72,10 @@ async fn refusals_are_explained_and_no_redirect_is_followed() {
         answer("200", "<html>"),
     ]);
     assert_fails(open(&mock.bucket()).list("").await, Code::Denied, "Too old (ExpiredToken)");
+    open(&mock.bucket()).forget_refusal();
     assert_fails(open(&mock.bucket()).list("").await, Code::Usage, "AWS_REGION=eu-west-3");
     assert_fails(open(&mock.share()).create().await, Code::Denied, "Digest");
+    open(&mock.share()).forget_refusal();
     assert_fails(open(&mock.share()).create().await, Code::Usage, "remote.php");
     assert_eq!(open(&mock.share()).get("index.html", 9).await.unwrap().unwrap(), "<html>");
 }

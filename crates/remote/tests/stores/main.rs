@@ -4,12 +4,16 @@
 
 mod addresses;
 mod bad_days;
+mod checksums;
 mod folders;
 mod mock;
 #[path = "../../../../lab/tests/suite/object_server.rs"]
 mod object_server;
+mod provider;
 mod proxy;
+mod quirks;
 mod servers;
+mod sharing;
 #[path = "../../../../scripts/lib/skip.rs"]
 mod skip;
 
@@ -24,6 +28,10 @@ fn open_with(place: &str, secret: &str, options: Options) -> Store {
 
 fn open(place: &str) -> Store {
     open_with(place, SECRET, Options::default())
+}
+
+fn without_retries() -> Options {
+    Options { retry_for: std::time::Duration::ZERO, ..Options::default() }
 }
 
 async fn names(store: &Store, folder: &str) -> Vec<String> {
@@ -69,6 +77,14 @@ async fn check_contract(store: &Store) {
     assert_eq!(names(store, "log").await, ["log/a", ODD]);
     assert!(store.requests() <= requests + 1);
 
+    let requests = store.requests();
+    assert_eq!(store.list_folders("").await.unwrap(), ["log", "packs"]);
+    assert!(store.requests() <= requests + 1);
+    assert_eq!(store.list_folders("packs").await.unwrap(), ["ab"]);
+    for folder in ["log", "packs/ab/", "missing"] {
+        assert!(store.list_folders(folder).await.unwrap().is_empty(), "{folder}");
+    }
+
     for (start, end) in
         [(0, 1), (7, 7), (70_000, 300_000), (1_499_999, 1_500_000), (9, 1_500_001), (1_500_000, 1_500_009)]
     {
@@ -85,4 +101,12 @@ async fn check_contract(store: &Store) {
     for name in ["", "/a", "log/", "../a", "a/../../b", "a\\b", "c:a", &"a".repeat(1025)] {
         assert_fails(store.delete(name).await, Code::Usage, "no name");
     }
+
+    const ALBUM: &str = "Jörg's 100% #1";
+    let credentials = Credentials { user: KEY.into(), secret: SECRET.into(), token: None };
+    let album = Store::open(&store.address().join(ALBUM), &credentials, Options::default()).unwrap();
+    album.create().await.unwrap();
+    album.put("log/a", "a".into()).await.unwrap();
+    assert_eq!(store.list_folders("").await.unwrap(), [ALBUM, "log", "packs"]);
+    assert_eq!(store.get(&format!("{ALBUM}/log/a"), 9).await.unwrap().unwrap(), "a");
 }

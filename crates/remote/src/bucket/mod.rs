@@ -1,0 +1,171 @@
+//! A folder in a bucket of an object store that speaks S3. Each request goes to a signed URL.
+
+mod listing;
+mod refusal;
+mod upload;
+
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use hyper::Request;
+use jiff::Timestamp;
+use rusty_s3::Method;
+use url::Url;
+
+pub(crate) use listing::Continuation;
+
+use crate::http::date_in;
+use crate::server::{Account, Answer, SHORT_ANSWER, Server, Verdict};
+use crate::{Bytes, Credentials, Options, Part, Result};
+
+/// How long after its signing a request may begin.
+const SIGNATURE_SECONDS: u64 = 15 * 60;
+/// A refusal is put down to the clocks if they differ by more.
+const CLOCK_DIFFERENCE_SECONDS_MAX: u64 = 60;
+
+pub(crate) struct Bucket {
+    pub(crate) server: Server,
+    bucket: rusty_s3::Bucket,
+    credentials: Credentials,
+    /// What all names begin with: empty, or ending with a slash.
+    folder: String,
+    /// How far the server's clock is ahead of ours.
+    seconds_ahead: AtomicI64,
+    habits: upload::Habits,
+}
+
+/// A request before it is signed.
+struct Call<'a> {
+    method: Method,
+    url: &'a Url,
+    /// Sorted by name, as the signature needs it.
+    query: &'a [(&'a str, &'a str)],
+    /// Sorted too.
+    headers: &'a [(&'a str, &'a str)],
+    body: Bytes,
+    /// What is wanted of the answer.
+    part: Part,
+}
+
+impl Call<'_> {
+    fn new(method: Method, url: &Url) -> Call<'_> {
+        Call { method, url, query: &[], headers: &[], body: Bytes::new(), part: SHORT_ANSWER }
+    }
+}
+
+impl Bucket {
+    pub(crate) fn new(
+        server_key: &str,
+        bucket: rusty_s3::Bucket,
+        folder: &str,
+        credentials: &Credentials,
+        options: Options,
+    ) -> Bucket {
+        let folder = if folder.is_empty() { String::new() } else { format!("{folder}/") };
+        let scope = format!("{} {}", bucket.base_url(), bucket.region());
+        let account = Account { credentials: credentials.clone(), scope };
+        let server =
+            Server::new("the object store", server_key, bucket.object_url(&folder), account, options);
+
+        Bucket {
+            server,
+            bucket,
+            credentials: credentials.clone(),
+            folder,
+            seconds_ahead: AtomicI64::new(0),
+            habits: upload::Habits::default(),
+        }
+    }
+
+    fn url_of(&self, name: &str) -> Url {
+        self.bucket.object_url(&format!("{}{name}", self.folder))
+    }
+
+    pub(crate) async fn read(&self, name: &str, part: Part) -> Result<Option<Bytes>> {
+        self.server.retry(|| self.read_once(name, part)).await
+    }
+
+    async fn read_once(&self, name: &str, part: Part) -> Result<Option<Bytes>> {
+        let url = self.url_of(name);
+        let answer = self.ask_about(name, &Call { part, ..Call::new(Method::Get, &url) }).await?;
+        Ok(answer.map(|answer| answer.body))
+    }
+
+    pub(crate) async fn delete(&self, name: &str) -> Result<()> {
+        let url = self.url_of(name);
+        let call = Call::new(Method::Delete, &url);
+        self.server.retry(|| self.ask_about(name, &call)).await.map(drop)
+    }
+
+    /// Sends a call about a file once. `None` if the file or the range is not there.
+    async fn ask_about(&self, name: &str, call: &Call<'_>) -> Result<Option<Answer>> {
+        let answer = self.send(call).await?;
+
+        match answer.status.as_u16() {
+            200..300 => Ok(Some(answer)),
+            404 | 416 if refusal::code_of(&answer) != "NoSuchBucket" => Ok(None),
+            // Ceph does not tell a key for one folder that a file is missing, but it lets the key list that folder.
+            403 if refusal::lacks_right(&answer) => match self.is_listed(name).await {
+                Ok(false) => Ok(None),
+                Err(failure) if failure.retry_after_ms.is_some() => Err(failure),
+                Ok(true) | Err(_) => Err(self.refusal(&answer)),
+            },
+            _ => Err(self.refusal(&answer)),
+        }
+    }
+
+    /// Sends a call, and once more if the server's clock differs from ours. An answer of any status is a success here.
+    async fn send(&self, call: &Call<'_>) -> Result<Answer> {
+        let assumed = self.seconds_ahead.load(Ordering::Relaxed);
+        let answer = self.send_signed(call, assumed).await?;
+        let Some(seen) = other_clock(&answer, assumed) else { return Ok(answer) };
+
+        self.seconds_ahead.store(seen, Ordering::Relaxed);
+        self.send_signed(call, seen).await
+    }
+
+    async fn send_signed(&self, call: &Call<'_>, seconds_ahead: i64) -> Result<Answer> {
+        let build = || {
+            let url = self.sign(call, seconds_ahead);
+            let request = Request::builder().method(call.method.to_str()).uri(url.as_str());
+            call.headers.iter().fold(request, |request, (name, value)| request.header(*name, *value))
+        };
+        let judge = |answer: &Answer| match other_clock(answer, seconds_ahead) {
+            Some(_) => Verdict::WrongClock,
+            None => self.judge(answer),
+        };
+
+        self.server.send(build, call.body.clone(), call.part, judge).await
+    }
+
+    fn sign(&self, call: &Call<'_>, seconds_ahead: i64) -> Url {
+        let time = Timestamp::from_second(Timestamp::now().as_second() + seconds_ahead).unwrap_or_default();
+        let Credentials { user, secret, token } = &self.credentials;
+
+        rusty_s3::signing::sign(
+            &time,
+            call.method,
+            call.url.clone(),
+            user,
+            secret,
+            token.as_deref(),
+            self.bucket.region(),
+            SIGNATURE_SECONDS,
+            call.query.iter().copied(),
+            call.headers.iter().copied(),
+        )
+    }
+}
+
+/// How far the server's clock is ahead, if that is not as `assumed` and may be why it refuses.
+fn other_clock(answer: &Answer, assumed: i64) -> Option<i64> {
+    if !matches!(answer.status.as_u16(), 400..=403) {
+        return None;
+    }
+
+    seconds_ahead(answer).filter(|seen| seen.abs_diff(assumed) > CLOCK_DIFFERENCE_SECONDS_MAX)
+}
+
+fn seconds_ahead(answer: &Answer) -> Option<i64> {
+    let server_time = Timestamp::try_from(date_in(&answer.headers, "date")?).ok()?;
+    Some(server_time.as_second() - Timestamp::now().as_second())
+}
