@@ -249,7 +249,8 @@ impl Server {
         };
 
         // A long upload that breaks off says little about the server: it may have been too large.
-        if !(is_long && was_connected) {
+        let has_broken_off = was_connected && what != SILENT;
+        if !(is_long && has_broken_off) {
             let unanswered = Unanswered { started, path: &path, was_connected, what: &what };
             self.shared.backoff().note_unanswered(&unanswered);
         }
